@@ -5,8 +5,8 @@
 
 import { readFileSync, realpathSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ClusterView } from '../node/ops/monitoring/status.ts'
-import { prepareCluster, until, type ClusterInfo, type TestCluster } from '../test/fixtures/real-cluster.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
+import { prepareCluster, until, type ClusterInfo, type TestCluster } from '#test/fixtures/real-cluster.ts'
 import { HttpClient } from './http.ts'
 import { quantile, sum } from './statistics.ts'
 

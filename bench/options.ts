@@ -3,7 +3,7 @@ import {
   splitCommandLine,
   UsageError,
   type FlagTable,
-} from '../node/process/flags/command-line.ts'
+} from '#node/process/flags/command-line.ts'
 import { phases } from './large/phases.ts'
 import type { LargeOptions } from './large/run.ts'
 import { scenarios } from './scenarios.ts'

@@ -2,8 +2,8 @@
 
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../test/fixtures/real-cluster.ts'
-import { seededRandom } from '../test/sim/machines/random.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
 import type { Cluster } from './cluster.ts'
 import { getHeader, type Request, type Response } from './http.ts'
 import { median, sum } from './statistics.ts'

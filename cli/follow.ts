@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ClusterEvent } from '../node/ops/monitoring/event.ts'
+import type { ClusterEvent } from '#node/ops/monitoring/event.ts'
 import { isNetworkError, type ClusterClient } from './client.ts'
 import { CliError } from './errors.ts'
 

@@ -1,5 +1,5 @@
-import type { MemberPatch } from '../node/core/cluster/control.ts'
-import type { MemberStatus } from '../node/ops/monitoring/status.ts'
+import type { MemberPatch } from '#node/core/cluster/control.ts'
+import type { MemberStatus } from '#node/ops/monitoring/status.ts'
 import { fetchClusterStatus, type ClusterClient } from './client.ts'
 import { CliError, ReplicationPendingError } from './errors.ts'
 import { Progress } from './terminal.ts'

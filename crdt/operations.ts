@@ -5,7 +5,7 @@ import {
   type OrderId,
   type Tag,
   type UserId,
-} from '../node/util/ids.ts'
+} from '#node/util/ids.ts'
 import { invalidDocument } from './encoding.ts'
 import { hashEdit, sha256Base64 } from './hash.ts'
 import {

@@ -4,7 +4,7 @@
  * docs/extending/extensions.md.
  */
 
-import type { GatewayDefinition } from './shop/payments/gateway.ts'
+import type { GatewayDefinition } from '#node/shop/payments/gateway.ts'
 
 export type { GatewayDefinition }
 

@@ -3,17 +3,17 @@
  * in `lifecycle/`.
  */
 
-import { loadCode } from './lifecycle/code.ts'
-import { createContext } from './lifecycle/context.ts'
-import { createHttpApp } from './lifecycle/create-http.ts'
-import { createNode } from './lifecycle/create-node.ts'
-import { handleSignals } from './lifecycle/signals.ts'
-import { logStart, startServing } from './lifecycle/start.ts'
-import { Shutdown } from './lifecycle/stop.ts'
-import { openStorage } from './lifecycle/storage.ts'
+import { loadCode } from '#node/lifecycle/code.ts'
+import { createContext } from '#node/lifecycle/context.ts'
+import { createHttpApp } from '#node/lifecycle/create-http.ts'
+import { createNode } from '#node/lifecycle/create-node.ts'
+import { handleSignals } from '#node/lifecycle/signals.ts'
+import { logStart, startServing } from '#node/lifecycle/start.ts'
+import { Shutdown } from '#node/lifecycle/stop.ts'
+import { openStorage } from '#node/lifecycle/storage.ts'
+import type { Variables } from '#node/process/flags/command-line.ts'
+import type { NodeFlags } from '#node/process/flags/flags.ts'
 import type { SoukNode } from './node.ts'
-import type { Variables } from './process/flags/command-line.ts'
-import type { NodeFlags } from './process/flags/flags.ts'
 
 /**
  * Starts a node and resolves once it listens. It runs until a signal stops the process.

@@ -1,8 +1,8 @@
+import type { Application } from '#node/core/application.ts'
+import type { Combined } from '#node/core/module.ts'
+import { ClusterNode } from '#node/core/node.ts'
+import type { CoreOptions } from '#node/core/options.ts'
 import { createApi, type NodeApi } from './api.ts'
-import type { Application } from './core/application.ts'
-import type { Combined } from './core/module.ts'
-import { ClusterNode } from './core/node.ts'
-import type { CoreOptions } from './core/options.ts'
 import type { EssentialModules, ShopModules } from './modules.ts'
 import { guardOutput } from './output.ts'
 

@@ -1,8 +1,8 @@
 /** Keeps a cluster that is not the live shop from sending e-mails and HTTP requests. */
 
-import type { TimelineFence } from './core/cluster/timelines/fencing.ts'
-import type { MailPorts, SmtpClient } from './shop/mail/port.ts'
-import type { WebhookPorts } from './shop/webhooks/port.ts'
+import type { TimelineFence } from '#node/core/cluster/timelines/fencing.ts'
+import type { MailPorts, SmtpClient } from '#node/shop/mail/port.ts'
+import type { WebhookPorts } from '#node/shop/webhooks/port.ts'
 
 type OutputPorts = Pick<MailPorts, 'smtp'> & Pick<WebhookPorts, 'post'>
 

@@ -1,7 +1,7 @@
 /** Prints what each file in http/i18n/ lacks or has wrong, and fails if there is anything. */
 
-import { listLanguageProblems } from '../http/core/ui/i18n/check.ts'
-import { languageTags, readLanguage } from '../http/core/ui/i18n/languages.ts'
+import { listLanguageProblems } from '#http/core/ui/i18n/check.ts'
+import { languageTags, readLanguage } from '#http/core/ui/i18n/languages.ts'
 
 for (const tag of languageTags) {
   const { messages, isReviewed } = readLanguage(tag)

@@ -1,13 +1,13 @@
 /** Runs a year of the large shop as commands, so that they leave all rows that a real shop has. */
 
-import type { ShopStores } from '../../node/modules.ts'
-import type { OrderRecord } from '../../node/shop/orders/order.ts'
-import { unpaidLimitMax } from '../../node/shop/quotes/checkout-settings.ts'
-import type { Actor } from '../../node/util/actor.ts'
-import { dayMs } from '../../node/util/durations.ts'
-import type { CommandId } from '../../node/util/ids.ts'
-import { shippingRate, taxRate } from '../../test/fixtures/checkout.ts'
-import { cycle } from '../shop.ts'
+import { cycle } from '#bench/shop.ts'
+import type { ShopStores } from '#node/modules.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { unpaidLimitMax } from '#node/shop/quotes/checkout-settings.ts'
+import type { Actor } from '#node/util/actor.ts'
+import { dayMs } from '#node/util/durations.ts'
+import type { CommandId } from '#node/util/ids.ts'
+import { shippingRate, taxRate } from '#test/fixtures/checkout.ts'
 import type { Release } from './release.ts'
 import { createAccount, createIntent, createProduct, toHex, toVariantId, type Size } from './rows.ts'
 

@@ -1,10 +1,10 @@
 /** What is done to the large shop while shoppers buy. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { formatOrderNumber } from '../../node/shop/orders/order-number.ts'
-import { dayMs } from '../../node/util/durations.ts'
-import type { Cluster } from '../cluster.ts'
-import { cycle } from '../shop.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { cycle } from '#bench/shop.ts'
+import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
+import { dayMs } from '#node/util/durations.ts'
 import type { BuiltShop } from './build.ts'
 import { createIntent } from './rows.ts'
 import { readLines, type ProbeSample } from './samples.ts'

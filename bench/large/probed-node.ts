@@ -5,5 +5,5 @@
 
 import { startProbe } from './probe.ts'
 
-await import('../../cli/main.ts')
+await import('#cli/main.ts')
 startProbe(process.argv[process.argv.indexOf('--name') + 1] ?? '')

@@ -3,10 +3,10 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { runCommand } from '../../node/core/state/apply.ts'
-import { openStores } from '../../node/core/state/databases.ts'
-import { application } from '../../node/lifecycle/modules.ts'
-import { initialCheckoutSettings } from '../../node/shop/quotes/checkout-settings.ts'
+import { runCommand } from '#node/core/state/apply.ts'
+import { openStores } from '#node/core/state/databases.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 
 /** The code of this tree. */
 export const ownRelease = { application, initialCheckoutSettings, openStores, runCommand }

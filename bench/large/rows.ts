@@ -4,11 +4,11 @@
  */
 
 import { hash } from 'node:crypto'
-import type { AccountRecord } from '../../node/shop/accounts/account.ts'
-import type { ProductChange } from '../../node/shop/catalog/product.ts'
-import { dayMs } from '../../node/util/durations.ts'
-import type { Handle, OrderId, Sku, UserId, VariantId } from '../../node/util/ids.ts'
-import { cycle, words } from '../shop.ts'
+import { cycle, words } from '#bench/shop.ts'
+import type { AccountRecord } from '#node/shop/accounts/account.ts'
+import type { ProductChange } from '#node/shop/catalog/product.ts'
+import { dayMs } from '#node/util/durations.ts'
+import type { Handle, OrderId, Sku, UserId, VariantId } from '#node/util/ids.ts'
 
 /** How many rows of each kind the shop has. `expiredGuests` are among the `carts`. */
 export type Size = ReturnType<typeof toSize>

@@ -1,6 +1,6 @@
-import type { Cluster } from '../cluster.ts'
-import type { Request } from '../http.ts'
-import { address, createPost, createSearchPath, cycle } from '../shop.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import type { Request } from '#bench/http.ts'
+import { address, createPost, createSearchPath, cycle } from '#bench/shop.ts'
 import { toSku, type Size } from './rows.ts'
 
 const visitIntervalMs = 200

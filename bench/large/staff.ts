@@ -1,5 +1,5 @@
-import type { Cluster } from '../cluster.ts'
-import { cycle } from '../shop.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { cycle } from '#bench/shop.ts'
 
 /** The timeout of a request that must complete. */
 const timeoutMs = 600_000

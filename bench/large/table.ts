@@ -1,8 +1,8 @@
 /** Judges the run of the large shop by its aims, and renders it. */
 
-import { formatValue, judge } from '../report.ts'
-import type { Figure } from '../scenario.ts'
-import { sum } from '../statistics.ts'
+import { formatValue, judge } from '#bench/report.ts'
+import type { Figure } from '#bench/scenario.ts'
+import { sum } from '#bench/statistics.ts'
 import type { Figures } from './phases.ts'
 import { turnMsMax, type ProbeSample } from './samples.ts'
 

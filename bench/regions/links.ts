@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
-import type { Variables } from '../cluster.ts'
+import type { Variables } from '#bench/cluster.ts'
 
 /** The round trips between the three regions. */
 export const roundTripsMs = { ab: 40, bc: 120, ac: 150 }

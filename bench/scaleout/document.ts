@@ -1,6 +1,6 @@
 /** Renders the chart and the tables of bench/scaling.md. */
 
-import type { Appendix, Pair, Sample } from '../scenario.ts'
+import type { Appendix, Pair, Sample } from '#bench/scenario.ts'
 
 /** The cluster size that the others are compared with. */
 export const referenceSize = 3

@@ -1,11 +1,11 @@
 /** Grows one cluster, and measures the time that its event loops spend. Waiting for a core does not count. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../../test/fixtures/real-cluster.ts'
-import type { Cluster } from '../cluster.ts'
-import type { Run } from '../scenario.ts'
-import { cycle } from '../shop.ts'
-import { sum } from '../statistics.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import type { Run } from '#bench/scenario.ts'
+import { cycle } from '#bench/shop.ts'
+import { sum } from '#bench/statistics.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 import { Visits, operationsPerVisit, type Visitor } from './visits.ts'
 
 /** Nodes get these zones in turn. */

@@ -1,10 +1,10 @@
 /** A visit: 10 catalog reads, a new guest, 3 cart changes, 2 cart reads, and an order in one of ten. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { seededRandom } from '../../test/sim/machines/random.ts'
-import type { Cluster } from '../cluster.ts'
-import { getHeader, type Request, type Response } from '../http.ts'
-import { createAddition, createOrder, type Guest } from '../shop.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { getHeader, type Request, type Response } from '#bench/http.ts'
+import { createAddition, createOrder, type Guest } from '#bench/shop.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
 
 /** The size of the catalog that visitors read. */
 export const productsCount = 100

@@ -5,14 +5,14 @@ import { mkdtempDisposableSync, renameSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { dayMs, hourMs, minuteMs } from '../../node/util/durations.ts'
-import { until } from '../../test/fixtures/real-cluster.ts'
-import { startS3Server, type S3Server } from '../../test/fixtures/s3-server.ts'
-import type { Cluster } from '../cluster.ts'
-import { fill, findBaseShop } from '../large/fill.ts'
-import { toSize } from '../large/rows.ts'
-import { defineScenario, mapBoth, type Run } from '../scenario.ts'
-import { addLamp, createGuests, createOrder, putLamp } from '../shop.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { fill, findBaseShop } from '#bench/large/fill.ts'
+import { toSize } from '#bench/large/rows.ts'
+import { defineScenario, mapBoth, type Run } from '#bench/scenario.ts'
+import { addLamp, createGuests, createOrder, putLamp } from '#bench/shop.ts'
+import { dayMs, hourMs, minuteMs } from '#node/util/durations.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { startS3Server, type S3Server } from '#test/fixtures/s3-server.ts'
 
 const ordersBefore = 100_000
 const ordersPerDay = 91
@@ -35,7 +35,7 @@ async function prepareShop(run: Run, side: 'base' | 'head', server: S3Server, cl
   }
   setClock(0)
   const env = {
-    NODE_OPTIONS: `--import=${import.meta.resolve('../shifted-clock.ts')}`,
+    NODE_OPTIONS: `--import=${import.meta.resolve('#bench/shifted-clock.ts')}`,
     BENCH_CLOCK_FILE: clockFile,
     SOUK_BACKUP_TO: `${server.url}/${side}`,
     SOUK_S3_ENDPOINT: server.endpoint,

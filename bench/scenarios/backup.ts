@@ -4,12 +4,12 @@
 
 import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { createBackupKey } from '../../node/process/backup/backup-key.ts'
-import { until } from '../../test/fixtures/real-cluster.ts'
-import { startS3Server } from '../../test/fixtures/s3-server.ts'
-import type { Cluster, Load } from '../cluster.ts'
-import { defineScenario } from '../scenario.ts'
-import { putLamp } from '../shop.ts'
+import type { Cluster, Load } from '#bench/cluster.ts'
+import { defineScenario } from '#bench/scenario.ts'
+import { putLamp } from '#bench/shop.ts'
+import { createBackupKey } from '#node/process/backup/backup-key.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { startS3Server } from '#test/fixtures/s3-server.ts'
 import { measureOrders } from './writes.ts'
 
 const rounds = 4

@@ -1,6 +1,6 @@
-import type { Cluster } from '../cluster.ts'
-import { defineScenario, noise } from '../scenario.ts'
-import { generateCatalog, importCatalog, timeBroadcast } from '../shop.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { defineScenario, noise } from '#bench/scenario.ts'
+import { generateCatalog, importCatalog, timeBroadcast } from '#bench/shop.ts'
 
 /** Imports and single changes, each until every node serves them. */
 export const catalog = defineScenario({

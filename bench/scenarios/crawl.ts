@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { runLoad, type Cluster } from '../cluster.ts'
-import type { Request } from '../http.ts'
-import { defineScenario, mapAll, needlessMoves, noise, withMoves } from '../scenario.ts'
-import { createAddition, createGuests, createOrder, cycle, putLamp } from '../shop.ts'
-import { median } from '../statistics.ts'
+import { runLoad, type Cluster } from '#bench/cluster.ts'
+import type { Request } from '#bench/http.ts'
+import { defineScenario, mapAll, needlessMoves, noise, withMoves } from '#bench/scenario.ts'
+import { createAddition, createGuests, createOrder, cycle, putLamp } from '#bench/shop.ts'
+import { median } from '#bench/statistics.ts'
 
 const crawlerConnections = 32
 const buyerPauseMs = 100

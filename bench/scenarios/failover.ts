@@ -1,7 +1,7 @@
-import { until } from '../../test/fixtures/real-cluster.ts'
-import type { Cluster } from '../cluster.ts'
-import { defineScenario } from '../scenario.ts'
-import { addLamp, checkCart, createGuests, createOrder, type Guest } from '../shop.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { defineScenario } from '#bench/scenario.ts'
+import { addLamp, checkCart, createGuests, createOrder, type Guest } from '#bench/shop.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 
 async function isHealthy(cluster: Cluster): Promise<boolean> {
   const views = await cluster.views()

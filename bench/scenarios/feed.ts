@@ -1,8 +1,8 @@
 /** Downloads of the product feed, while the shop changes. */
 
-import type { Cluster } from '../cluster.ts'
-import { defineScenario, mapBoth, noise, type Figure } from '../scenario.ts'
-import { callAdmin, generateCatalog, importCatalog, putLamp } from '../shop.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { defineScenario, mapBoth, noise, type Figure } from '#bench/scenario.ts'
+import { callAdmin, generateCatalog, importCatalog, putLamp } from '#bench/shop.ts'
 
 const files = 4
 const productsPerFile = 5_000

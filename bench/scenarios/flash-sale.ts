@@ -1,9 +1,9 @@
 /** Orders that all take the same tracked variant, with shipping, tax and one code, against plain orders. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Cluster, Load } from '../cluster.ts'
-import { defineScenario, needlessMoves, noise, type Run } from '../scenario.ts'
-import { checkCart, createGuests, createPost, cycle, type Guest } from '../shop.ts'
+import type { Cluster, Load } from '#bench/cluster.ts'
+import { defineScenario, needlessMoves, noise, type Run } from '#bench/scenario.ts'
+import { checkCart, createGuests, createPost, cycle, type Guest } from '#bench/shop.ts'
 
 const rounds = 4
 const ordersPerRound = 800

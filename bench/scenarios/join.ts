@@ -1,12 +1,12 @@
 /** Two nodes join one that has a large shop, as after a restore. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ClusterView } from '../../node/ops/monitoring/status.ts'
-import { minuteMs } from '../../node/util/durations.ts'
-import type { Cluster } from '../cluster.ts'
-import { fill, findRealShop } from '../large/fill.ts'
-import { toSize } from '../large/rows.ts'
-import { defineScenario, noise } from '../scenario.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { fill, findRealShop } from '#bench/large/fill.ts'
+import { toSize } from '#bench/large/rows.ts'
+import { defineScenario, noise } from '#bench/scenario.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
+import { minuteMs } from '#node/util/durations.ts'
 
 const orders = 100_000
 const products = 50_000

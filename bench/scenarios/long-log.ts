@@ -4,12 +4,12 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ClusterId } from '../../node/util/ids.ts'
-import { until } from '../../test/fixtures/real-cluster.ts'
-import { S3StandIn, createSegmentKey, fillerBytes } from '../../test/fixtures/s3-stand-in.ts'
-import { readProcField, type Cluster } from '../cluster.ts'
-import { defineScenario, type Run } from '../scenario.ts'
-import { addLamp, createGuests, createOrder, putLamp } from '../shop.ts'
+import { readProcField, type Cluster } from '#bench/cluster.ts'
+import { defineScenario, type Run } from '#bench/scenario.ts'
+import { addLamp, createGuests, createOrder, putLamp } from '#bench/shop.ts'
+import type { ClusterId } from '#node/util/ids.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { S3StandIn, createSegmentKey, fillerBytes } from '#test/fixtures/s3-stand-in.ts'
 
 const rounds = 3
 const pageDelayMs = 250

@@ -1,14 +1,14 @@
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
-import { batchLengthMin } from '../../node/shop/orders/search/order-index.ts'
-import { closing } from '../../node/util/closing.ts'
-import { hourMs } from '../../node/util/durations.ts'
-import { until } from '../../test/fixtures/real-cluster.ts'
-import type { Cluster } from '../cluster.ts'
-import { openNode } from '../large/install.ts'
-import { defineScenario } from '../scenario.ts'
-import { createAddition, createGuest, createOrder, cycle, putLamp } from '../shop.ts'
-import { median } from '../statistics.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { openNode } from '#bench/large/install.ts'
+import { defineScenario } from '#bench/scenario.ts'
+import { createAddition, createGuest, createOrder, cycle, putLamp } from '#bench/shop.ts'
+import { median } from '#bench/statistics.ts'
+import { batchLengthMin } from '#node/shop/orders/search/order-index.ts'
+import { closing } from '#node/util/closing.ts'
+import { hourMs } from '#node/util/durations.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 
 const rounds = 3
 const searchesPerRound = 100

@@ -1,6 +1,6 @@
-import type { Cluster } from '../cluster.ts'
-import { getHeader } from '../http.ts'
-import { defineScenario, mapBoth, needlessMoves, noise, withMoves } from '../scenario.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { getHeader } from '#bench/http.ts'
+import { defineScenario, mapBoth, needlessMoves, noise, withMoves } from '#bench/scenario.ts'
 import {
   createAddition,
   createGuests,
@@ -9,8 +9,8 @@ import {
   generateCatalog,
   importCatalog,
   type Guest,
-} from '../shop.ts'
-import { quantile } from '../statistics.ts'
+} from '#bench/shop.ts'
+import { quantile } from '#bench/statistics.ts'
 
 const overloadConnections = 1_000
 

@@ -1,5 +1,5 @@
-import type { Cluster, Load } from '../cluster.ts'
-import { defineScenario, mapBoth, noise } from '../scenario.ts'
+import type { Cluster, Load } from '#bench/cluster.ts'
+import { defineScenario, mapBoth, noise } from '#bench/scenario.ts'
 import {
   addLamp,
   createGuests,
@@ -8,7 +8,7 @@ import {
   generateCatalog,
   importCatalog,
   type Guest,
-} from '../shop.ts'
+} from '#bench/shop.ts'
 
 const guestCount = 100
 const linesPerCart = 3

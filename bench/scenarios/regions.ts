@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../../test/fixtures/real-cluster.ts'
-import type { Cluster } from '../cluster.ts'
-import type { Request } from '../http.ts'
-import { getZone, roundTripsMs, startLinks } from '../regions/links.ts'
-import { defineScenario, mapBoth, type Figure, type Run } from '../scenario.ts'
-import { createAddition, createGuest, createOrder, cycle, putLamp, type Guest } from '../shop.ts'
-import { median, quantile } from '../statistics.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import type { Request } from '#bench/http.ts'
+import { getZone, roundTripsMs, startLinks } from '#bench/regions/links.ts'
+import { defineScenario, mapBoth, type Figure, type Run } from '#bench/scenario.ts'
+import { createAddition, createGuest, createOrder, cycle, putLamp, type Guest } from '#bench/shop.ts'
+import { median, quantile } from '#bench/statistics.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 
 const sizes = [3, 6, 9]
 const steps = { addition: 1, order: 1, page: 0 }

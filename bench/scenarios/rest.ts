@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Cluster } from '../cluster.ts'
-import { defineScenario, noise } from '../scenario.ts'
-import { addLamp, createGuests, type Guest } from '../shop.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { defineScenario, noise } from '#bench/scenario.ts'
+import { addLamp, createGuests, type Guest } from '#bench/shop.ts'
 
 /** Long enough for a node to collect its garbage, which can discard compiled code. */
 const restMs = 16_000

@@ -1,9 +1,9 @@
-import type { Cluster } from '../cluster.ts'
-import { measuredSizes, referenceSize, renderScaling } from '../scaleout/document.ts'
-import { Experiment, zones } from '../scaleout/experiment.ts'
-import { productsCount } from '../scaleout/visits.ts'
-import { defineScenario, mapBoth, needlessMoves, noise, type Run } from '../scenario.ts'
-import { cycle, generateCatalog, importCatalog, putLamp } from '../shop.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { measuredSizes, referenceSize, renderScaling } from '#bench/scaleout/document.ts'
+import { Experiment, zones } from '#bench/scaleout/experiment.ts'
+import { productsCount } from '#bench/scaleout/visits.ts'
+import { defineScenario, mapBoth, needlessMoves, noise, type Run } from '#bench/scenario.ts'
+import { cycle, generateCatalog, importCatalog, putLamp } from '#bench/shop.ts'
 
 const noCosts = { fixedMs: Number.NaN, sharedMs: Number.NaN }
 

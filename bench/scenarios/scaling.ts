@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Cluster } from '../cluster.ts'
-import { defineScenario, mapBoth, noise, type Run } from '../scenario.ts'
-import { timeBroadcast } from '../shop.ts'
-import { median } from '../statistics.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { defineScenario, mapBoth, noise, type Run } from '#bench/scenario.ts'
+import { timeBroadcast } from '#bench/shop.ts'
+import { median } from '#bench/statistics.ts'
 
 /** The time for new nodes to finish starting, and to collect that garbage. */
 const calmMs = 15_000

@@ -1,9 +1,9 @@
 import { stringify } from 'csv-stringify/sync'
-import type { Cluster } from '../cluster.ts'
-import { defineScenario, mapBoth, noise } from '../scenario.ts'
-import { commonWords, createProductGenerator, hardSearches } from '../search/catalog.ts'
-import { cycle, importCatalog, putLamp } from '../shop.ts'
-import { median, sum } from '../statistics.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { defineScenario, mapBoth, noise } from '#bench/scenario.ts'
+import { commonWords, createProductGenerator, hardSearches } from '#bench/search/catalog.ts'
+import { cycle, importCatalog, putLamp } from '#bench/shop.ts'
+import { median, sum } from '#bench/statistics.ts'
 
 const files = 20
 const rounds = 2

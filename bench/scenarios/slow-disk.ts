@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { throttleFsyncs } from '../../test/chaos/harness/abilities.ts'
-import { runLoad, type Cluster } from '../cluster.ts'
-import { defineScenario, type Run } from '../scenario.ts'
-import { createAddition, createGuest, type Guest } from '../shop.ts'
-import { median } from '../statistics.ts'
+import { runLoad, type Cluster } from '#bench/cluster.ts'
+import { defineScenario, type Run } from '#bench/scenario.ts'
+import { createAddition, createGuest, type Guest } from '#bench/shop.ts'
+import { median } from '#bench/statistics.ts'
+import { throttleFsyncs } from '#test/chaos/harness/abilities.ts'
 
 const fsyncMs = 3_000
 const pauseMs = 1_000

@@ -1,4 +1,4 @@
-import { defineScenario } from '../scenario.ts'
+import { defineScenario } from '#bench/scenario.ts'
 
 /** A start repeats the same work, so it varies less than a load does. */
 const noise = { max: 1.05 } as const

@@ -1,10 +1,10 @@
 /** Orders from the empty cart to the last e-mail, in one process of Vendure and in one node of this tree. */
 
-import { until } from '../../test/fixtures/real-cluster.ts'
-import { runLoad } from '../cluster.ts'
-import { defineScenario } from '../scenario.ts'
-import { createGuest } from '../shop.ts'
-import { Vendure, vendureVersion } from '../vendure/vendure.ts'
+import { runLoad } from '#bench/cluster.ts'
+import { defineScenario } from '#bench/scenario.ts'
+import { createGuest } from '#bench/shop.ts'
+import { Vendure, vendureVersion } from '#bench/vendure/vendure.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 import { fillCart, isDelivered, openMailServer, openShop, orderPayAndShip } from './real-orders.ts'
 
 /** The orders of each round. The first round is not measured. */

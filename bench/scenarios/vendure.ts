@@ -3,10 +3,10 @@
  * this.
  */
 
-import { runLoad, type Cluster } from '../cluster.ts'
-import { defineScenario, type Figure } from '../scenario.ts'
-import { createPost, generateCatalog, importCatalog, type Guest } from '../shop.ts'
-import { Vendure, contact, vendureVersion, type Storefront } from '../vendure/vendure.ts'
+import { runLoad, type Cluster } from '#bench/cluster.ts'
+import { defineScenario, type Figure } from '#bench/scenario.ts'
+import { createPost, generateCatalog, importCatalog, type Guest } from '#bench/shop.ts'
+import { Vendure, contact, vendureVersion, type Storefront } from '#bench/vendure/vendure.ts'
 
 const products = 200
 const additionsPerCart = 3

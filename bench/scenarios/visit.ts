@@ -1,10 +1,10 @@
 /** What a shopper's visit costs, on one node and on three. All clusters get each visit at the same time. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../../test/fixtures/real-cluster.ts'
-import type { Cluster } from '../cluster.ts'
-import { defineScenario, mapAll, noise, type Run } from '../scenario.ts'
-import { Storefront, createPhotos } from '../visit/storefront.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { defineScenario, mapAll, noise, type Run } from '#bench/scenario.ts'
+import { Storefront, createPhotos } from '#bench/visit/storefront.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 
 const counts = { photos: 48, warmUp: 800, rounds: 3, round: 400 }
 const visitors = 16

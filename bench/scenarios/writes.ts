@@ -4,10 +4,10 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Cluster, Load } from '../cluster.ts'
-import { getHeader } from '../http.ts'
-import { defineScenario, noise, type Run } from '../scenario.ts'
-import { addLamp, checkCart, createGuests, createOrder, cycle, type Guest } from '../shop.ts'
+import type { Cluster, Load } from '#bench/cluster.ts'
+import { getHeader } from '#bench/http.ts'
+import { defineScenario, noise, type Run } from '#bench/scenario.ts'
+import { addLamp, checkCart, createGuests, createOrder, cycle, type Guest } from '#bench/shop.ts'
 
 const rounds = 6
 /** The time for deferred work to end before the other cluster's round begins. */

@@ -1,8 +1,8 @@
 /** A large catalog with realistic texts, and the searches that cost the most in it. */
 
-import type { SampleProduct } from '../../test/cases/search/judged-shop.ts'
-import { loadRetailShop } from '../../test/cases/search/retail.ts'
-import { seededRandom } from '../../test/sim/machines/random.ts'
+import type { SampleProduct } from '#test/cases/search/judged-shop.ts'
+import { loadRetailShop } from '#test/cases/search/retail.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
 
 const colors = 'Black White Navy Red Green Gray Mustard Olive'.split(' ')
 const syllables =

@@ -7,18 +7,13 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import MiniSearch from 'minisearch'
-import {
-  measureQuality,
-  toProduct,
-  type Engine,
-  type SampleProduct,
-} from '../../test/cases/search/judged-shop.ts'
-import { loadRetailShop } from '../../test/cases/search/retail.ts'
-import { smallShops } from '../../test/cases/search/small-shops.ts'
-import { createSoukEngine } from '../../test/cases/search/souk-engine.ts'
-import type { ShopDatabase } from '../../test/fixtures/stores.ts'
-import { median } from '../statistics.ts'
-import { findBase, findHead, type Tree } from '../trees.ts'
+import { median } from '#bench/statistics.ts'
+import { findBase, findHead, type Tree } from '#bench/trees.ts'
+import { measureQuality, toProduct, type Engine, type SampleProduct } from '#test/cases/search/judged-shop.ts'
+import { loadRetailShop } from '#test/cases/search/retail.ts'
+import { smallShops } from '#test/cases/search/small-shops.ts'
+import { createSoukEngine } from '#test/cases/search/souk-engine.ts'
+import type { ShopDatabase } from '#test/fixtures/stores.ts'
 import { commonWords, createProductGenerator, hardSearches } from './catalog.ts'
 
 const usage = 'usage: npm run bench:search -- quality|souk|minisearch [--against COMMIT] [--products COUNT]'
@@ -26,14 +21,14 @@ const usage = 'usage: npm run bench:search -- quality|souk|minisearch [--against
 /** Returns a function that opens an empty in-memory `shop.db` of a tree. */
 async function loadShop({ root }: Tree): Promise<() => ShopDatabase> {
   const load = async <T>(path: string): Promise<T> => (await import(join(root, path))) as T
-  const { openStores } = await load<typeof import('../../node/core/state/databases.ts')>(
+  const { openStores } = await load<typeof import('#node/core/state/databases.ts')>(
     'node/core/state/databases.ts',
   )
   // Older trees have the application in other files.
   const modules = ['node/lifecycle/modules.ts', 'node/modules.ts', 'node/shop/modules.ts'].find((path) =>
     existsSync(join(root, path)),
   )!
-  const { application } = await load<typeof import('../../node/lifecycle/modules.ts')>(modules)
+  const { application } = await load<typeof import('#node/lifecycle/modules.ts')>(modules)
   const identity = { memberId: 'bench' as never, privateKey: new Uint8Array(1) }
   const options = {
     application,

@@ -8,8 +8,8 @@ import { createServer, request as forward, type IncomingMessage, type ServerResp
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { chromium, type Page } from 'playwright-core'
-import { executablePath, fillIn, newPage } from '../../test/browser/browser.ts'
-import { until } from '../../test/fixtures/real-cluster.ts'
+import { executablePath, fillIn, newPage } from '#test/browser/browser.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 import { decodeBody, findPhotos } from './pages.ts'
 
 /** A request of the browser, and what the shop responded. */

@@ -2,8 +2,8 @@
 
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Cluster } from '../cluster.ts'
-import { getHeader, type Response } from '../http.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { getHeader, type Response } from '#bench/http.ts'
 import { decodeBody, findPhotos, readForm } from './pages.ts'
 import { address, type Choices, type Exchange, type Recording } from './recorder.ts'
 

@@ -1,11 +1,11 @@
 /** The shop that is visited: the sample, with three uploaded photos for each product. */
 
 import sharp from 'sharp'
-import { until } from '../../test/fixtures/real-cluster.ts'
-import { seededRandom } from '../../test/sim/machines/random.ts'
-import type { Cluster } from '../cluster.ts'
-import type { Request } from '../http.ts'
-import { cycle } from '../shop.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import type { Request } from '#bench/http.ts'
+import { cycle } from '#bench/shop.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
 import { recordVisit, type Choices, type Recording } from './recorder.ts'
 import { Replay, readText, type Traffic } from './replay.ts'
 

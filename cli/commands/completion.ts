@@ -1,6 +1,6 @@
-import { ClusterClient, clusterFlags } from '../client.ts'
-import { defineCommand } from '../command.ts'
-import { bashScript, zshScript } from '../completion.ts'
+import { ClusterClient, clusterFlags } from '#cli/client.ts'
+import { defineCommand } from '#cli/command.ts'
+import { bashScript, zshScript } from '#cli/completion.ts'
 
 /** `souk completion`: prints a shell completion script, or the node names for it. */
 export const command = defineCommand({

@@ -1,7 +1,7 @@
-import { defineCommand } from '../command.ts'
-import { hostFlags, settingFlags } from '../host/flags.ts'
-import { openMachine } from '../host/machine.ts'
-import { configureSocket } from '../host/settings-file.ts'
+import { defineCommand } from '#cli/command.ts'
+import { hostFlags, settingFlags } from '#cli/host/flags.ts'
+import { openMachine } from '#cli/host/machine.ts'
+import { configureSocket } from '#cli/host/settings-file.ts'
 
 /** Keeps a signal from leaving the hosts with different settings. Returns what the first Ctrl-C aborts. */
 function deferSignals(): AbortSignal {
@@ -42,12 +42,12 @@ export const command = defineCommand({
   },
   async run(call) {
     if (call.flags.receive) {
-      const { receiveChange } = await import('../host/receive.ts')
+      const { receiveChange } = await import('#cli/host/receive.ts')
       const { state, lines } = await receiveChange(process.stdin, configureSocket, openMachine)
       return { json: { state }, text: [...lines, state].join('\n'), exitCode: Number(state !== 'done') }
     }
     const machine = openMachine()
-    const { configure } = await import('../host/configure.ts')
+    const { configure } = await import('#cli/host/configure.ts')
     return await configure(machine, { ...call, signal: deferSignals() })
   },
 })

@@ -1,10 +1,10 @@
-import type { ClusterView } from '../../node/ops/monitoring/status.ts'
-import { formatCount } from '../../node/util/format-count.ts'
-import { ClusterClient, clusterFlags, timeFlag } from '../client.ts'
-import { defineCommand } from '../command.ts'
-import { CliError } from '../errors.ts'
-import { updateMember } from '../members.ts'
-import { waitWithProgress } from '../wait.ts'
+import { ClusterClient, clusterFlags, timeFlag } from '#cli/client.ts'
+import { defineCommand } from '#cli/command.ts'
+import { CliError } from '#cli/errors.ts'
+import { updateMember } from '#cli/members.ts'
+import { waitWithProgress } from '#cli/wait.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
+import { formatCount } from '#node/util/format-count.ts'
 
 /** Returns why the node can't be stopped yet, or null if it can. */
 function findDrainBlocker({ members, fetching = [] }: Partial<ClusterView>, node: string): string | null {

@@ -1,11 +1,11 @@
 import { extname } from 'node:path'
-import type { ImportResponse, ImportWarningResponse } from '../../http/shop/imports/schemas.ts'
-import type { CopyStatus } from '../../node/shop/remote-images/status.ts'
-import { formatCount } from '../../node/util/format-count.ts'
-import { ClusterClient, clusterFlags } from '../client.ts'
-import { defineCommand } from '../command.ts'
-import { CliError } from '../errors.ts'
-import { importFile } from '../upload.ts'
+import { ClusterClient, clusterFlags } from '#cli/client.ts'
+import { defineCommand } from '#cli/command.ts'
+import { CliError } from '#cli/errors.ts'
+import { importFile } from '#cli/upload.ts'
+import type { ImportResponse, ImportWarningResponse } from '#http/shop/imports/schemas.ts'
+import type { CopyStatus } from '#node/shop/remote-images/status.ts'
+import { formatCount } from '#node/util/format-count.ts'
 
 /**
  * How many changed and how many rejected lines of the import file the report lists. `--json` lists all of

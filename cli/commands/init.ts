@@ -1,8 +1,8 @@
-import { restoreFlags } from '../../node/process/flags/backup-flags.ts'
-import { domainName } from '../../node/process/flags/https-flags.ts'
-import { defineCommand } from '../command.ts'
-import { hostFlags, settingFlags } from '../host/flags.ts'
-import { openMachine } from '../host/machine.ts'
+import { defineCommand } from '#cli/command.ts'
+import { hostFlags, settingFlags } from '#cli/host/flags.ts'
+import { openMachine } from '#cli/host/machine.ts'
+import { restoreFlags } from '#node/process/flags/backup-flags.ts'
+import { domainName } from '#node/process/flags/https-flags.ts'
 
 /** `souk init`: sets up the first host of a shop. */
 export const command = defineCommand({
@@ -38,6 +38,6 @@ export const command = defineCommand({
   },
   async run(call) {
     const machine = openMachine()
-    return await (await import('../host/init.ts')).init(machine, call)
+    return await (await import('#cli/host/init.ts')).init(machine, call)
   },
 })

@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers'
-import { defineCommand } from '../command.ts'
-import { hostFlags, settingFlags } from '../host/flags.ts'
-import { openMachine } from '../host/machine.ts'
+import { defineCommand } from '#cli/command.ts'
+import { hostFlags, settingFlags } from '#cli/host/flags.ts'
+import { openMachine } from '#cli/host/machine.ts'
 
 /** `souk join`: adds this host to a shop. */
 export const command = defineCommand({
@@ -15,7 +15,7 @@ export const command = defineCommand({
   flags: { ...hostFlags, ...settingFlags },
   async run({ operands: [token = ''], ...call }) {
     const machine = openMachine()
-    const { join } = await import('../host/join.ts')
+    const { join } = await import('#cli/host/join.ts')
     return await join(machine, token === '-' ? await text(process.stdin) : token, call)
   },
 })

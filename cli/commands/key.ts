@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
-import { UsageError } from '../../node/process/flags/command-line.ts'
-import { ClusterClient, clusterFlags, timeFlag } from '../client.ts'
-import { defineCommand, type CommandResult } from '../command.ts'
-import { formatTable } from '../terminal.ts'
+import { ClusterClient, clusterFlags, timeFlag } from '#cli/client.ts'
+import { defineCommand, type CommandResult } from '#cli/command.ts'
+import { formatTable } from '#cli/terminal.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
 
 type ApiKey = {
   readonly name: string

@@ -1,5 +1,5 @@
-import { ClusterClient, clusterFlags } from '../client.ts'
-import { defineCommand } from '../command.ts'
+import { ClusterClient, clusterFlags } from '#cli/client.ts'
+import { defineCommand } from '#cli/command.ts'
 
 /** `souk log-level`: changes a node's log level until it restarts. */
 export const command = defineCommand({

@@ -1,5 +1,5 @@
-import { ClusterClient, clusterFlags } from '../client.ts'
-import { defineCommand } from '../command.ts'
+import { ClusterClient, clusterFlags } from '#cli/client.ts'
+import { defineCommand } from '#cli/command.ts'
 
 /** `souk primary`: transfers the primary role. */
 export const command = defineCommand({

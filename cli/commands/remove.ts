@@ -1,9 +1,9 @@
-import { ClusterClient, clusterFlags, fetchClusterStatus, replicationWaitFlag } from '../client.ts'
-import { defineCommand } from '../command.ts'
-import { CliError } from '../errors.ts'
-import { waitForHandOff, removeMember, retryWhileReplicating } from '../members.ts'
-import { Progress } from '../terminal.ts'
-import { startTimeoutMs, waitUntil } from '../wait.ts'
+import { ClusterClient, clusterFlags, fetchClusterStatus, replicationWaitFlag } from '#cli/client.ts'
+import { defineCommand } from '#cli/command.ts'
+import { CliError } from '#cli/errors.ts'
+import { waitForHandOff, removeMember, retryWhileReplicating } from '#cli/members.ts'
+import { Progress } from '#cli/terminal.ts'
+import { startTimeoutMs, waitUntil } from '#cli/wait.ts'
 
 /**
  * `souk remove`: removes a member permanently, and waits until it has passed its carts and orders to other

@@ -1,6 +1,6 @@
-import { ClusterClient, clusterFlags, replicationWaitFlag } from '../client.ts'
-import { defineCommand } from '../command.ts'
-import { updateMember, retryWhileReplicating } from '../members.ts'
+import { ClusterClient, clusterFlags, replicationWaitFlag } from '#cli/client.ts'
+import { defineCommand } from '#cli/command.ts'
+import { updateMember, retryWhileReplicating } from '#cli/members.ts'
 
 /** `souk replace`: allows an empty node to join under the name of a dead member. */
 export const command = defineCommand({

@@ -1,12 +1,12 @@
-import type { ClusterView, MemberStatus } from '../../node/ops/monitoring/status.ts'
-import { formatDuration } from '../../node/util/durations.ts'
-import { isTroubleKind, troubleKinds } from '../../node/util/trouble-kinds.ts'
-import { timeFlag, tryFetch, ClusterClient, clusterFlags } from '../client.ts'
-import { defineCommand } from '../command.ts'
-import { CliError } from '../errors.ts'
-import { readDataDirectory } from '../host/settings-file.ts'
-import { formatTable } from '../terminal.ts'
-import { waitWithProgress } from '../wait.ts'
+import { timeFlag, tryFetch, ClusterClient, clusterFlags } from '#cli/client.ts'
+import { defineCommand } from '#cli/command.ts'
+import { CliError } from '#cli/errors.ts'
+import { readDataDirectory } from '#cli/host/settings-file.ts'
+import { formatTable } from '#cli/terminal.ts'
+import { waitWithProgress } from '#cli/wait.ts'
+import type { ClusterView, MemberStatus } from '#node/ops/monitoring/status.ts'
+import { formatDuration } from '#node/util/durations.ts'
+import { isTroubleKind, troubleKinds } from '#node/util/trouble-kinds.ts'
 
 function formatRole({ primary, voter, preferred, draining }: MemberStatus): string {
   const role = primary ? 'primary' : voter ? 'voter' : 'member'
@@ -102,7 +102,7 @@ async function waitUntilHealthy(client: ClusterClient, timeoutMs: number): Promi
 /** Throws why this host's node has stopped for good, if it has. Starting it would not help. */
 async function explainStop(): Promise<void> {
   if (process.getuid?.() !== 0) return
-  const { peekStaleReason } = await import('../../node/offline.ts')
+  const { peekStaleReason } = await import('#node/offline.ts')
   const reason = peekStaleReason(readDataDirectory())
   if (reason !== null) throw new CliError(`this host's node has stopped for good: ${reason}`)
 }

@@ -1,11 +1,11 @@
-import type { JoinTokenResponse } from '../../http/ops/cluster/api/schemas.ts'
-import { UsageError } from '../../node/process/flags/command-line.ts'
-import { duration } from '../../node/process/flags/flag-values.ts'
-import { ClusterClient, clusterFlags } from '../client.ts'
-import { defineCommand } from '../command.ts'
-import { CliError } from '../errors.ts'
-import { createJoinToken, joinTokensPath } from '../join-tokens.ts'
-import { formatTable } from '../terminal.ts'
+import { ClusterClient, clusterFlags } from '#cli/client.ts'
+import { defineCommand } from '#cli/command.ts'
+import { CliError } from '#cli/errors.ts'
+import { createJoinToken, joinTokensPath } from '#cli/join-tokens.ts'
+import { formatTable } from '#cli/terminal.ts'
+import type { JoinTokenResponse } from '#http/ops/cluster/api/schemas.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
+import { duration } from '#node/process/flags/flag-values.ts'
 
 /** `souk token`: creates, lists or revokes join tokens. */
 export const command = defineCommand({

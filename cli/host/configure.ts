@@ -1,19 +1,19 @@
-import type { MemberStatus } from '../../node/ops/monitoring/status.ts'
-import { readRecoveryCode } from '../../node/process/backup/recovery-file.ts'
-import { UsageError } from '../../node/process/flags/command-line.ts'
+import { fetchClusterStatus } from '#cli/client.ts'
+import type { CommandResult } from '#cli/command.ts'
+import { CliError, ConfirmationRequiredError } from '#cli/errors.ts'
+import { waitUntil } from '#cli/wait.ts'
+import type { MemberStatus } from '#node/ops/monitoring/status.ts'
+import { readRecoveryCode } from '#node/process/backup/recovery-file.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
 import {
   filterVariables,
   isHostSpecific,
   isShared,
   listSyncedVariables,
   toPortable,
-} from '../../node/process/hosts/host-settings.ts'
-import { Keyring } from '../../node/process/secrets/keyring.ts'
-import { getErrorMessage } from '../../node/util/errors.ts'
-import { fetchClusterStatus } from '../client.ts'
-import type { CommandResult } from '../command.ts'
-import { CliError, ConfirmationRequiredError } from '../errors.ts'
-import { waitUntil } from '../wait.ts'
+} from '#node/process/hosts/host-settings.ts'
+import { Keyring } from '#node/process/secrets/keyring.ts'
+import { getErrorMessage } from '#node/util/errors.ts'
 import { changeHost } from './change.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, Host, type Changes } from './host.ts'

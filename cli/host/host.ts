@@ -12,20 +12,20 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, normalize } from 'node:path'
-import { readReloadableConfig, peekClusterId } from '../../node/offline.ts'
-import { formatRecoveryFile } from '../../node/process/backup/recovery-file.ts'
-import { UsageError, type Variables } from '../../node/process/flags/command-line.ts'
-import { parseFlags, type NodeFlags } from '../../node/process/flags/flags.ts'
+import { readReloadableConfig, peekClusterId } from '#node/offline.ts'
+import { formatRecoveryFile } from '#node/process/backup/recovery-file.ts'
+import { UsageError, type Variables } from '#node/process/flags/command-line.ts'
+import { parseFlags, type NodeFlags } from '#node/process/flags/flags.ts'
 import {
   filterVariables,
   isShared,
   mapFiles,
   toFileName,
   toPortable,
-} from '../../node/process/hosts/host-settings.ts'
-import { trustAuthorities } from '../../node/process/network/extra-ca.ts'
-import { writeAtomically } from '../../node/process/storage/atomic-write.ts'
-import { getErrorMessage } from '../../node/util/errors.ts'
+} from '#node/process/hosts/host-settings.ts'
+import { trustAuthorities } from '#node/process/network/extra-ca.ts'
+import { writeAtomically } from '#node/process/storage/atomic-write.ts'
+import { getErrorMessage } from '#node/util/errors.ts'
 import type { Machine } from './machine.ts'
 import { editSettings, parseSettings, readIfPresent, settingsFileName, toLocalUrl } from './settings-file.ts'
 

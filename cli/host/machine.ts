@@ -2,10 +2,10 @@ import { spawnSync } from 'node:child_process'
 import { lookup, Resolver } from 'node:dns/promises'
 import { existsSync, openSync } from 'node:fs'
 import { hostname, networkInterfaces } from 'node:os'
-import type { Variables } from '../../node/process/flags/command-line.ts'
-import { ClusterClient } from '../client.ts'
-import { CliError } from '../errors.ts'
-import { restartNode } from '../restart.ts'
+import { ClusterClient } from '#cli/client.ts'
+import { CliError } from '#cli/errors.ts'
+import { restartNode } from '#cli/restart.ts'
+import type { Variables } from '#node/process/flags/command-line.ts'
 import {
   configDirectory,
   configureSocket,

@@ -3,24 +3,19 @@
 import { chmodSync, globSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { addAbortSignal, type Readable } from 'node:stream'
-import { splitHostPort } from '../../node/process/flags/flag-values.ts'
-import {
-  filterVariables,
-  isHostSpecific,
-  isShared,
-  toFileName,
-} from '../../node/process/hosts/host-settings.ts'
+import { CliError, ConfirmationRequiredError } from '#cli/errors.ts'
+import { splitHostPort } from '#node/process/flags/flag-values.ts'
+import { filterVariables, isHostSpecific, isShared, toFileName } from '#node/process/hosts/host-settings.ts'
 import {
   changeSchema,
   getProgressPath,
   type Change,
   type Progress,
-} from '../../node/process/hosts/setting-changes.ts'
-import { getErrorMessage } from '../../node/util/errors.ts'
-import { requestSizeBytesMax } from '../../node/util/host-services.ts'
-import { tryParseJson } from '../../node/util/json.ts'
-import { descending } from '../../node/util/lists.ts'
-import { CliError, ConfirmationRequiredError } from '../errors.ts'
+} from '#node/process/hosts/setting-changes.ts'
+import { getErrorMessage } from '#node/util/errors.ts'
+import { requestSizeBytesMax } from '#node/util/host-services.ts'
+import { tryParseJson } from '#node/util/json.ts'
+import { descending } from '#node/util/lists.ts'
 import { changeHost } from './change.ts'
 import { checkNames } from './flags.ts'
 import { Host, type Changes } from './host.ts'

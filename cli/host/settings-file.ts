@@ -2,10 +2,10 @@
 
 import { readFileSync } from 'node:fs'
 import { parseEnv } from 'node:util'
-import { UsageError, type Variables } from '../../node/process/flags/command-line.ts'
-import { trustAuthorities } from '../../node/process/network/extra-ca.ts'
-import { deriveNodeUrl } from '../../node/process/network/reachable.ts'
-import { getErrorCode } from '../errors.ts'
+import { getErrorCode } from '#cli/errors.ts'
+import { UsageError, type Variables } from '#node/process/flags/command-line.ts'
+import { trustAuthorities } from '#node/process/network/extra-ca.ts'
+import { deriveNodeUrl } from '#node/process/network/reachable.ts'
 
 /** The directory of the service's settings and secrets. */
 export const configDirectory = '/etc/souk'

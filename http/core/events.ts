@@ -1,8 +1,8 @@
 /** The JSON of events, as the feed and webhooks deliver it. Each feature supplies the `data` of its own. */
 
 import { z } from '@hono/zod-openapi'
-import { type ShopEvent, essentialEventTypes } from '../../node/api.ts'
-import type { Currency } from '../../node/util/currencies.ts'
+import { type ShopEvent, essentialEventTypes } from '#node/api.ts'
+import type { Currency } from '#node/util/currencies.ts'
 import { PasswordLinks } from './auth/password-links.ts'
 import { responseObject } from './routes/response-schemas.ts'
 

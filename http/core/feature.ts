@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import type { z } from 'zod'
-import { assert } from '../../node/util/errors.ts'
+import { assert } from '#node/util/errors.ts'
 import type { AppContext, OldUrls } from './context.ts'
 import { type EventFormat, combineEventFormats } from './events.ts'
 import { isForOperators } from './routes/audience.ts'

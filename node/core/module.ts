@@ -1,19 +1,19 @@
 /** The interface between the core and the features that run on it. See docs/internals/modules.md. */
 
 import type { z } from 'zod'
-import type { CounterHelp } from '../util/metrics.ts'
-import type { Changes } from './cluster/changes.ts'
-import type { Fields } from './cluster/fields.ts'
+import type { Changes } from '#node/core/cluster/changes.ts'
+import type { Fields } from '#node/core/cluster/fields.ts'
+import type { AnyCommand, Command, Observer } from '#node/core/log/commands.ts'
+import type { Rpc, Topic } from '#node/core/network/messages.ts'
+import type { Combined, Events, ModuleState } from '#node/core/state/definition.ts'
+import type { CoreRows } from '#node/core/state/rows.ts'
+import type { CounterHelp } from '#node/util/metrics.ts'
 import type { Core } from './core.ts'
-import type { AnyCommand, Command, Observer } from './log/commands.ts'
-import type { Rpc, Topic } from './network/messages.ts'
-import type { Combined, Events, ModuleState } from './state/definition.ts'
-import type { CoreRows } from './state/rows.ts'
 
-export { command } from './log/commands.ts'
-export { collectEffects, effect, failed, staleRevision, succeeded } from './log/outcome.ts'
-export { query } from './log/reads.ts'
-export type { Combined, Database, Events, PersonalData, StoredEvent } from './state/definition.ts'
+export { command } from '#node/core/log/commands.ts'
+export { collectEffects, effect, failed, staleRevision, succeeded } from '#node/core/log/outcome.ts'
+export { query } from '#node/core/log/reads.ts'
+export type { Combined, Database, Events, PersonalData, StoredEvent } from '#node/core/state/definition.ts'
 
 /**
  * The services that `create` returns, by name. The core calls `start` and `stop` on each service that has

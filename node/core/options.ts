@@ -1,13 +1,13 @@
-import type { Actor } from '../util/actor.ts'
-import type { Clock, DiskSpace, Logger, PasswordHasher, Random } from '../util/clock.ts'
-import type { NodeConfig } from '../util/node-config.ts'
-import type { Trace } from '../util/trace.ts'
-import type { ClusterRows } from './cluster/members-table.ts'
-import type { FencingSigner } from './cluster/timelines/fencing.ts'
-import type { HomeLocal } from './homes/context.ts'
-import type { Limits } from './log/limits.ts'
-import type { Transport } from './network/port.ts'
-import type { Stores } from './state/databases.ts'
+import type { ClusterRows } from '#node/core/cluster/members-table.ts'
+import type { FencingSigner } from '#node/core/cluster/timelines/fencing.ts'
+import type { HomeLocal } from '#node/core/homes/context.ts'
+import type { Limits } from '#node/core/log/limits.ts'
+import type { Transport } from '#node/core/network/port.ts'
+import type { Stores } from '#node/core/state/databases.ts'
+import type { Actor } from '#node/util/actor.ts'
+import type { Clock, DiskSpace, Logger, PasswordHasher, Random } from '#node/util/clock.ts'
+import type { NodeConfig } from '#node/util/node-config.ts'
+import type { Trace } from '#node/util/trace.ts'
 
 /** The configuration and the ports that the core is built from. The simulator replaces every port. */
 export type CoreOptions = {

@@ -3,8 +3,8 @@
 import { on, once } from 'node:events'
 import { constants, getPriority, setPriority } from 'node:os'
 import { Worker, parentPort, type WorkerOptions } from 'node:worker_threads'
-import { Semaphore } from '../util/concurrency.ts'
-import { SoukError, StorageError, assert } from '../util/errors.ts'
+import { Semaphore } from '#node/util/concurrency.ts'
+import { SoukError, StorageError, assert } from '#node/util/errors.ts'
 
 /** Cloning would drop the class and the fields of an error. */
 type Reply<Value> =

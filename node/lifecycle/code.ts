@@ -1,11 +1,11 @@
 /** Loads the code that the flags name: extensions and payment gateways. */
 
-import { installExtension, type InstalledExtension } from '../../http/ops/extensions/install.ts'
-import type { GatewayFlags } from '../process/flags/gateway-flags.ts'
-import { checkExtensionGateways, listBuiltInGateways } from '../process/payment-gateways/ports.ts'
-import { loadStripeSdk } from '../process/payment-gateways/stripe.ts'
-import { loadExtensions } from '../process/runtime/extension-loader.ts'
-import type { GatewayDefinition } from '../shop/payments/gateway.ts'
+import { installExtension, type InstalledExtension } from '#http/ops/extensions/install.ts'
+import type { GatewayFlags } from '#node/process/flags/gateway-flags.ts'
+import { checkExtensionGateways, listBuiltInGateways } from '#node/process/payment-gateways/ports.ts'
+import { loadStripeSdk } from '#node/process/payment-gateways/stripe.ts'
+import { loadExtensions } from '#node/process/runtime/extension-loader.ts'
+import type { GatewayDefinition } from '#node/shop/payments/gateway.ts'
 import { featureParts } from './features.ts'
 
 /** What a node loads before it starts. `gateways` are in the order in which the checkout offers them. */

@@ -1,18 +1,18 @@
 /** Reads and validates the files that a node's flags name. */
 
 import { readFileSync } from 'node:fs'
-import { isSessionToken } from '../../http/core/auth/tokens.ts'
-import { readBackupKey } from '../process/backup/backup-key.ts'
-import { UsageError } from '../process/flags/command-line.ts'
-import type { NodeFlags } from '../process/flags/flags.ts'
-import { readOwnCertificate } from '../process/https/https.ts'
-import { createSmtpClient } from '../process/mail/smtp-client.ts'
-import { parseSmtpUrl } from '../process/mail/smtp-url.ts'
-import { listBuiltInGateways, readGatewaySecrets } from '../process/payment-gateways/ports.ts'
-import { Keyring } from '../process/secrets/keyring.ts'
-import type { SmtpClient } from '../shop/mail/port.ts'
-import type { GatewayDefinition } from '../shop/payments/gateway.ts'
-import { logLevels, type LogLevel } from '../util/log-level.ts'
+import { isSessionToken } from '#http/core/auth/tokens.ts'
+import { readBackupKey } from '#node/process/backup/backup-key.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
+import type { NodeFlags } from '#node/process/flags/flags.ts'
+import { readOwnCertificate } from '#node/process/https/https.ts'
+import { createSmtpClient } from '#node/process/mail/smtp-client.ts'
+import { parseSmtpUrl } from '#node/process/mail/smtp-url.ts'
+import { listBuiltInGateways, readGatewaySecrets } from '#node/process/payment-gateways/ports.ts'
+import { Keyring } from '#node/process/secrets/keyring.ts'
+import type { SmtpClient } from '#node/shop/mail/port.ts'
+import type { GatewayDefinition } from '#node/shop/payments/gateway.ts'
+import { logLevels, type LogLevel } from '#node/util/log-level.ts'
 
 /** Minimum length of the admin token. A shorter one could be guessed. */
 const adminTokenLengthMin = 16

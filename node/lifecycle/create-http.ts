@@ -1,8 +1,8 @@
 /** Configures the HTTP application from the flags. */
 
-import { createHttp, type HttpApp } from '../../http/app.ts'
-import type { SoukNode } from '../node.ts'
-import { readRecoveryCode } from '../process/backup/recovery-file.ts'
+import { createHttp, type HttpApp } from '#http/app.ts'
+import type { SoukNode } from '#node/node.ts'
+import { readRecoveryCode } from '#node/process/backup/recovery-file.ts'
 import type { ProcessContext } from './context.ts'
 import { features } from './features.ts'
 

@@ -1,11 +1,11 @@
 /** Responds to signals, and to errors that nothing has caught. */
 
 import { isatty } from 'node:tty'
-import { findCulprit } from '../../http/ops/extensions/scope.ts'
-import { UsageError } from '../process/flags/command-line.ts'
-import { isSoukError } from '../util/errors.ts'
-import { withValues } from '../util/message.ts'
-import type { Trouble } from '../util/troubles.ts'
+import { findCulprit } from '#http/ops/extensions/scope.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import { withValues } from '#node/util/message.ts'
+import type { Trouble } from '#node/util/troubles.ts'
 import { readReloadableConfig } from './config-files.ts'
 import type { ProcessParts } from './context.ts'
 import { type Shutdown, failUnlessFenced } from './stop.ts'

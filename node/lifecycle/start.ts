@@ -1,14 +1,14 @@
 /** Starts a node and opens its HTTP ports. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Audience } from '../../http/core/routes/audience.ts'
-import { checkBindable, type HttpServer } from '../../http/core/server/server.ts'
-import { startupWaitMaxMs } from '../core/homes/startup-barrier.ts'
-import { type DnsResolver, formatAddress, parseAddress, type Address } from '../core/network/address.ts'
-import { findListenHosts } from '../core/network/listen.ts'
-import { systemClock } from '../process/runtime/system.ts'
-import { getImageDirectory } from '../process/storage/image-directory.ts'
-import { seePage } from '../util/pages.ts'
+import type { Audience } from '#http/core/routes/audience.ts'
+import { checkBindable, type HttpServer } from '#http/core/server/server.ts'
+import { startupWaitMaxMs } from '#node/core/homes/startup-barrier.ts'
+import { type DnsResolver, formatAddress, parseAddress, type Address } from '#node/core/network/address.ts'
+import { findListenHosts } from '#node/core/network/listen.ts'
+import { systemClock } from '#node/process/runtime/system.ts'
+import { getImageDirectory } from '#node/process/storage/image-directory.ts'
+import { seePage } from '#node/util/pages.ts'
 import type { ProcessParts } from './context.ts'
 import type { Shutdown } from './stop.ts'
 

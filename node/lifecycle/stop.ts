@@ -1,8 +1,8 @@
 /** The two ways in which a node process ends: a graceful shutdown, or an exit after a failure. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { exitProcess } from '../core/thread.ts'
-import type { ProcessLog } from '../util/log-level.ts'
+import { exitProcess } from '#node/core/thread.ts'
+import type { ProcessLog } from '#node/util/log-level.ts'
 import type { ProcessParts } from './context.ts'
 
 const exitFailed = 1

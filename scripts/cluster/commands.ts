@@ -3,16 +3,10 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
-import type { ClusterClient } from '../../cli/client.ts'
-import { CliError, ConfirmationRequiredError } from '../../cli/errors.ts'
-import {
-  updateMember,
-  waitForHandOff,
-  isMember,
-  removeMember,
-  retryWhileReplicating,
-} from '../../cli/members.ts'
-import { waitUntil } from '../../cli/wait.ts'
+import type { ClusterClient } from '#cli/client.ts'
+import { CliError, ConfirmationRequiredError } from '#cli/errors.ts'
+import { updateMember, waitForHandOff, isMember, removeMember, retryWhileReplicating } from '#cli/members.ts'
+import { waitUntil } from '#cli/wait.ts'
 import {
   hasData,
   getNode,

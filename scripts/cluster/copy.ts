@@ -1,7 +1,7 @@
 /** `up --copy-of`: creates the first node of a local cluster from the backup of a shop. */
 
 import { spawnSync } from 'node:child_process'
-import { CliError } from '../../cli/errors.ts'
+import { CliError } from '#cli/errors.ts'
 import { ensureSecrets, getNode, newRecord, readRecord, withMoreNodes, writeRecord } from './directory.ts'
 import type { Options } from './options.ts'
 import { progress } from './progress.ts'

@@ -1,5 +1,5 @@
-import { tryFetch, ClusterClient, fetchClusterStatus } from '../../cli/client.ts'
-import type { ClusterView } from '../../node/ops/monitoring/status.ts'
+import { tryFetch, ClusterClient, fetchClusterStatus } from '#cli/client.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { getClusterFiles, type LocalNode } from './directory.ts'
 
 /** The timeout of a request that is repeated until it succeeds. An idle node responds in milliseconds. */

@@ -1,6 +1,6 @@
 import Database from 'better-sqlite3'
-import { getErrorCode, CliError } from '../../cli/errors.ts'
-import { waitUntil } from '../../cli/wait.ts'
+import { getErrorCode, CliError } from '#cli/errors.ts'
+import { waitUntil } from '#cli/wait.ts'
 import { getClusterFiles } from './directory.ts'
 import { progress } from './progress.ts'
 

@@ -2,9 +2,9 @@
  * Entry point of launch-cluster.sh after installation: runs one command, then prints the cluster's status.
  */
 
-import { describeError, CliError } from '../../cli/errors.ts'
-import { UsageError } from '../../node/process/flags/command-line.ts'
-import { refuseRemovedFlags } from '../../node/process/flags/removed-flags.ts'
+import { describeError, CliError } from '#cli/errors.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
+import { refuseRemovedFlags } from '#node/process/flags/removed-flags.ts'
 import { add, down, openCluster, runNodeCommand } from './commands.ts'
 import { checkFormat, getClusterFiles, readRecord, resolveDirectory } from './directory.ts'
 import { parseOptions, type Options } from './options.ts'

@@ -1,6 +1,6 @@
 import { createServer } from 'node:net'
-import { getErrorCode, CliError } from '../../cli/errors.ts'
-import { waitUntil } from '../../cli/wait.ts'
+import { getErrorCode, CliError } from '#cli/errors.ts'
+import { waitUntil } from '#cli/wait.ts'
 import { listNodes, type ClusterRecord, type LocalNode } from './directory.ts'
 import { livePid } from './process.ts'
 

@@ -5,8 +5,8 @@
 
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
-import { getErrorCode, CliError } from '../../cli/errors.ts'
-import { waitUntil } from '../../cli/wait.ts'
+import { getErrorCode, CliError } from '#cli/errors.ts'
+import { waitUntil } from '#cli/wait.ts'
 import type { LocalNode } from './directory.ts'
 
 type ProcessState =

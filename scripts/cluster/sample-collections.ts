@@ -1,6 +1,6 @@
 /** The collections and the home page of the sample shop. */
 
-import type { ClusterClient } from '../../cli/client.ts'
+import type { ClusterClient } from '#cli/client.ts'
 
 const drawing = (name: string) => ({ src: `/drawings/${name}.svg`, alt: '' })
 

@@ -1,7 +1,7 @@
 /** Tells the shop which of its contents are the sample's, so that the dashboard can flag and remove them. */
 
 import { parse } from 'csv-parse/sync'
-import type { ClusterClient } from '../../cli/client.ts'
+import type { ClusterClient } from '#cli/client.ts'
 import { sampleCollections } from './sample-collections.ts'
 import { readSampleCatalog, sampleCode, sampleName } from './sample-shop.ts'
 

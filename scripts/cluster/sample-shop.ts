@@ -3,10 +3,10 @@
 import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { ClusterClient } from '../../cli/client.ts'
-import { CliError } from '../../cli/errors.ts'
-import { importFile } from '../../cli/upload.ts'
-import { initialCurrency } from '../../node/util/currencies.ts'
+import type { ClusterClient } from '#cli/client.ts'
+import { CliError } from '#cli/errors.ts'
+import { importFile } from '#cli/upload.ts'
+import { initialCurrency } from '#node/util/currencies.ts'
 import { progress } from './progress.ts'
 
 /** An amount as the API writes it. */

@@ -1,5 +1,5 @@
-import { formatTable } from '../../cli/terminal.ts'
-import type { ClusterView } from '../../node/ops/monitoring/status.ts'
+import { formatTable } from '#cli/terminal.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type LocalNode } from './directory.ts'
 import { fetchClusterView, probeReadiness, statusTimeoutMs, type Readiness } from './http.ts'
 import { processState } from './process.ts'

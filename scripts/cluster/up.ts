@@ -1,7 +1,7 @@
-import { CliError } from '../../cli/errors.ts'
-import { waitUntil } from '../../cli/wait.ts'
-import { targetVoterCount } from '../../node/core/cluster/voters.ts'
-import type { ClusterView } from '../../node/ops/monitoring/status.ts'
+import { CliError } from '#cli/errors.ts'
+import { waitUntil } from '#cli/wait.ts'
+import { targetVoterCount } from '#node/core/cluster/voters.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { createCopy } from './copy.ts'
 import {
   checkCurrency,

@@ -51,7 +51,7 @@ copyNativePackages(program)
 mkdirSync(join(program, 'types'))
 for (const path of typings) {
   // These files have only types, and import only each other.
-  const text = readFileSync(join(root, path), 'utf8').replaceAll(/'\.[\w/.]*\/(\w+)\.ts'/g, "'./$1.js'")
+  const text = readFileSync(join(root, path), 'utf8').replaceAll(/'[.#][\w/]*\/(\w+)\.ts'/g, "'./$1.js'")
   writeFileSync(join(program, 'types', `${basename(path, '.ts')}.d.ts`), text)
 }
 console.log(program)

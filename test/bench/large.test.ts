@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { renderProgress, renderTables, type PhaseResult } from '../../bench/large/table.ts'
+import { renderProgress, renderTables, type PhaseResult } from '#bench/large/table.ts'
 
 function createResult(name: string, outcome: PhaseResult['outcome']): PhaseResult {
   const counts = { unaskedElections: 0, failedVisits: 0, failedStaffRequests: 0 }

@@ -1,10 +1,10 @@
 /** Tests the command line of `npm run bench`. */
 
 import { expect, test } from 'vitest'
-import { parseOptions } from '../../bench/options.ts'
-import { scenarios } from '../../bench/scenarios.ts'
-import { findBase, findHead } from '../../bench/trees.ts'
-import { UsageError } from '../../node/process/flags/command-line.ts'
+import { parseOptions } from '#bench/options.ts'
+import { scenarios } from '#bench/scenarios.ts'
+import { findBase, findHead } from '#bench/trees.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
 
 const parse = (line: string) => parseOptions(line.split(' ').filter((word) => word !== ''))
 

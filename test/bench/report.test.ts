@@ -3,11 +3,11 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { evaluate, renderTable, replaceTable } from '../../bench/report.ts'
-import type { Figure } from '../../bench/scenario.ts'
-import { scenarios } from '../../bench/scenarios.ts'
-import { median, quantile } from '../../bench/statistics.ts'
-import { root } from '../repository/sources.ts'
+import { evaluate, renderTable, replaceTable } from '#bench/report.ts'
+import type { Figure } from '#bench/scenario.ts'
+import { scenarios } from '#bench/scenarios.ts'
+import { median, quantile } from '#bench/statistics.ts'
+import { root } from '#test/repository/sources.ts'
 
 const speed: Figure = { name: 'speed', unit: '/s', ratio: { min: 0.8 }, ratioToFixedBase: { min: 1.7 } }
 const cost: Figure = { name: 'cost', unit: 'ms', ratio: { max: 1.25 } }

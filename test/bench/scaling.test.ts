@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { replaceTable } from '../../bench/report.ts'
-import { renderScaling } from '../../bench/scaleout/document.ts'
-import { root } from '../repository/sources.ts'
+import { replaceTable } from '#bench/report.ts'
+import { renderScaling } from '#bench/scaleout/document.ts'
+import { root } from '#test/repository/sources.ts'
 
 const sample = {
   cost3: 1,

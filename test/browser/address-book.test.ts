@@ -1,7 +1,7 @@
 /** The address book's form follows the chosen country, with and without JavaScript. */
 
 import { describe, expect, test } from 'vitest'
-import { needs } from '../harness/requirements.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { chromium, fillIn } from './browser.ts'
 import { importSample, visitedShop } from './visited-shop.ts'
 

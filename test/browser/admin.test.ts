@@ -4,9 +4,9 @@
 
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
-import { asAdmin, fetchFrom, shirt, stock } from '../fixtures/shop.ts'
-import { needs } from '../harness/requirements.ts'
-import { placeGuestOrder } from '../http/admin-client.ts'
+import { asAdmin, fetchFrom, shirt, stock } from '#test/fixtures/shop.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { placeGuestOrder } from '#test/http/admin-client.ts'
 import { chromium } from './browser.ts'
 import { logInToAdmin, visitedShop, type Visit } from './visited-shop.ts'
 

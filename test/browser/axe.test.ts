@@ -6,11 +6,11 @@
  */
 
 import { describe, expect, test } from 'vitest'
-import { connectPayPal } from '../fixtures/paypal/connection.ts'
-import { asAdmin, fetchFrom, stock, type TestNode } from '../fixtures/shop.ts'
-import { ada } from '../fixtures/shopper.ts'
-import { needs } from '../harness/requirements.ts'
-import { publishTheme } from '../http/shop/theme/client.ts'
+import { connectPayPal } from '#test/fixtures/paypal/connection.ts'
+import { asAdmin, fetchFrom, stock, type TestNode } from '#test/fixtures/shop.ts'
+import { ada } from '#test/fixtures/shopper.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { publishTheme } from '#test/http/shop/theme/client.ts'
 import { findingsInBothModes } from './axe.ts'
 import { chromium, fillIn } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'

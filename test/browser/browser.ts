@@ -4,7 +4,7 @@
 
 import { existsSync } from 'node:fs'
 import { chromium as launcher, type Browser, type BrowserContextOptions, type Page } from 'playwright-core'
-import { findProgram, installCommand, type Requirement } from '../harness/requirements.ts'
+import { findProgram, installCommand, type Requirement } from '#test/harness/requirements.ts'
 import { startSlowNetwork } from './slow-network.ts'
 
 /** The path of the browser. */

@@ -5,8 +5,8 @@
 
 import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
-import { ada } from '../fixtures/shopper.ts'
-import { needs } from '../harness/requirements.ts'
+import { ada } from '#test/fixtures/shopper.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { chromium, fillIn } from './browser.ts'
 import { importSample, visitedShop } from './visited-shop.ts'
 

@@ -1,8 +1,8 @@
 /** Filters, cards and the product page in a real browser. */
 
 import { describe, expect, test } from 'vitest'
-import { asAdmin, fetchFrom, type TestNode } from '../fixtures/shop.ts'
-import { needs } from '../harness/requirements.ts'
+import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { findings } from './axe.ts'
 import { chromium } from './browser.ts'
 import { visitedShop } from './visited-shop.ts'

@@ -3,9 +3,9 @@
 import type { BrowserContextOptions } from 'playwright-core'
 import sharp from 'sharp'
 import { describe, expect, test } from 'vitest'
-import { asAdmin, fetchFrom, type TestNode } from '../fixtures/shop.ts'
-import { needs } from '../harness/requirements.ts'
-import { put } from '../http/shop/collections/client.ts'
+import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { put } from '#test/http/shop/collections/client.ts'
 import { chromium } from './browser.ts'
 import { visitedShop } from './visited-shop.ts'
 

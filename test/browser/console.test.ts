@@ -1,8 +1,8 @@
 /** The console in a real browser at one node's own URL, while that node fails. */
 
 import { expect, test } from 'vitest'
-import { withCluster } from '../fixtures/real-cluster.ts'
-import { needs } from '../harness/requirements.ts'
+import { withCluster } from '#test/fixtures/real-cluster.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { chromium, launchBrowser, openShop } from './browser.ts'
 
 const timeLimitMs = 180_000

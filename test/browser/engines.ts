@@ -1,8 +1,8 @@
 /** The browser engines besides Chromium, and the steps of a visit in them. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../fixtures/real-cluster.ts'
-import { findProgram, installCommand, linux, program } from '../harness/requirements.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { findProgram, installCommand, linux, program } from '#test/harness/requirements.ts'
 import { launchFirefox, launchWebKit, type Tab } from './webdriver.ts'
 
 const readTimeoutMs = 3_000

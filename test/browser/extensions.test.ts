@@ -1,15 +1,15 @@
 /** The fields and the quote hook of extensions, with the storefront's scripts. */
 
 import { expect, onTestFinished, test } from 'vitest'
-import gift from '../../examples/extensions/gift.ts'
-import reviews from '../../examples/extensions/reviews.ts'
-import { configure } from '../fixtures/checkout.ts'
-import { install, installExport } from '../fixtures/extensions.ts'
-import { listenLocally } from '../fixtures/listen.ts'
-import { shirt, stockedShop } from '../fixtures/shop.ts'
-import { ada } from '../fixtures/shopper.ts'
-import { needs } from '../harness/requirements.ts'
-import { callAdmin } from '../http/ops/extensions/buyer.ts'
+import gift from '#examples/extensions/gift.ts'
+import reviews from '#examples/extensions/reviews.ts'
+import { configure } from '#test/fixtures/checkout.ts'
+import { install, installExport } from '#test/fixtures/extensions.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
+import { shirt, stockedShop } from '#test/fixtures/shop.ts'
+import { ada } from '#test/fixtures/shopper.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { callAdmin } from '#test/http/ops/extensions/buyer.ts'
 import { chromium, launchBrowser } from './browser.ts'
 
 test(

@@ -2,10 +2,10 @@
 
 import sharp from 'sharp'
 import { describe, expect, test } from 'vitest'
-import { brandSetting } from '../../node/shop/theme/settings.ts'
-import { createBrowserOnlyContents, isRed, redContents, toSvg } from '../fixtures/logos.ts'
-import { stock } from '../fixtures/shop.ts'
-import { needs } from '../harness/requirements.ts'
+import { brandSetting } from '#node/shop/theme/settings.ts'
+import { createBrowserOnlyContents, isRed, redContents, toSvg } from '#test/fixtures/logos.ts'
+import { stock } from '#test/fixtures/shop.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { chromium } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
 

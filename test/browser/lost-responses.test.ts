@@ -8,9 +8,9 @@
 
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { prepareCluster, until } from '../fixtures/real-cluster.ts'
-import { ada } from '../fixtures/shopper.ts'
-import { needs } from '../harness/requirements.ts'
+import { prepareCluster, until } from '#test/fixtures/real-cluster.ts'
+import { ada } from '#test/fixtures/shopper.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { chromium, fillIn, launchBrowser, newPage, openShop } from './browser.ts'
 import { LossyProxy } from './lossy-proxy.ts'
 

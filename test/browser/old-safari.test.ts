@@ -5,11 +5,11 @@
 
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { configure } from '../fixtures/checkout.ts'
-import { adminToken, stockedShop } from '../fixtures/shop.ts'
-import { ada } from '../fixtures/shopper.ts'
-import { needs } from '../harness/requirements.ts'
-import { listLackingApis } from '../repository/compat.ts'
+import { configure } from '#test/fixtures/checkout.ts'
+import { adminToken, stockedShop } from '#test/fixtures/shop.ts'
+import { ada } from '#test/fixtures/shopper.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { listLackingApis } from '#test/repository/compat.ts'
 import { chromium, fillIn, launchBrowser, newPage } from './browser.ts'
 import { startProxy } from './rewriting-proxy.ts'
 

@@ -1,11 +1,11 @@
 /** What a real browser makes of a link's redirect, and of the policy of private pages. */
 
 import { describe, expect, test } from 'vitest'
-import { OrderLinks } from '../../http/shop/orders/order-links.ts'
-import type { OrderId } from '../../node/util/ids.ts'
-import { signer, stock } from '../fixtures/shop.ts'
-import { needs } from '../harness/requirements.ts'
-import { placeGuestOrder } from '../http/admin-client.ts'
+import { OrderLinks } from '#http/shop/orders/order-links.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { signer, stock } from '#test/fixtures/shop.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { placeGuestOrder } from '#test/http/admin-client.ts'
 import { chromium } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
 

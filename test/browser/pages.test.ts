@@ -6,9 +6,9 @@
 import { join } from 'node:path'
 import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
-import { asAdmin, fetchFrom } from '../fixtures/shop.ts'
-import { ada } from '../fixtures/shopper.ts'
-import { needs } from '../harness/requirements.ts'
+import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
+import { ada } from '#test/fixtures/shopper.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { chromium, fillIn } from './browser.ts'
 import { logInToAdmin, importSample, sampleCatalog, visitedShop } from './visited-shop.ts'
 

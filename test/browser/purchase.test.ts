@@ -5,10 +5,10 @@
 
 import type { Browser, Page } from 'playwright-core'
 import { expect, test } from 'vitest'
-import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
-import { ada } from '../fixtures/shopper.ts'
-import { needs } from '../harness/requirements.ts'
-import { allAlive, waitForPrimary } from '../processes/cluster-state.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { ada } from '#test/fixtures/shopper.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { allAlive, waitForPrimary } from '#test/processes/cluster-state.ts'
 import { chromium, fillIn, launchBrowser, openShop } from './browser.ts'
 
 const kills = Number(process.env['SOUK_KILLS'] ?? 5)

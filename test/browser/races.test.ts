@@ -5,8 +5,8 @@
 
 import type { Page, Route } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
-import { asAdmin, fetchFrom } from '../fixtures/shop.ts'
-import { needs } from '../harness/requirements.ts'
+import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { chromium } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
 

@@ -1,9 +1,9 @@
 /** The refund page in a real browser. */
 
 import { describe, expect, test } from 'vitest'
-import { asAdmin, fetchFrom, stock } from '../fixtures/shop.ts'
-import { needs } from '../harness/requirements.ts'
-import { placeGuestOrder } from '../http/admin-client.ts'
+import { asAdmin, fetchFrom, stock } from '#test/fixtures/shop.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { placeGuestOrder } from '#test/http/admin-client.ts'
 import { findings } from './axe.ts'
 import { chromium } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'

@@ -4,8 +4,8 @@ import { once } from 'node:events'
 import { createServer, request, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
-import { listenLocally } from '../fixtures/listen.ts'
-import type { TestNode } from '../fixtures/shop.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
+import type { TestNode } from '#test/fixtures/shop.ts'
 
 type Changes = {
   /** Runs on every page, before the page's own scripts. */

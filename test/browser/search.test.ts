@@ -3,8 +3,8 @@
  */
 
 import { describe, expect, test } from 'vitest'
-import { asAdmin, fetchFrom } from '../fixtures/shop.ts'
-import { needs } from '../harness/requirements.ts'
+import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { chromium } from './browser.ts'
 import { importSample, visitedShop } from './visited-shop.ts'
 

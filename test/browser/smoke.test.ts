@@ -4,9 +4,9 @@
 /** Smoke test: one purchase in a real browser against a real node, as after the README's first command. */
 
 import { expect, onTestFinished, test } from 'vitest'
-import { withCluster } from '../fixtures/real-cluster.ts'
-import { ada } from '../fixtures/shopper.ts'
-import { needs } from '../harness/requirements.ts'
+import { withCluster } from '#test/fixtures/real-cluster.ts'
+import { ada } from '#test/fixtures/shopper.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { chromium, fillIn, launchBrowser, openShop } from './browser.ts'
 
 test('a shopper finds a product and orders it', needs(chromium), async () => {

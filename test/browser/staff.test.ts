@@ -2,8 +2,8 @@
 
 import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
-import { adminToken } from '../fixtures/shop.ts'
-import { password } from '../http/staff.ts'
+import { adminToken } from '#test/fixtures/shop.ts'
+import { password } from '#test/http/staff.ts'
 import { visitedShop } from './visited-shop.ts'
 
 async function addAuthenticator(page: Page): Promise<void> {

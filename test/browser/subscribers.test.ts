@@ -1,8 +1,8 @@
 /** A merchant imports a campaign service's file. */
 
 import { describe, expect, test } from 'vitest'
-import { stock } from '../fixtures/shop.ts'
-import { needs } from '../harness/requirements.ts'
+import { stock } from '#test/fixtures/shop.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { chromium } from './browser.ts'
 import { follow, inspect } from './merchant.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { afterAll, beforeAll, onTestFinished } from 'vitest'
-import { listenLocally } from '../fixtures/listen.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
 import {
   adminToken,
   asAdmin,
@@ -11,8 +11,8 @@ import {
   type TestNode,
   type TestShop,
   type ShopOptions,
-} from '../fixtures/shop.ts'
-import { root } from '../repository/sources.ts'
+} from '#test/fixtures/shop.ts'
+import { root } from '#test/repository/sources.ts'
 import { launchBrowser, newPage } from './browser.ts'
 
 export const sampleCatalog = join(root, 'scripts/sample-catalog.csv')

@@ -9,8 +9,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { claimBasePort } from '../fixtures/ports.ts'
-import { until } from '../fixtures/real-cluster.ts'
+import { claimBasePort } from '#test/fixtures/ports.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 
 /** A browser with one tab. It accepts any certificate. No method waits for a page: use `waitFor`. */
 export type Tab = {

@@ -3,7 +3,7 @@
  * the nodes' states and the final state. It is the checkers' only input.
  */
 
-import type { TimelineRecord } from '../sim/checkers/timelines.ts'
+import type { TimelineRecord } from '#test/sim/checkers/timelines.ts'
 import type { AbilityName } from './harness/abilities.ts'
 import type { MailRecord, PaymentRecord } from './provider-records.ts'
 

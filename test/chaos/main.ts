@@ -2,7 +2,7 @@
 
 import { readFileSync, rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { buildBundle } from '../fixtures/bundle.ts'
+import { buildBundle } from '#test/fixtures/bundle.ts'
 import { checkHistory } from './checkers/all.ts'
 import { abilityNames } from './harness/abilities.ts'
 import { parseHistory } from './history.ts'

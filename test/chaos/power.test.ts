@@ -3,8 +3,8 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { needs } from '../harness/requirements.ts'
-import { seed } from '../harness/settings.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { seed } from '#test/harness/settings.ts'
 import { explainUnavailable, probeAbilities, type AbilityName } from './harness/abilities.ts'
 import { runChaos } from './run.ts'
 

@@ -8,15 +8,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { ClusterClient } from '../../cli/client.ts'
-import type { CommandResult } from '../../cli/command.ts'
-import { loadCommand, loadCommands } from '../../cli/commands.ts'
-import { CliError } from '../../cli/errors.ts'
-import { saveFile } from '../../cli/files.ts'
-import { slowPollIntervalMs } from '../../cli/wait.ts'
-import { parseCommandLine } from '../../node/process/flags/command-line.ts'
-import { processHeap } from '../../node/process/runtime/idle-gc.ts'
-import { listenLocally } from '../fixtures/listen.ts'
+import { ClusterClient } from '#cli/client.ts'
+import type { CommandResult } from '#cli/command.ts'
+import { loadCommand, loadCommands } from '#cli/commands.ts'
+import { CliError } from '#cli/errors.ts'
+import { saveFile } from '#cli/files.ts'
+import { slowPollIntervalMs } from '#cli/wait.ts'
+import { parseCommandLine } from '#node/process/flags/command-line.ts'
+import { processHeap } from '#node/process/runtime/idle-gc.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
 import {
   adminToken,
   asAdmin,
@@ -25,11 +25,11 @@ import {
   startShop,
   stock,
   type TestShop,
-} from '../fixtures/shop.ts'
-import { waitTimeoutMs } from '../fixtures/simulated-cluster.ts'
-import { souk as program } from '../fixtures/souk.ts'
-import { replace, variant } from '../fixtures/stores.ts'
-import { shortenPauses } from '../fixtures/timers.ts'
+} from '#test/fixtures/shop.ts'
+import { waitTimeoutMs } from '#test/fixtures/simulated-cluster.ts'
+import { souk as program } from '#test/fixtures/souk.ts'
+import { replace, variant } from '#test/fixtures/stores.ts'
+import { shortenPauses } from '#test/fixtures/timers.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'souk-commands-'))
 const file = (name: string): string => join(directory, name)

@@ -1,8 +1,8 @@
 /** The names that `souk init` adds to a domain. */
 
 import { expect, test } from 'vitest'
-import { findOtherNames } from '../../cli/host/init.ts'
-import { parseFlags } from '../../node/process/flags/flags.ts'
+import { findOtherNames } from '#cli/host/init.ts'
+import { parseFlags } from '#node/process/flags/flags.ts'
 
 const needed = [
   '--name=n1',

@@ -2,8 +2,8 @@ import { chownSync, mkdirSync, mkdtempDisposableSync, statSync, symlinkSync, wri
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { inheritOwner } from '../../cli/host/ownership.ts'
-import { needs } from '../harness/requirements.ts'
+import { inheritOwner } from '#cli/host/ownership.ts'
+import { needs } from '#test/harness/requirements.ts'
 
 const root = { name: 'root', isMet: process.getuid?.() === 0, remedy: null }
 

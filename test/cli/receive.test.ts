@@ -4,10 +4,10 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { expect, test } from 'vitest'
-import { Host } from '../../cli/host/host.ts'
-import type { Machine } from '../../cli/host/machine.ts'
-import { receiveChange } from '../../cli/host/receive.ts'
-import { temporaryDirectory } from '../fixtures/stores.ts'
+import { Host } from '#cli/host/host.ts'
+import type { Machine } from '#cli/host/machine.ts'
+import { receiveChange } from '#cli/host/receive.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const change = { id: 'a'.repeat(32), changes: {}, isUndo: true, skipChecks: [], yes: true }
 

@@ -5,10 +5,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { ClusterClient } from '../../cli/client.ts'
-import { restartNode } from '../../cli/restart.ts'
-import { startServer } from '../fixtures/local-server.ts'
-import { temporaryDirectory } from '../fixtures/stores.ts'
+import { ClusterClient } from '#cli/client.ts'
+import { restartNode } from '#cli/restart.ts'
+import { startServer } from '#test/fixtures/local-server.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 type Fakes = { restart?: string; invocation?: string; readyStatus?: number; leaseStatus?: number }
 

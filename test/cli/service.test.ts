@@ -1,9 +1,9 @@
 /** Tests how `souk configure` learns whether the node took orders before a change. */
 
 import { expect, test } from 'vitest'
-import type { Host } from '../../cli/host/host.ts'
-import { fetchStatusAfterStart } from '../../cli/host/service.ts'
-import { startServer } from '../fixtures/local-server.ts'
+import type { Host } from '#cli/host/host.ts'
+import { fetchStatusAfterStart } from '#cli/host/service.ts'
+import { startServer } from '#test/fixtures/local-server.ts'
 
 /** Returns a host whose node reports twice that orders are waiting, and from then on that it is healthy. */
 async function createHost(uptimeMs: number): Promise<Host> {

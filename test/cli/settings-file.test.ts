@@ -1,8 +1,8 @@
 /** Edits of /etc/souk/souk.env. */
 
 import { expect, test } from 'vitest'
-import { toChanges } from '../../cli/host/host.ts'
-import { editSettings, parseSettings } from '../../cli/host/settings-file.ts'
+import { toChanges } from '#cli/host/host.ts'
+import { editSettings, parseSettings } from '#cli/host/settings-file.ts'
 
 test('an edit keeps the operator’s comments and variables', () => {
   const text = '# Ask Ada.\nTZ=UTC\nSOUK_ZONE="north"\n SOUK_EXPECT = 1\nSOUK_HTTP=a:1\n'

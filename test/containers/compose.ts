@@ -1,9 +1,9 @@
 /** Starts compose.yaml with Docker Compose, and buys while each node is killed. */
 
 import assert from 'node:assert/strict'
-import { until } from '../fixtures/real-cluster.ts'
-import { sh } from '../production/shell.ts'
-import { orderDuring } from '../production/shoppers.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { sh } from '#test/production/shell.ts'
+import { orderDuring } from '#test/production/shoppers.ts'
 import {
   checkOrders,
   fetchStatusCode,

@@ -1,8 +1,8 @@
 /** `npm run test:containers`: runs compose.yaml and the Kubernetes manifests under podman. See README.md. */
 
 import { test } from 'node:test'
-import { until } from '../fixtures/real-cluster.ts'
-import { sh, startDaemon } from '../production/shell.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { sh, startDaemon } from '#test/production/shell.ts'
 import { testCompose } from './compose.ts'
 import { testKubernetes } from './kubernetes.ts'
 import { publicAddress } from './shop.ts'

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { until } from '../fixtures/real-cluster.ts'
-import { directory, sh, startDaemon } from '../production/shell.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { directory, sh, startDaemon } from '#test/production/shell.ts'
 import { publicAddress } from './shop.ts'
 
 type Volume = {

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { until } from '../fixtures/real-cluster.ts'
-import { sh } from '../production/shell.ts'
-import { confirmedAtMs } from '../production/shoppers.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { sh } from '#test/production/shell.ts'
+import { confirmedAtMs } from '#test/production/shoppers.ts'
 
 /** The checkout's directory. */
 export const root = join(import.meta.dirname, '../..')

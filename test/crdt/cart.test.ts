@@ -2,12 +2,12 @@
 
 import { strict as assert } from 'node:assert'
 import { describe, test } from 'vitest'
-import { CartDocument, requestKey, writerId } from '../../crdt/cart.ts'
-import { decodeFrame, encodeFrame } from '../../crdt/encoding.ts'
-import type { CartEdit, OrderIntent } from '../../crdt/types.ts'
-import { checkUpdate } from '../../crdt/updates.ts'
-import { isSoukError, type ErrorCode } from '../../node/util/errors.ts'
-import type { OrderId, VariantId, Tag, UserId } from '../../node/util/ids.ts'
+import { CartDocument, requestKey, writerId } from '#crdt/cart.ts'
+import { decodeFrame, encodeFrame } from '#crdt/encoding.ts'
+import type { CartEdit, OrderIntent } from '#crdt/types.ts'
+import { checkUpdate } from '#crdt/updates.ts'
+import { isSoukError, type ErrorCode } from '#node/util/errors.ts'
+import type { OrderId, VariantId, Tag, UserId } from '#node/util/ids.ts'
 
 const user = `a${'4'.repeat(32)}` as UserId
 const guest = `g1-${'4'.repeat(24)}` as UserId

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import { test } from 'vitest'
-import { cases } from '../harness/settings.ts'
+import { cases } from '#test/harness/settings.ts'
 import { CartSimulation } from './replicas.ts'
 import { stepKinds, type Step } from './steps.ts'
 

@@ -3,11 +3,11 @@
 import { strict as assert } from 'node:assert'
 import { test } from 'vitest'
 import * as Y from 'yjs'
-import { CartDocument, cartDocumentSizeBytesMax } from '../../crdt/cart.ts'
-import { decodeFrame, encodeFrame, type Frame } from '../../crdt/encoding.ts'
-import { isSoukError } from '../../node/util/errors.ts'
-import type { UserId } from '../../node/util/ids.ts'
-import { cases, seed } from '../harness/settings.ts'
+import { CartDocument, cartDocumentSizeBytesMax } from '#crdt/cart.ts'
+import { decodeFrame, encodeFrame, type Frame } from '#crdt/encoding.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import type { UserId } from '#node/util/ids.ts'
+import { cases, seed } from '#test/harness/settings.ts'
 import { decodeFrames, generator, mutate, sampleCart } from './malformed.ts'
 
 const updates = cases(100_000)

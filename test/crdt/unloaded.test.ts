@@ -1,11 +1,11 @@
 /** A replica stores a new cart without loading it, if `computeHashAfterEdit` vouches for its full state. */
 
 import { expect, test } from 'vitest'
-import { CartDocument, computeHashAfterEdit } from '../../crdt/cart.ts'
-import { decodeFrame, encodeFrame } from '../../crdt/encoding.ts'
-import { isSoukError } from '../../node/util/errors.ts'
-import type { UserId, VariantId } from '../../node/util/ids.ts'
-import { cases, seed } from '../harness/settings.ts'
+import { CartDocument, computeHashAfterEdit } from '#crdt/cart.ts'
+import { decodeFrame, encodeFrame } from '#crdt/encoding.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import type { UserId, VariantId } from '#node/util/ids.ts'
+import { cases, seed } from '#test/harness/settings.ts'
 import { generator, mutate, sampleCart } from './malformed.ts'
 
 function createCart() {

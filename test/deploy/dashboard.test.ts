@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { fetchFrom, guest, stockedShop } from '../fixtures/shop.ts'
-import { root } from '../repository/sources.ts'
-import { SimBucket } from '../sim/machines/bucket.ts'
+import { fetchFrom, guest, stockedShop } from '#test/fixtures/shop.ts'
+import { root } from '#test/repository/sources.ts'
+import { SimBucket } from '#test/sim/machines/bucket.ts'
 import { isTrue, select, parseSelectors, parseSeries, type Series } from './prometheus.ts'
 
 type Panel = {

@@ -6,9 +6,9 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { findBase } from '../../bench/trees.ts'
-import type { Requirement } from '../harness/requirements.ts'
-import { root } from '../repository/sources.ts'
+import { findBase } from '#bench/trees.ts'
+import type { Requirement } from '#test/harness/requirements.ts'
+import { root } from '#test/repository/sources.ts'
 
 /** A release, and the commit that it was made from. */
 export type Release = { readonly version: string; readonly commit: string }

@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest'
-import { application } from '../../node/lifecycle/modules.ts'
+import { application } from '#node/lifecycle/modules.ts'
 import {
   TestStateMachine,
   intent,
@@ -17,7 +17,7 @@ import {
   user,
   type CommandBody,
   settingWrite,
-} from '../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 const address = {
   name: 'Ada',

@@ -5,7 +5,7 @@ import { existsSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestProject } from 'vitest/node'
-import { buildBundle } from '../fixtures/bundle.ts'
+import { buildBundle } from '#test/fixtures/bundle.ts'
 
 /** Each run builds its own bundle, so it is never stale, and runs can overlap. */
 const bundle = join(tmpdir(), `souk-bundle-${randomUUID()}`)

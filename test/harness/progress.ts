@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, lstatSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import type { Reporter, TestModule, TestSpecification, Vitest } from 'vitest/node'
-import { repositoryFiles } from '../repository/sources.ts'
+import { repositoryFiles } from '#test/repository/sources.ts'
 
 /** The content of the progress file. `key` identifies the tree and the settings of the runs. */
 type Saved = { readonly key: string; readonly passed: readonly string[] }

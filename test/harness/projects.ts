@@ -2,7 +2,7 @@
 
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { root } from '../repository/sources.ts'
+import { root } from '#test/repository/sources.ts'
 import { findShardOfFile, tiers, type Selection, type Tier } from './tiers.ts'
 
 /** A Vitest project: test files that share their settings for isolation and concurrency. */

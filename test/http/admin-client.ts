@@ -1,4 +1,4 @@
-import { adminToken, fetchFrom, guest, type TestResponse, type TestNode } from '../fixtures/shop.ts'
+import { adminToken, fetchFrom, guest, type TestResponse, type TestNode } from '#test/fixtures/shop.ts'
 
 const type = 'application/x-www-form-urlencoded'
 type Fields = { readonly [name: string]: string }

@@ -1,8 +1,8 @@
 /** Admin forms drop neither what the API stored nor what staff typed. */
 
 import { expect, test } from 'vitest'
-import { application } from '../../node/lifecycle/modules.ts'
-import { asAdmin, fetchFrom, startShop } from '../fixtures/shop.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from './admin-client.ts'
 
 const longAgo = '1970-01-01T00:00:00.000Z'

@@ -1,9 +1,9 @@
 /** The pages of a shop without its optional features. */
 
 import { expect, test } from 'vitest'
-import { essentialFeatures } from '../../http/features.ts'
-import { defineShop } from '../../node/modules.ts'
-import { fetchFrom, stockedShop } from '../fixtures/shop.ts'
+import { essentialFeatures } from '#http/features.ts'
+import { defineShop } from '#node/modules.ts'
+import { fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 import { AdminClient, placeGuestOrder } from './admin-client.ts'
 
 /** Returns the local URLs to which a page links or sends a form, without their fragments. */

@@ -4,8 +4,8 @@
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { adminToken, fetchFrom, guest, stockedShop, type TestNode } from '../fixtures/shop.ts'
-import { cases } from '../harness/settings.ts'
+import { adminToken, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { cases } from '#test/harness/settings.ts'
 
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS']
 const segment = fc.oneof(

@@ -1,7 +1,7 @@
 /** Amounts in a currency for which ISO 4217 has two digits, and the runtime's `Intl` has none. */
 
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, guest, startShop } from '../fixtures/shop.ts'
+import { asAdmin, fetchFrom, guest, startShop } from '#test/fixtures/shop.ts'
 
 const price = { amount: 499_050, currency: 'PKR', digits: 2 }
 

@@ -1,7 +1,7 @@
 /** People who log in to the admin, and their passkeys. */
 
 import { createHash, generateKeyPairSync, randomBytes, sign } from 'node:crypto'
-import { asAdmin, fetchFrom, type TestNode, type TestResponse } from '../fixtures/shop.ts'
+import { asAdmin, fetchFrom, type TestNode, type TestResponse } from '#test/fixtures/shop.ts'
 import { AdminClient } from './admin-client.ts'
 
 export const password = 'correct horse battery'

@@ -1,10 +1,10 @@
 /** Dates follow the shop's time zone, and never that of the process. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { resolvePeriod } from '../../http/core/ui/i18n/days.ts'
-import { groupByDay } from '../../http/shop/dashboard/days.ts'
-import { buyLamps, configure } from '../fixtures/invoices.ts'
-import { asAdmin, fetchFrom, stock, startShop } from '../fixtures/shop.ts'
+import { resolvePeriod } from '#http/core/ui/i18n/days.ts'
+import { groupByDay } from '#http/shop/dashboard/days.ts'
+import { buyLamps, configure } from '#test/fixtures/invoices.ts'
+import { asAdmin, fetchFrom, stock, startShop } from '#test/fixtures/shop.ts'
 import { AdminClient } from './admin-client.ts'
 
 test('every node shows, filters and exports by the shop’s time zone, and follows a change', async () => {

@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest'
-import { listenLocally } from '../fixtures/listen.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -13,7 +13,7 @@ import {
   stockedShop,
   type TestRequest,
   type TestNode,
-} from '../fixtures/shop.ts'
+} from '#test/fixtures/shop.ts'
 import { placeGuestOrder } from './admin-client.ts'
 
 type Operation = {

@@ -1,17 +1,17 @@
 /** A shop that has no optional module and no optional feature. */
 
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { essentialFeatures } from '../../http/features.ts'
-import { openStores } from '../../node/core/state/databases.ts'
-import { defineShop } from '../../node/modules.ts'
-import { toProductId } from '../../node/shop/records/product-ids.ts'
-import { subscribersModule } from '../../node/shop/subscribers/module.ts'
-import type { Handle, OrderId } from '../../node/util/ids.ts'
-import { restoredCluster, takeBackup } from '../fixtures/backups.ts'
-import { adminToken, createTestNode, fetchFrom, stockedShop, type TestNode } from '../fixtures/shop.ts'
-import { stockedCluster } from '../fixtures/simulated-cluster.ts'
-import { options } from '../fixtures/stores.ts'
-import { placeGuestOrder } from '../http/admin-client.ts'
+import { essentialFeatures } from '#http/features.ts'
+import { openStores } from '#node/core/state/databases.ts'
+import { defineShop } from '#node/modules.ts'
+import { toProductId } from '#node/shop/records/product-ids.ts'
+import { subscribersModule } from '#node/shop/subscribers/module.ts'
+import type { Handle, OrderId } from '#node/util/ids.ts'
+import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
+import { adminToken, createTestNode, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { options } from '#test/fixtures/stores.ts'
+import { placeGuestOrder } from '#test/http/admin-client.ts'
 
 const application = defineShop([])
 const http = { features: essentialFeatures }

@@ -7,11 +7,11 @@
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { startServer } from '../fixtures/local-server.ts'
-import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
-import { TestSmtpServer } from '../fixtures/smtp-server.ts'
-import { souk } from '../fixtures/souk.ts'
-import { temporaryDirectory } from '../fixtures/stores.ts'
+import { startServer } from '#test/fixtures/local-server.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { TestSmtpServer } from '#test/fixtures/smtp-server.ts'
+import { souk } from '#test/fixtures/souk.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 import { waitForFullBackup } from './losses/backed-up-shop.ts'
 
 const patienceMs = 60_000

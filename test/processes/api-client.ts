@@ -3,7 +3,7 @@
 import assert, { AssertionError } from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { TestCluster } from '../fixtures/real-cluster.ts'
+import type { TestCluster } from '#test/fixtures/real-cluster.ts'
 
 /** A parsed JSON object. */
 type Json = { readonly [name: string]: unknown }

@@ -3,8 +3,8 @@
 /** The HTTP API of a real three-node cluster behaves the same at every node. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { ClusterView } from '../../node/ops/monitoring/status.ts'
-import { prepareCluster, until, type ClusterInfo } from '../fixtures/real-cluster.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
+import { prepareCluster, until, type ClusterInfo } from '#test/fixtures/real-cluster.ts'
 import { ApiClient, outcome, type ApiResponse } from './api-client.ts'
 import { waitForPrimary, waitForConvergence, fetchStatuses, voterNames } from './cluster-state.ts'
 

@@ -1,7 +1,7 @@
 /** Keeps shoppers busy at a cluster of three nodes. */
 
-import { type TestCluster } from '../fixtures/real-cluster.ts'
-import { WebClient } from '../fixtures/web-client.ts'
+import { type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { WebClient } from '#test/fixtures/web-client.ts'
 import { BusyShopper, shopWhile } from './busy-shopper.ts'
 
 /** The names of the nodes. */

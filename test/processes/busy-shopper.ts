@@ -7,8 +7,8 @@ import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { inspect } from 'node:util'
-import type { WebClient } from '../fixtures/web-client.ts'
-import { seededRandom, type SeededRandom } from '../sim/machines/random.ts'
+import type { WebClient } from '#test/fixtures/web-client.ts'
+import { seededRandom, type SeededRandom } from '#test/sim/machines/random.ts'
 
 /** The SKUs that test shoppers buy. */
 export const sampleSkus = ['LAMP', 'RUG', 'TRAY'] as const

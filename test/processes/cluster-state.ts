@@ -1,7 +1,7 @@
 /** Helpers that read and wait for the state of a test cluster. */
 
-import type { ClusterView } from '../../node/ops/monitoring/status.ts'
-import { until, type TestCluster } from '../fixtures/real-cluster.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
+import { until, type TestCluster } from '#test/fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
 import { sampleSkus } from './busy-shopper.ts'
 import type { OrderBody } from './shopper.ts'

@@ -12,9 +12,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
-import { soukCommand } from '../fixtures/bundle.ts'
-import { claimBasePort } from '../fixtures/ports.ts'
-import { until } from '../fixtures/real-cluster.ts'
+import { soukCommand } from '#test/fixtures/bundle.ts'
+import { claimBasePort } from '#test/fixtures/ports.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 
 const adminToken = 'an-administrator-token'
 /** Enough for the databases of a new cluster, but not for many products. */

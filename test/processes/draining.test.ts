@@ -1,9 +1,9 @@
 /** A home server is drained and rebalanced while shoppers keep shopping (guarantee P5). */
 
 import { expect, test } from 'vitest'
-import { shouldStartRebalancing, type Load } from '../../node/core/homes/placement.ts'
-import type { MemberStatus } from '../../node/ops/monitoring/status.ts'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
+import { shouldStartRebalancing, type Load } from '#node/core/homes/placement.ts'
+import type { MemberStatus } from '#node/ops/monitoring/status.ts'
+import { until, withCluster } from '#test/fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
 import { createClients, nodes, whileShopping } from './busy-cluster.ts'
 import { BusyShopper } from './busy-shopper.ts'

@@ -3,11 +3,11 @@
 import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { prepareCluster, until } from '../fixtures/real-cluster.ts'
-import { TestSmtpServer } from '../fixtures/smtp-server.ts'
-import { souk } from '../fixtures/souk.ts'
-import { temporaryDirectory } from '../fixtures/stores.ts'
-import { runProgram } from '../harness/run-program.ts'
+import { prepareCluster, until } from '#test/fixtures/real-cluster.ts'
+import { TestSmtpServer } from '#test/fixtures/smtp-server.ts'
+import { souk } from '#test/fixtures/souk.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { runProgram } from '#test/harness/run-program.ts'
 
 const root = join(import.meta.dirname, '../..')
 

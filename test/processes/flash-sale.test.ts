@@ -7,7 +7,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
+import { withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
 import { ApiClient, outcome, type ApiResponse } from './api-client.ts'
 import { fetchOrders, waitForConvergence, waitForPrimary } from './cluster-state.ts'
 import { ApiShopper, quantities } from './shopper.ts'

@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest'
-import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
 import { waitForPrimary, waitForConvergence, fetchStatus } from './cluster-state.ts'
 
 const nodes = ['n1', 'n2', 'n3']

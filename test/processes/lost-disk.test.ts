@@ -6,7 +6,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
+import { until, withCluster } from '#test/fixtures/real-cluster.ts'
 
 test('a node that lost its disk causes no split brain when the whole cluster restarts', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {

@@ -1,7 +1,7 @@
 /** After two of three nodes are killed, the survivor reports the lost quorum once, with the remedy. */
 
 import { expect, test } from 'vitest'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
+import { until, withCluster } from '#test/fixtures/real-cluster.ts'
 import { ApiClient, outcome } from './api-client.ts'
 
 type Line = { readonly level: number | string; readonly msg: string }

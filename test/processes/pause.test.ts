@@ -5,7 +5,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
+import { until, withCluster } from '#test/fixtures/real-cluster.ts'
 import { ApiClient, outcome, type ApiResponse } from './api-client.ts'
 import { waitForPrimary, waitForConvergence } from './cluster-state.ts'
 

@@ -2,18 +2,18 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
-import { parseCommandLine } from '../../node/process/flags/command-line.ts'
-import { gatewayFlags } from '../../node/process/flags/gateway-flags.ts'
+import { parseCommandLine } from '#node/process/flags/command-line.ts'
+import { gatewayFlags } from '#node/process/flags/gateway-flags.ts'
 import {
   createGatewayPorts,
   listBuiltInGateways,
   listRefusals,
   readGatewaySecrets,
-} from '../../node/process/payment-gateways/ports.ts'
-import { PayPalServer } from '../fixtures/paypal/server.ts'
-import { temporaryDirectory } from '../fixtures/stores.ts'
-import { runProgram } from '../harness/run-program.ts'
-import { root } from '../repository/sources.ts'
+} from '#node/process/payment-gateways/ports.ts'
+import { PayPalServer } from '#test/fixtures/paypal/server.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { runProgram } from '#test/harness/run-program.ts'
+import { root } from '#test/repository/sources.ts'
 
 async function start() {
   const server = await new PayPalServer().start()

@@ -5,11 +5,11 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { createSmtpClient } from '../../node/process/mail/smtp-client.ts'
-import { parseSmtpUrl } from '../../node/process/mail/smtp-url.ts'
-import { makeCertificate } from '../fixtures/certificate.ts'
-import { claimBasePort } from '../fixtures/ports.ts'
-import { linux, needs, program } from '../harness/requirements.ts'
+import { createSmtpClient } from '#node/process/mail/smtp-client.ts'
+import { parseSmtpUrl } from '#node/process/mail/smtp-url.ts'
+import { makeCertificate } from '#test/fixtures/certificate.ts'
+import { claimBasePort } from '#test/fixtures/ports.ts'
+import { linux, needs, program } from '#test/harness/requirements.ts'
 
 const root = { name: 'root', isMet: process.getuid?.() === 0, remedy: null }
 const services = ['cleanup', 'rewrite:trivial-rewrite', 'tlsmgr', 'proxymap', 'anvil']

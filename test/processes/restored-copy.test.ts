@@ -7,7 +7,7 @@ import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
-import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
 import { waitForPrimary } from './cluster-state.ts'
 

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
-import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
 import { fetchStatus } from './cluster-state.ts'
 

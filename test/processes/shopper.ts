@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { z } from 'zod'
-import type { cartResponse } from '../../http/shop/carts/schemas.ts'
-import type { orderResponse } from '../../http/shop/orders/schemas.ts'
+import type { cartResponse } from '#http/shop/carts/schemas.ts'
+import type { orderResponse } from '#http/shop/orders/schemas.ts'
 import type { ApiResponse, ApiClient, ApiRequest } from './api-client.ts'
 
 /** A cart as the API returns it. */

@@ -18,11 +18,11 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { soukCommand } from '../fixtures/bundle.ts'
-import { claimBasePort } from '../fixtures/ports.ts'
-import { until } from '../fixtures/real-cluster.ts'
-import { linux, needs, program } from '../harness/requirements.ts'
-import { runProgram } from '../harness/run-program.ts'
+import { soukCommand } from '#test/fixtures/bundle.ts'
+import { claimBasePort } from '#test/fixtures/ports.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { linux, needs, program } from '#test/harness/requirements.ts'
+import { runProgram } from '#test/harness/run-program.ts'
 
 type StandaloneNode = {
   /** The shell command that starts the node. */

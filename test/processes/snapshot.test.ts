@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { prepareCluster, until, type TestCluster } from '../fixtures/real-cluster.ts'
+import { prepareCluster, until, type TestCluster } from '#test/fixtures/real-cluster.ts'
 import { waitForPrimary, waitForConvergence, fetchStatus, voterNames } from './cluster-state.ts'
 import { seedCatalog } from './large-catalog.ts'
 

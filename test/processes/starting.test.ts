@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
 import { fetchStatus } from './cluster-state.ts'
 
 const gaveUpWaiting = 'serving users without contact to some running members'

@@ -6,9 +6,9 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { withCluster } from '../fixtures/real-cluster.ts'
-import { lamp } from '../fixtures/shop.ts'
-import { StripeServer } from '../fixtures/stripe/server.ts'
+import { withCluster } from '#test/fixtures/real-cluster.ts'
+import { lamp } from '#test/fixtures/shop.ts'
+import { StripeServer } from '#test/fixtures/stripe/server.ts'
 
 const patience = { timeout: 30_000 }
 

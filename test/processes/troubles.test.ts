@@ -5,13 +5,13 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { startServer } from '../fixtures/local-server.ts'
-import { withCluster } from '../fixtures/real-cluster.ts'
-import { lamp } from '../fixtures/shop.ts'
-import { TestSmtpServer } from '../fixtures/smtp-server.ts'
-import { souk } from '../fixtures/souk.ts'
-import { temporaryDirectory } from '../fixtures/stores.ts'
-import { StripeServer } from '../fixtures/stripe/server.ts'
+import { startServer } from '#test/fixtures/local-server.ts'
+import { withCluster } from '#test/fixtures/real-cluster.ts'
+import { lamp } from '#test/fixtures/shop.ts'
+import { TestSmtpServer } from '#test/fixtures/smtp-server.ts'
+import { souk } from '#test/fixtures/souk.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { StripeServer } from '#test/fixtures/stripe/server.ts'
 
 const patience = { timeout: 90_000, interval: 500 }
 

@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
+import { until, withCluster } from '#test/fixtures/real-cluster.ts'
 import { ApiClient, outcome } from './api-client.ts'
 import { fetchStatus, fetchStatuses, voterNames } from './cluster-state.ts'
 

@@ -8,7 +8,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { until, withCluster } from '../fixtures/real-cluster.ts'
+import { until, withCluster } from '#test/fixtures/real-cluster.ts'
 import { ApiClient, outcome } from './api-client.ts'
 
 test('without its flag, a node neither accepts nor calls a webhook at a private address', async () => {

@@ -11,11 +11,11 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { createServer, type TLSSocket } from 'node:tls'
 import { parseArgs } from 'node:util'
-import { engines, fillInCheckout, navigate, press, query, visit, waitFor } from '../browser/engines.ts'
-import type { Tab } from '../browser/webdriver.ts'
-import { makeCertificate } from '../fixtures/certificate.ts'
-import { withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
-import { ada } from '../fixtures/shopper.ts'
+import { engines, fillInCheckout, navigate, press, query, visit, waitFor } from '#test/browser/engines.ts'
+import type { Tab } from '#test/browser/webdriver.ts'
+import { makeCertificate } from '#test/fixtures/certificate.ts'
+import { withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { ada } from '#test/fixtures/shopper.ts'
 
 /** Longer than Firefox tries to connect to one address. */
 const patienceMs = 100_000

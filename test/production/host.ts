@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { until } from '../fixtures/real-cluster.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 import { directory, readSetting, sh, startDaemon } from './shell.ts'
 
 /** The address of everything that is not a host: the shopper, DNS, the certificate authority and S3. */

@@ -5,9 +5,9 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { startPebble } from '../fixtures/pebble.ts'
-import { startS3Server } from '../fixtures/s3-server.ts'
-import { TestSmtpServer } from '../fixtures/smtp-server.ts'
+import { startPebble } from '#test/fixtures/pebble.ts'
+import { startS3Server } from '#test/fixtures/s3-server.ts'
+import { TestSmtpServer } from '#test/fixtures/smtp-server.ts'
 import { Host, gateway } from './host.ts'
 import { directory, sh } from './shell.ts'
 

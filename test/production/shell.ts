@@ -3,7 +3,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { openSync } from 'node:fs'
 import { join } from 'node:path'
-import { runProgram } from '../harness/run-program.ts'
+import { runProgram } from '#test/harness/run-program.ts'
 
 /**
  * Returns a value that `isolate` has set.

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../fixtures/real-cluster.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 import type { Host } from './host.ts'
 import {
   a,

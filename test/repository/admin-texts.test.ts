@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { IntlMessageFormat } from 'intl-messageformat'
 import { expect, test } from 'vitest'
-import de from '../../http/i18n/admin/de.json' with { type: 'json' }
-import errors from '../../http/i18n/admin/errors.de.json' with { type: 'json' }
+import de from '#http/i18n/admin/de.json' with { type: 'json' }
+import errors from '#http/i18n/admin/errors.de.json' with { type: 'json' }
 import { findTexts } from './messages.ts'
 import { repositoryFiles, root } from './sources.ts'
 

@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { selectFiles } from '../harness/projects.ts'
-import { toSelection } from '../harness/tiers.ts'
+import { selectFiles } from '#test/harness/projects.ts'
+import { toSelection } from '#test/harness/tiers.ts'
 import { repositoryFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')

@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { lowerCss } from '../../http/core/ui/assets/lower.ts'
+import { lowerCss } from '#http/core/ui/assets/lower.ts'
 import { checkCss, checkHtml, checkScripts, hasNewSyntax } from './compat.ts'
 import { repositoryFiles, root } from './sources.ts'
 

@@ -12,7 +12,7 @@ import { transformSync } from 'rolldown/utils'
 import type { Node } from 'typescript/ast'
 import { isBindingElement, isIdentifier } from 'typescript/ast/is'
 import { API, type Project } from 'typescript/sync'
-import { listOldestBrowsers } from '../../http/core/ui/assets/lower.ts'
+import { listOldestBrowsers } from '#http/core/ui/assets/lower.ts'
 import { root } from './sources.ts'
 
 const data = createRequire(import.meta.url)('@mdn/browser-compat-data') as CompatData

@@ -5,12 +5,12 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { clusterFlags } from '../../cli/client.ts'
-import { systemRoutes } from '../../http/ops/cluster/api/system.ts'
-import { environmentName } from '../../node/process/flags/command-line.ts'
-import { nodeFlags } from '../../node/process/flags/flags.ts'
-import { runtimeFlags } from '../../node/process/runtime/runtime-flags.ts'
-import { linux, needs, program } from '../harness/requirements.ts'
+import { clusterFlags } from '#cli/client.ts'
+import { systemRoutes } from '#http/ops/cluster/api/system.ts'
+import { environmentName } from '#node/process/flags/command-line.ts'
+import { nodeFlags } from '#node/process/flags/flags.ts'
+import { runtimeFlags } from '#node/process/runtime/runtime-flags.ts'
+import { linux, needs, program } from '#test/harness/requirements.ts'
 import { analyzeFile, repositoryFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')

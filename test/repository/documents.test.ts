@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { expect, test } from 'vitest'
-import { problemKinds } from '../../http/core/routes/problems.ts'
+import { problemKinds } from '#http/core/routes/problems.ts'
 import { repositoryFiles, root } from './sources.ts'
 
 const files = new Set(repositoryFiles())

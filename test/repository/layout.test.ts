@@ -112,8 +112,8 @@ describe('the checker itself', () => {
     ['node/core/network/a.ts', `import Database from 'better-sqlite3'`],
     ['node/core/a.ts', `import type { Cart } from '../shop/carts/cart.ts'`],
     ['node/core/a.ts', `import { application } from '../modules.ts'`],
-    ['node/core/a.ts', `import type { CartDocument } from '../../crdt/cart.ts'`],
-    ['node/core/a.ts', `import { app } from '../../http/app.ts'`],
+    ['node/core/a.ts', `import type { CartDocument } from '#crdt/cart.ts'`],
+    ['node/core/a.ts', `import { app } from '#http/app.ts'`],
     ['node/util/a.ts', `import type { Command } from '../core/log/commands.ts'`],
     ['node/shop/orders/a.ts', `import { open } from '../../core/sqlite/open.ts'`],
     ['node/shop/orders/placing/apply.ts', `import { readFileSync } from 'node:fs'`],
@@ -127,17 +127,17 @@ describe('the checker itself', () => {
     ['http/a.ts', `import { SettingsTable } from '../node/shop/settings/settings-table.ts'`],
     ['http/a.ts', `import { writeRecords } from '../node/shop/records/commands.ts'`],
     ['http/a.ts', `import { recordChanges } from '../node/shop/records/messages.ts'`],
-    ['http/core/a.ts', `import { legalSetting } from '../../node/shop/content/legal.ts'`],
-    ['http/core/a.ts', `import type { Setting } from '../../node/shop/settings/setting.ts'`],
+    ['http/core/a.ts', `import { legalSetting } from '#node/shop/content/legal.ts'`],
+    ['http/core/a.ts', `import type { Setting } from '#node/shop/settings/setting.ts'`],
     ['http/a.ts', `import type { ContentService } from '../node/shop/content/content.ts'`],
     ['node/shop/orders/placing/apply.ts', `import { SettingsService } from '../../settings/settings.ts'`],
     ['node/shop/catalog/a.ts', `import type { ProductQuery } from '../search/product-query.ts'`],
     ['node/shop/mail/a.ts', `import type { Backup } from '../../ops/backup/file.ts'`],
     ['http/shop/a.ts', `import { clusterFeature } from '../ops/cluster/feature.ts'`],
     ['cli/client.ts', `import { runNode } from '../node/main.ts'`],
-    ['cli/commands/a.ts', `import { OrderService } from '../../node/shop/orders/orders.ts'`],
+    ['cli/commands/a.ts', `import { OrderService } from '#node/shop/orders/orders.ts'`],
     ['examples/a.ts', `import type { Money } from '../node/util/money.ts'`],
-    ['test/node/a.test.ts', `import '../../node/main.ts'`],
+    ['test/node/a.test.ts', `import '#node/main.ts'`],
   ]
   test.each(forbidden)('%s may not: %s', (path, source) => {
     expect(check(path, source)).not.toEqual([])
@@ -160,13 +160,13 @@ describe('the checker itself', () => {
     ['node/shop/carts/a.ts', `import { Homes } from '../../core/homes/homes.ts'`],
     // Needed through the carts module.
     ['node/shop/orders/a.ts', `import { CatalogService } from '../catalog/catalog.ts'`],
-    ['cli/commands/start.ts', `const { runNode } = await import('../../node/main.ts')`],
+    ['cli/commands/start.ts', `const { runNode } = await import('#node/main.ts')`],
     ['cli/a.ts', `import type { ClusterView } from '../node/ops/monitoring/status.ts'; Date.now()`],
     ['examples/a.ts', `import { createTransport } from 'nodemailer'; import { readFileSync } from 'node:fs'`],
     ['http/a.ts', `import { legalSetting } from '../node/shop/content/legal.ts'`],
     ['node/main.ts', `import { app } from '../http/app.ts'; Date.now()`],
     ['node/process/runtime/system.ts', `export const wallMs = () => Date.now()`],
-    ['http/shop/a.tsx', `import type { NodeApi } from '../../node/api.ts'; const page = <p>Date</p>`],
+    ['http/shop/a.tsx', `import type { NodeApi } from '#node/api.ts'; const page = <p>Date</p>`],
     ['http/shop/a.ts', `import { layout } from '../core/ui/layout.ts'`],
   ]
   test.each(permitted)('%s may: %s', (path, source) => {

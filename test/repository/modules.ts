@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Module } from '../../node/core/module.ts'
-import { application } from '../../node/lifecycle/modules.ts'
+import type { Module } from '#node/core/module.ts'
+import { application } from '#node/lifecycle/modules.ts'
 import { type SourceInfo, type Import, analyzeFile, root } from './sources.ts'
 
 type Layer = {

@@ -1,7 +1,7 @@
 /** No request body of the OpenAPI document allows unknown fields. */
 
 import { expect, test } from 'vitest'
-import { fetchFrom, startShop } from '../fixtures/shop.ts'
+import { fetchFrom, startShop } from '#test/fixtures/shop.ts'
 
 type Document = {
   readonly paths: {

@@ -13,10 +13,10 @@ import {
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { temporaryDirectory } from '../fixtures/stores.ts'
-import { linux, needs } from '../harness/requirements.ts'
-import { runProgram } from '../harness/run-program.ts'
-import { root } from '../repository/sources.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { linux, needs } from '#test/harness/requirements.ts'
+import { runProgram } from '#test/harness/run-program.ts'
+import { root } from '#test/repository/sources.ts'
 
 const systemctl = `#!/bin/sh
 cd "$HOST"

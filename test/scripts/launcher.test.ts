@@ -13,9 +13,9 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { CliError } from '../../cli/errors.ts'
-import type { ClusterView } from '../../node/ops/monitoring/status.ts'
-import { UsageError } from '../../node/process/flags/command-line.ts'
+import { CliError } from '#cli/errors.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
 import {
   claimDirectory,
   deleteData,
@@ -29,27 +29,27 @@ import {
   applyOptions,
   withMoreNodes,
   writeRecord,
-} from '../../scripts/cluster/directory.ts'
-import { probeReadiness } from '../../scripts/cluster/http.ts'
-import { lockDifference } from '../../scripts/cluster/installed.ts'
-import { withLock } from '../../scripts/cluster/lock.ts'
-import { parseOptions } from '../../scripts/cluster/options.ts'
-import { processState } from '../../scripts/cluster/process.ts'
+} from '#scripts/cluster/directory.ts'
+import { probeReadiness } from '#scripts/cluster/http.ts'
+import { lockDifference } from '#scripts/cluster/installed.ts'
+import { withLock } from '#scripts/cluster/lock.ts'
+import { parseOptions } from '#scripts/cluster/options.ts'
+import { processState } from '#scripts/cluster/process.ts'
 import {
   listIgnoredVariables,
   merchantArguments,
   nodeArguments,
   nodeEnvironment,
-} from '../../scripts/cluster/start.ts'
+} from '#scripts/cluster/start.ts'
 import {
   pickLatestView,
   statusJson,
   statusTable,
   type NodeStatus,
   type NodeState,
-} from '../../scripts/cluster/status.ts'
-import { startServer } from '../fixtures/local-server.ts'
-import { linux, needs } from '../harness/requirements.ts'
+} from '#scripts/cluster/status.ts'
+import { startServer } from '#test/fixtures/local-server.ts'
+import { linux, needs } from '#test/harness/requirements.ts'
 
 const fresh = newRecord({ basePort: null, eligible: null, currency: null, sample: true })
 let directory = ''

@@ -3,9 +3,9 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { parse } from 'csv-parse/sync'
 import { describe, expect, test } from 'vitest'
-import { sampleCollections, sampleHome } from '../../scripts/cluster/sample-collections.ts'
-import { createSampleSettings, readSampleCatalog } from '../../scripts/cluster/sample-shop.ts'
-import { asAdmin, fetchFrom, startShop } from '../fixtures/shop.ts'
+import { sampleCollections, sampleHome } from '#scripts/cluster/sample-collections.ts'
+import { createSampleSettings, readSampleCatalog } from '#scripts/cluster/sample-shop.ts'
+import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
 
 type Row = Record<
   'Handle' | 'Title' | 'Body (HTML)' | 'Type' | 'Published' | 'Variant SKU' | 'Variant Price' | 'Status',

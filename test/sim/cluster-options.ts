@@ -1,4 +1,4 @@
-import { productionLimits } from '../../node/core/log/limits.ts'
+import { productionLimits } from '#node/core/log/limits.ts'
 import type { ClusterOptions } from './machines/cluster.ts'
 import { seededRandom } from './machines/random.ts'
 

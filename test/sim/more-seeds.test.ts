@@ -4,7 +4,7 @@
 /** Runs the simulations that `npm test` leaves to the gate. `sim.test.ts` runs the first seed. */
 
 import { test } from 'vitest'
-import { seed } from '../harness/settings.ts'
+import { seed } from '#test/harness/settings.ts'
 import { expectSeedsToPass } from './run-simulator.ts'
 
 test('the guarantees hold in simulations that start with three to seven nodes', async ({ signal }) => {

@@ -1,7 +1,7 @@
 // @module-tag slow
 
 import { expect, test } from 'vitest'
-import { seed } from '../harness/settings.ts'
+import { seed } from '#test/harness/settings.ts'
 import { runSimulator } from './run-simulator.ts'
 
 test('an order survives a crash of home, primary or both after each event and write', async ({ signal }) => {

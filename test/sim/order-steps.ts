@@ -9,11 +9,11 @@
  */
 
 import { parseArgs } from 'node:util'
-import type { OrderRecord, PlaceOrderResult } from '../../node/shop/orders/order.ts'
-import { computeOrderId } from '../../node/shop/orders/placing/checkout.ts'
-import type { OrderId, Sku, UserId } from '../../node/util/ids.ts'
-import { noPrimary } from '../../node/util/timing.ts'
-import { storedCart } from '../fixtures/stored-cart.ts'
+import type { OrderRecord, PlaceOrderResult } from '#node/shop/orders/order.ts'
+import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
+import type { OrderId, Sku, UserId } from '#node/util/ids.ts'
+import { noPrimary } from '#node/util/timing.ts'
+import { storedCart } from '#test/fixtures/stored-cart.ts'
 import { InvariantChecker } from './checkers/checkers.ts'
 import { findUndecidedIntent, findCartDivergence, findDivergence, voters } from './checkers/convergence.ts'
 import { Client } from './clients/client.ts'

@@ -4,7 +4,7 @@
 
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { runProgram } from '../harness/run-program.ts'
+import { runProgram } from '#test/harness/run-program.ts'
 
 type RunOptions = { readonly signal: AbortSignal; readonly env?: NodeJS.ProcessEnv }
 

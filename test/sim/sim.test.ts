@@ -7,7 +7,7 @@
  */
 
 import { test } from 'vitest'
-import { seed } from '../harness/settings.ts'
+import { seed } from '#test/harness/settings.ts'
 import { expectSeedsToPass } from './run-simulator.ts'
 
 test('the guarantees hold in a simulation', async ({ signal }) => {

@@ -3,7 +3,7 @@
 /** Tests the simulator itself. The mutant tests show that its checkers can fail. */
 
 import { expect, test } from 'vitest'
-import { seed } from '../harness/settings.ts'
+import { seed } from '#test/harness/settings.ts'
 import { runSimulator } from './run-simulator.ts'
 import { runSimulation } from './simulation.ts'
 

@@ -6,9 +6,9 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { selectFiles } from '../harness/projects.ts'
-import { toSelection } from '../harness/tiers.ts'
-import { seededRandom } from '../sim/machines/random.ts'
+import { selectFiles } from '#test/harness/projects.ts'
+import { toSelection } from '#test/harness/tiers.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
 
 const root = join(import.meta.dirname, '../..')
 /** How many files one run of Vitest gets: enough for two workers, and few enough to end soon. */

@@ -1,8 +1,8 @@
 import type { Context } from 'hono'
 import { generateCookie, getCookie } from 'hono/cookie'
 import type { CookieOptions } from 'hono/utils/cookie'
-import { getIncoming } from '../routes/input.ts'
-import type { ClientIpResolver } from '../server/client-ip.ts'
+import { getIncoming } from '#http/core/routes/input.ts'
+import type { ClientIpResolver } from '#http/core/server/client-ip.ts'
 
 const hostPrefix = '__Host-'
 

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { NodeApi, People } from '../../../node/api.ts'
+import type { NodeApi, People } from '#node/api.ts'
 import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
 /** What a token is for. One never counts as another. */

@@ -1,4 +1,4 @@
-import type { NodeAddress } from '../../../node/core/cluster/member.ts'
+import type { NodeAddress } from '#node/core/cluster/member.ts'
 
 /** The clients that a port serves. With --admin-http, the public port serves only shoppers. */
 export type Audience = 'everybody' | 'shoppers'

@@ -1,5 +1,5 @@
 import type { Context } from 'hono'
-import type { AppContext } from '../context.ts'
+import type { AppContext } from '#http/core/context.ts'
 import { toProblemOrInternal, type Problem } from './problems.ts'
 import type { RequestEnv } from './serve.ts'
 

@@ -1,8 +1,8 @@
 /** What a route declares about itself, and the server enforces. */
 
 import type { Context } from 'hono'
-import type { Permission } from '../auth/roles.ts'
-import type { Cost } from '../server/rate-limits/costs.ts'
+import type { Permission } from '#http/core/auth/roles.ts'
+import type { Cost } from '#http/core/server/rate-limits/costs.ts'
 
 /** The facts that any route may declare. */
 export type RouteFacts = {

@@ -4,17 +4,17 @@ import { hash } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Context } from 'hono'
 import { z } from 'zod'
-import { SoukError } from '../../../node/util/errors.ts'
+import { jsonSizeBytesMax } from '#http/core/limits.ts'
+import { SoukError } from '#node/util/errors.ts'
 import {
   fieldErrorsMax,
   type FieldError,
   invalidRequest,
   invalidField,
   requireValid,
-} from '../../../node/util/field-errors.ts'
-import { isCleanText, parseCommandId, type CommandId } from '../../../node/util/ids.ts'
-import { atField, getIssueMessage, nested, withValues } from '../../../node/util/message.ts'
-import { jsonSizeBytesMax } from '../limits.ts'
+} from '#node/util/field-errors.ts'
+import { isCleanText, parseCommandId, type CommandId } from '#node/util/ids.ts'
+import { atField, getIssueMessage, nested, withValues } from '#node/util/message.ts'
 import { getRouteFacts } from './facts.ts'
 import { keyField, keyLengthMax } from './request-schemas.ts'
 

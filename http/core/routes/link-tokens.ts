@@ -7,10 +7,10 @@
 
 import { hash } from 'node:crypto'
 import type { Context } from 'hono'
-import { tokenLengthMax } from '../auth/tokens.ts'
-import type { AppContext, AppRequest } from '../context.ts'
-import { costs } from '../server/rate-limits/costs.ts'
-import { admit, type Handler } from '../server/rate-limits/metering.ts'
+import { tokenLengthMax } from '#http/core/auth/tokens.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { admit, type Handler } from '#http/core/server/rate-limits/metering.ts'
 
 const cookieStart = 'souk_link_'
 const cookieMaxAgeSeconds = 86_400

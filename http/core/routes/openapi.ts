@@ -1,11 +1,11 @@
 /** Generates the OpenAPI 3.1 document from the schemas that validate the requests. */
 
 import { z, type RouteConfig } from '@hono/zod-openapi'
-import { errorCodes, type ErrorCode } from '../../../node/util/errors.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import { sessionCookie } from '../auth/auth.ts'
-import { rolesByPermission } from '../auth/roles.ts'
-import type { AppContext } from '../context.ts'
+import { sessionCookie } from '#http/core/auth/auth.ts'
+import { rolesByPermission } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { errorCodes, type ErrorCode } from '#node/util/errors.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
 import { type EndpointSpec, type Endpoint, type Media, type TaggedEndpoint, tags } from './endpoint.ts'
 import { problemKinds } from './problems.ts'
 

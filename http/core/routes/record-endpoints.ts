@@ -1,11 +1,11 @@
 /** The admin API of a kind of records. A record's revision is its ETag. */
 
 import { z } from '@hono/zod-openapi'
-import type { RecordKind, Stored } from '../../../node/api.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import type { Permission } from '../auth/roles.ts'
-import { largeJsonSizeBytesMax } from '../limits.ts'
+import type { Permission } from '#http/core/auth/roles.ts'
+import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
+import type { RecordKind, Stored } from '#node/api.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { invalidField } from '#node/util/field-errors.ts'
 import { administrator, JsonResult } from './endpoint.ts'
 import { check, readHeader, requireSameAsPath } from './input.ts'
 import { pageQuery, requestObject } from './request-schemas.ts'

@@ -1,8 +1,8 @@
 /** The schemas of request queries, headers and bodies. They also generate the OpenAPI document. */
 
 import { z } from '@hono/zod-openapi'
-import { isEmail, toStoredEmail } from '../../../node/util/email.ts'
-import { listLimitDefault, listLimitMax } from '../limits.ts'
+import { listLimitDefault, listLimitMax } from '#http/core/limits.ts'
+import { isEmail, toStoredEmail } from '#node/util/email.ts'
 
 /** The length limit of a pagination cursor, which holds a sort key and a handle. */
 const cursorLengthMax = 2_000

@@ -1,7 +1,7 @@
 import type { Context } from 'hono'
-import type { NodeApi } from '../../../node/api.ts'
-import { isWorthCompressing, markCompressible } from '../server/compression.ts'
-import { createTimeSlice } from '../server/time-slice.ts'
+import { isWorthCompressing, markCompressible } from '#http/core/server/compression.ts'
+import { createTimeSlice } from '#http/core/server/time-slice.ts'
+import type { NodeApi } from '#node/api.ts'
 import type { Problem } from './problems.ts'
 
 type Body = string | Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array>

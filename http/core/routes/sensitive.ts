@@ -2,12 +2,12 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Context } from 'hono'
-import type { Person } from '../../../node/api.ts'
-import type { Audited } from '../../../node/util/audit.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import type { Staff } from '../auth/roles.ts'
-import { defineService, type AppRequest } from '../context.ts'
-import { defineSlot } from '../slots.ts'
+import type { Staff } from '#http/core/auth/roles.ts'
+import { defineService, type AppRequest } from '#http/core/context.ts'
+import { defineSlot } from '#http/core/slots.ts'
+import type { Person } from '#node/api.ts'
+import type { Audited } from '#node/util/audit.ts'
+import { SoukError } from '#node/util/errors.ts'
 import { getRouteFacts } from './facts.ts'
 
 type Visit = AppRequest & { readonly staff: Staff }

@@ -1,10 +1,10 @@
 /** GET and PUT for what the merchant sets, with its revision as the ETag (RFC 9110, section 13.1.1). */
 
 import { z } from '@hono/zod-openapi'
-import type { SettingValue, Setting } from '../../../node/api.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import type { Permission, Staff } from '../auth/roles.ts'
-import type { AppContext } from '../context.ts'
+import type { Permission, Staff } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { SettingValue, Setting } from '#node/api.ts'
+import { invalidField } from '#node/util/field-errors.ts'
 import { type EndpointSpec, type AdminRequest, JsonResult, administrator } from './endpoint.ts'
 import type { RouteFacts } from './facts.ts'
 import { readHeader } from './input.ts'

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import type { AppContext } from '../context.ts'
+import type { AppContext } from '#http/core/context.ts'
 import type { Channel, EventStream, ServerSentEvent, StreamClient } from './event-streams.ts'
 
 /** The part of an endpoint definition that all event streams share. */

@@ -2,8 +2,8 @@
 
 import type { Context } from 'hono'
 import { z } from 'zod'
-import { hasErrorCode, SoukError } from '../../../node/util/errors.ts'
-import type { AppContext } from '../context.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { hasErrorCode, SoukError } from '#node/util/errors.ts'
 import { matchesEtag, readHeader } from './input.ts'
 import { writeProblems } from './problems.ts'
 

@@ -1,7 +1,7 @@
 /** The security headers of every response, whichever part of the server has created it. */
 
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
-import type { AppContext } from '../context.ts'
+import type { AppContext } from '#http/core/context.ts'
 
 const policyName = 'Content-Security-Policy'
 const noFraming = "frame-ancestors 'none'"

@@ -1,7 +1,7 @@
 /** Tells the admin's host (`--admin-url`) from the storefront's. */
 
 import type { Context } from 'hono'
-import { getIncoming } from '../routes/input.ts'
+import { getIncoming } from '#http/core/routes/input.ts'
 
 /**
  * Where a request has arrived. `both` is any host of a shop without `--admin-url`, and a node's own address,

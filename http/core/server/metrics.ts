@@ -1,9 +1,9 @@
 import { Counter, Histogram, Registry, collectDefaultMetrics } from '@prometheus-io/client'
-import type { NodeApi } from '../../../node/api.ts'
-import { latencyBucketsSeconds, type Collector } from '../../../node/util/metrics.ts'
-import { isForShoppers } from '../routes/audience.ts'
-import type { RouteRecorder } from '../routes/facts.ts'
-import { problemKinds } from '../routes/problems.ts'
+import { isForShoppers } from '#http/core/routes/audience.ts'
+import type { RouteRecorder } from '#http/core/routes/facts.ts'
+import { problemKinds } from '#http/core/routes/problems.ts'
+import type { NodeApi } from '#node/api.ts'
+import { latencyBucketsSeconds, type Collector } from '#node/util/metrics.ts'
 
 /** Collects the HTTP metrics, and renders them with those of the node and the process. */
 export class RequestMetrics {

@@ -1,10 +1,10 @@
 /** Components shared by admin pages. */
 
 import { html, raw } from 'hono/html'
-import { hourMs, minuteMs, dayMs } from '../../../node/util/durations.ts'
-import { isSoukError, type ErrorCode } from '../../../node/util/errors.ts'
-import type { Message } from '../../../node/util/message.ts'
-import type { AppContext } from '../context.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { hourMs, minuteMs, dayMs } from '#node/util/durations.ts'
+import { isSoukError, type ErrorCode } from '#node/util/errors.ts'
+import type { Message } from '#node/util/message.ts'
 import { textLink } from './components.ts'
 import { msg, t } from './i18n/admin.ts'
 import { translateMessage } from './i18n/errors.ts'

@@ -1,10 +1,10 @@
 /** The slots whose parts render HTML, for each kind of page. `Data` is what the page shows. */
 
 import { html } from 'hono/html'
-import { hasPermission, type Permission } from '../auth/roles.ts'
-import type { AppContext, SharedContext } from '../context.ts'
-import type { AdminVisit } from '../routes/admin-page.ts'
-import { defineSlot } from '../slots.ts'
+import { hasPermission, type Permission } from '#http/core/auth/roles.ts'
+import type { AppContext, SharedContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { defineSlot } from '#http/core/slots.ts'
 import type { Content } from './forms/fields.ts'
 
 /** Defines a slot of a `sharedPage`. Its parts can't wait, and read only what the response cache tracks. */

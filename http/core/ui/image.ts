@@ -1,12 +1,12 @@
 import { html } from 'hono/html'
-import type { Theme } from '../../../node/shop/theme/schema/theme.ts'
+import type { Theme } from '#node/shop/theme/schema/theme.ts'
 import {
   type FocalPoint,
   formatResizedImageUrl,
   parseImageUrl,
   imageWidths,
   type ImageUrlParts,
-} from '../../../node/util/image.ts'
+} from '#node/util/image.ts'
 import type { Html } from './layouts/layout.ts'
 
 /** The `sizes` attribute for each use of an image. */

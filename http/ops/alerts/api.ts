@@ -1,10 +1,10 @@
 import { z } from '@hono/zod-openapi'
-import { alertSetting, extraAddressesMax } from '../../../node/ops/alerts/settings.ts'
-import { mailProblems } from '../../../node/shop/mail/status.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { emailField } from '../../core/routes/request-schemas.ts'
-import { responseObject, timeField } from '../../core/routes/response-schemas.ts'
-import { settingEndpoints } from '../../core/routes/setting-endpoints.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { emailField } from '#http/core/routes/request-schemas.ts'
+import { responseObject, timeField } from '#http/core/routes/response-schemas.ts'
+import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
+import { alertSetting, extraAddressesMax } from '#node/ops/alerts/settings.ts'
+import { mailProblems } from '#node/shop/mail/status.ts'
 
 const statusResponse = responseObject('AlertStatus', {
   afterMs: z.int().describe('How long a trouble must last to become an alert'),

@@ -1,6 +1,6 @@
-import { defineFeature } from '../../core/feature.ts'
-import { msg } from '../../core/ui/i18n/admin.ts'
-import { mailFeature } from '../../shop/mail/feature.ts'
+import { defineFeature } from '#http/core/feature.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { mailFeature } from '#http/shop/mail/feature.ts'
 import { alertPages } from './admin.ts'
 import { alertRoutes } from './api.ts'
 

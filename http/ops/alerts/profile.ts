@@ -1,5 +1,5 @@
-import type { ShopProfile } from '../../../node/ops/alerts/port.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { ShopProfile } from '#node/ops/alerts/port.ts'
 
 /** Returns what alerts need of the shop. An invited owner counts only after joining. */
 export function readShopProfile({ branding, people, adminUrl }: AppContext): ShopProfile {

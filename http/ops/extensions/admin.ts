@@ -1,11 +1,11 @@
 /** The admin page that shows each node's extensions. */
 
 import { html } from 'hono/html'
-import { ascending } from '../../../node/util/lists.ts'
-import { adminPage } from '../../core/routes/admin-page.ts'
-import { listTable, pageHead } from '../../core/ui/admin-lists.ts'
-import { introText } from '../../core/ui/components.ts'
-import { t } from '../../core/ui/i18n/admin.ts'
+import { adminPage } from '#http/core/routes/admin-page.ts'
+import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
+import { introText } from '#http/core/ui/components.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { ascending } from '#node/util/lists.ts'
 
 /** The path of the list of extensions. */
 export const extensionsPath = '/admin/extensions'

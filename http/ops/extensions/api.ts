@@ -1,10 +1,10 @@
 /** `shop.api`: the admin API without a socket, with the checks and the audit entries of an API key. */
 
 import { z } from 'zod'
-import type { WritableShop } from '../../../node/extension.ts'
-import { SoukError, type ErrorCode } from '../../../node/util/errors.ts'
-import type { Staff } from '../../core/auth/roles.ts'
-import { defineService, type AppContext } from '../../core/context.ts'
+import type { Staff } from '#http/core/auth/roles.ts'
+import { defineService, type AppContext } from '#http/core/context.ts'
+import type { WritableShop } from '#node/extension.ts'
+import { SoukError, type ErrorCode } from '#node/util/errors.ts'
 import { runOutsideScope, type Scope } from './scope.ts'
 
 /** An owner's role is missing, so that a careless route can't give a stranger a key or a backup. */

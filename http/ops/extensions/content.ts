@@ -3,10 +3,10 @@
 import { html, raw } from 'hono/html'
 import { IntlMessageFormat } from 'intl-messageformat'
 import { z } from 'zod'
-import type { Content, Text } from '../../../node/extension.ts'
-import { LruMap } from '../../../node/util/lru.ts'
-import { addAdminText } from '../../core/ui/i18n/admin.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
+import { addAdminText } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { Content, Text } from '#node/extension.ts'
+import { LruMap } from '#node/util/lru.ts'
 
 const formats = new LruMap<string, IntlMessageFormat>(1_000)
 

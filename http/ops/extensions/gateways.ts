@@ -1,6 +1,6 @@
 /** Runs an extension's gateways in its scope. */
 
-import type { GatewayDefinition, GatewayHost, PaymentGateway } from '../../../node/shop/payments/gateway.ts'
+import type { GatewayDefinition, GatewayHost, PaymentGateway } from '#node/shop/payments/gateway.ts'
 import { runInScope, runOutsideScope, type Scope } from './scope.ts'
 
 /** A gateway may be frozen, or have private fields, so the proxy only reads from it. */

@@ -1,20 +1,16 @@
 /** Runs an extension's `setup`, checks what it declares, and returns that as a feature. */
 
 import { z } from 'zod'
-import type { ShopEvent } from '../../../node/api.ts'
-import type { EventHandler, Extension, GatewayDefinition, MenuItem, Souk } from '../../../node/extension.ts'
-import {
-  extensionNamePattern,
-  extensionsMax,
-  type LoadedExtension,
-} from '../../../node/ops/extensions/port.ts'
-import { matchesTypeFilter } from '../../../node/shop/events/event.ts'
-import type { AppContext } from '../../core/context.ts'
-import type { Feature } from '../../core/feature.ts'
-import type { Page } from '../../core/routes/page.ts'
-import type { Fill } from '../../core/slots.ts'
-import type { AssetSource } from '../../core/ui/assets/sources.ts'
-import type { MenuItem as AdminMenuItem } from '../../core/ui/layouts/parts.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { Feature } from '#http/core/feature.ts'
+import type { Page } from '#http/core/routes/page.ts'
+import type { Fill } from '#http/core/slots.ts'
+import type { AssetSource } from '#http/core/ui/assets/sources.ts'
+import type { MenuItem as AdminMenuItem } from '#http/core/ui/layouts/parts.ts'
+import type { ShopEvent } from '#node/api.ts'
+import type { EventHandler, Extension, GatewayDefinition, MenuItem, Souk } from '#node/extension.ts'
+import { extensionNamePattern, extensionsMax, type LoadedExtension } from '#node/ops/extensions/port.ts'
+import { matchesTypeFilter } from '#node/shop/events/event.ts'
 import { roleSchema } from './api.ts'
 import { cssSchema, parse, template, textSchema, toAdminText } from './content.ts'
 import { fieldsSchema } from './fields.ts'

@@ -1,16 +1,16 @@
 /** `shop.mail`: decides which limit applies to an extension's e-mail, and queues it. */
 
 import { z } from 'zod'
-import { queuedMailSchema } from '../../../node/shop/mail/queued.ts'
-import { isPaidOrShipped } from '../../../node/shop/orders/ledger/ledger.ts'
-import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import { toComparableEmail } from '../../../node/util/email.ts'
-import { ignoreNotFound } from '../../../node/util/errors.ts'
-import { orderIdSchema } from '../../../node/util/id-schemas.ts'
-import { noPrimary } from '../../../node/util/timing.ts'
-import type { AppContext } from '../../core/context.ts'
-import { check } from '../../core/routes/input.ts'
-import { emailField } from '../../core/routes/request-schemas.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { check } from '#http/core/routes/input.ts'
+import { emailField } from '#http/core/routes/request-schemas.ts'
+import { queuedMailSchema } from '#node/shop/mail/queued.ts'
+import { isPaidOrShipped } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { toComparableEmail } from '#node/util/email.ts'
+import { ignoreNotFound } from '#node/util/errors.ts'
+import { orderIdSchema } from '#node/util/id-schemas.ts'
+import { noPrimary } from '#node/util/timing.ts'
 
 const { subject, text, links } = queuedMailSchema.shape
 const linkSchema = z.strictObject({

@@ -2,13 +2,10 @@
 
 import type { Context } from 'hono'
 import { z } from 'zod'
-import type { Handler, Permission, Souk, UrlParts } from '../../../node/extension.ts'
-import { handlerTimeoutMs } from '../../../node/ops/extensions/port.ts'
-import { isSoukError, SoukError } from '../../../node/util/errors.ts'
-import { isSessionToken } from '../../core/auth/tokens.ts'
-import type { AppContext, AppRequest } from '../../core/context.ts'
-import { adminPage } from '../../core/routes/admin-page.ts'
-import { decodeText, readBody } from '../../core/routes/input.ts'
+import { isSessionToken } from '#http/core/auth/tokens.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { adminPage } from '#http/core/routes/admin-page.ts'
+import { decodeText, readBody } from '#http/core/routes/input.ts'
 import {
   createPageBuilder,
   type Page,
@@ -16,11 +13,14 @@ import {
   renderStorefront,
   seeOther,
   serveVisitor,
-} from '../../core/routes/page.ts'
-import { sharedPage } from '../../core/routes/shared.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
-import { fullImageUrl } from '../../core/ui/image.ts'
-import type { View } from '../../core/ui/layouts/layout.ts'
+} from '#http/core/routes/page.ts'
+import { sharedPage } from '#http/core/routes/shared.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { fullImageUrl } from '#http/core/ui/image.ts'
+import type { View } from '#http/core/ui/layouts/layout.ts'
+import type { Handler, Permission, Souk, UrlParts } from '#node/extension.ts'
+import { handlerTimeoutMs } from '#node/ops/extensions/port.ts'
+import { isSoukError, SoukError } from '#node/util/errors.ts'
 import { parse, requireSync, toHtml } from './content.ts'
 import { runInScope, type Scope } from './scope.ts'
 import { createShop, createWritableShop, findShopper } from './shop.ts'

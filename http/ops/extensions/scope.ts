@@ -1,8 +1,8 @@
 /** Knows which extension's code is running, so that an error that nothing handles can be attributed to it. */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
-import type { Role } from '../../../node/extension.ts'
-import { InvariantError, StorageError } from '../../../node/util/errors.ts'
+import type { Role } from '#node/extension.ts'
+import { InvariantError, StorageError } from '#node/util/errors.ts'
 
 /** An extension, from before its import. Its name, role and the URL of its file are known after that. */
 export type Scope = { name: string; url: string; role?: Role | undefined }

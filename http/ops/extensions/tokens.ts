@@ -1,9 +1,9 @@
 /** `shop.sign` and `shop.verify`. A token is valid only for its extension and its purpose. */
 
 import { z } from 'zod'
-import type { Shop } from '../../../node/extension.ts'
-import { signToken, verifyToken } from '../../core/auth/tokens.ts'
-import type { AppContext } from '../../core/context.ts'
+import { signToken, verifyToken } from '#http/core/auth/tokens.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { Shop } from '#node/extension.ts'
 import { parse } from './content.ts'
 
 /** It leaves room for the signatures of several keys in a token's 2,000 characters. */

@@ -1,12 +1,12 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { savedAddressSchema } from '../../../node/shop/accounts/account.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import { shopper } from '../../core/routes/endpoint.ts'
-import { pathId, requireSameAsPath } from '../../core/routes/input.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
-import { invalidAddress, readAddress } from '../addresses/api-input.ts'
-import { addressBody, addressResponse } from '../addresses/schemas.ts'
+import { shopper } from '#http/core/routes/endpoint.ts'
+import { pathId, requireSameAsPath } from '#http/core/routes/input.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { invalidAddress, readAddress } from '#http/shop/addresses/api-input.ts'
+import { addressBody, addressResponse } from '#http/shop/addresses/schemas.ts'
+import { savedAddressSchema } from '#node/shop/accounts/account.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
 
 const addressListResponse = z.object({ items: z.array(addressResponse) })
 

@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import { administrator } from '../../core/routes/endpoint.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
 
 /**
  * Exports all accounts as JSON Lines: the initial load for an integration that then follows the event feed.

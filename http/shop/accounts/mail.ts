@@ -3,16 +3,16 @@
  * chosen.
  */
 
-import type { ShopEvent } from '../../../node/api.ts'
-import type { AppContext } from '../../core/context.ts'
-import { formatEmail } from '../../core/ui/email.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { formatEmail } from '#http/core/ui/email.ts'
 import {
   paragraph,
   type MailDraft,
   type MailRule,
   opening,
   formatZonedTime,
-} from '../../core/ui/mail/content.ts'
+} from '#http/core/ui/mail/content.ts'
+import type { ShopEvent } from '#node/api.ts'
 
 /**
  * Returns the e-mail with a password reset link, or null if the link has expired or can no longer be used.

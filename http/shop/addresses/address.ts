@@ -1,11 +1,8 @@
 /** The form fields of a postal address, their validation, and its lines on a label. */
 
 import { html } from 'hono/html'
-import { isCountry } from '../../../node/util/countries.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import type { Address } from '../../../node/util/postal-address.ts'
-import { defineAsset } from '../../core/ui/assets/sources.ts'
-import { hidden } from '../../core/ui/components.ts'
+import { defineAsset } from '#http/core/ui/assets/sources.ts'
+import { hidden } from '#http/core/ui/components.ts'
 import {
   checkable,
   field,
@@ -14,11 +11,14 @@ import {
   type FormState,
   type FormValues,
   hasErrors,
-} from '../../core/ui/forms/fields.ts'
-import { Input, Invalid } from '../../core/ui/forms/input.ts'
-import { toPlainText } from '../../core/ui/forms/typed-text.ts'
-import type { I18n } from '../../core/ui/i18n/messages.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
+} from '#http/core/ui/forms/fields.ts'
+import { Input, Invalid } from '#http/core/ui/forms/input.ts'
+import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { isCountry } from '#node/util/countries.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import type { Address } from '#node/util/postal-address.ts'
 import { countryName, countryOptions, defaultCountry } from './countries.ts'
 import { formatLabel } from './label.ts'
 import { joinOptions, renderOptions, type RenderedOptions } from './options.ts'

@@ -1,9 +1,8 @@
 /** The buyer's company, VAT ID and billing address, in forms and on pages. */
 
 import { html } from 'hono/html'
-import { pickAddress, type Contact } from '../../../crdt/order-details.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import { warningNotice } from '../../core/ui/components.ts'
+import { pickAddress, type Contact } from '#crdt/order-details.ts'
+import { warningNotice } from '#http/core/ui/components.ts'
 import {
   checkbox,
   field,
@@ -11,10 +10,11 @@ import {
   type Errors,
   type FormState,
   type FormValues,
-} from '../../core/ui/forms/fields.ts'
-import { Input, Invalid } from '../../core/ui/forms/input.ts'
-import type { I18n } from '../../core/ui/i18n/messages.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
+} from '#http/core/ui/forms/fields.ts'
+import { Input, Invalid } from '#http/core/ui/forms/input.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
 import { addressFields, addressLines, addressToFormValues, validateAddress } from './address.ts'
 import { isVatIdSuspect, normalizeVatId } from './vat-id.ts'
 

@@ -1,8 +1,8 @@
 /** The localized names of countries, and the list to choose one from. */
 
-import { countryCodes, isCountry } from '../../../node/util/countries.ts'
-import type { I18n } from '../../core/ui/i18n/messages.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { countryCodes, isCountry } from '#node/util/countries.ts'
 import { joinOptions, renderOptions, type RenderedOptions } from './options.ts'
 
 /** The countries in one locale. */

@@ -1,4 +1,4 @@
-import { defineFeature } from '../../core/feature.ts'
+import { defineFeature } from '#http/core/feature.ts'
 import { addressScript } from './address.ts'
 
 /** The rules, forms and labels of postal addresses. */

@@ -4,7 +4,7 @@
  */
 
 import { html, raw } from 'hono/html'
-import type { Html } from '../../core/ui/layouts/layout.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 
 /** Pairs of a value and the markup of its `<option>`. */
 export type RenderedOptions = readonly (readonly [value: string, markup: string])[]

@@ -1,6 +1,6 @@
 /** Checks postal codes, and writes them as the country's post does. */
 
-import { toPlainText } from '../../core/ui/forms/typed-text.ts'
+import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
 import { getAddressRules, type PostalCodeRules } from './rules.ts'
 
 /** Countries whose postal codes have five digits, of which the first may be a zero. */

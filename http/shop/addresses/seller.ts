@@ -1,9 +1,9 @@
 /** The seller's address and tax IDs, as documents state them. */
 
 import { z } from '@hono/zod-openapi'
-import { sellerSchema, type Seller } from '../../../node/shop/quotes/seller.ts'
-import { isCountry } from '../../../node/util/countries.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { sellerSchema, type Seller } from '#node/shop/quotes/seller.ts'
+import { isCountry } from '#node/util/countries.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
 import { formatLabel } from './label.ts'
 
 /**

@@ -3,13 +3,13 @@
  * matches is never charged.
  */
 
-import type { CheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
-import { compactPostalCode, postcodeCountries, rangeMark } from '../../../node/shop/quotes/places.ts'
-import type { TaxRate } from '../../../node/shop/quotes/tax-rate.ts'
-import { findSettingsErrors, normalizeSettings } from '../../../node/shop/quotes/validation.ts'
-import { isCountry } from '../../../node/util/countries.ts'
-import { requireValid, type FieldError } from '../../../node/util/field-errors.ts'
-import { withValues, type Message } from '../../../node/util/message.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { compactPostalCode, postcodeCountries, rangeMark } from '#node/shop/quotes/places.ts'
+import type { TaxRate } from '#node/shop/quotes/tax-rate.ts'
+import { findSettingsErrors, normalizeSettings } from '#node/shop/quotes/validation.ts'
+import { isCountry } from '#node/util/countries.ts'
+import { requireValid, type FieldError } from '#node/util/field-errors.ts'
+import { withValues, type Message } from '#node/util/message.ts'
 import { fiveDigitCountries, normalizePostalCode } from './postal-codes.ts'
 import { findRegion, listRegions } from './regions.ts'
 import { getAddressRules } from './rules.ts'

@@ -1,13 +1,10 @@
 /** The admin page of the audit log. */
 
 import { html } from 'hono/html'
-import type { AuditEntry } from '../../../node/shop/audit/entry.ts'
-import type { FieldChange } from '../../../node/util/audit.ts'
-import type { Handle, OrderId } from '../../../node/util/ids.ts'
-import type { AppContext } from '../../core/context.ts'
-import { queryTextLengthMax } from '../../core/limits.ts'
-import { adminPage, nonEmptyQuery } from '../../core/routes/admin-page.ts'
-import { checkQuery } from '../../core/routes/input.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { queryTextLengthMax } from '#http/core/limits.ts'
+import { adminPage, nonEmptyQuery } from '#http/core/routes/admin-page.ts'
+import { checkQuery } from '#http/core/routes/input.ts'
 import {
   indexingNotice,
   dateRange,
@@ -15,13 +12,16 @@ import {
   pageHead,
   searchForm,
   searchInput,
-} from '../../core/ui/admin-lists.ts'
-import { itemList, nextPageLink, select, textLink } from '../../core/ui/components.ts'
-import { type Choice, disclosure } from '../../core/ui/forms/fields.ts'
-import { t } from '../../core/ui/i18n/admin.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
-import { productLink } from '../catalog/paths.ts'
-import { orderHref } from '../orders/admin/components.ts'
+} from '#http/core/ui/admin-lists.ts'
+import { itemList, nextPageLink, select, textLink } from '#http/core/ui/components.ts'
+import { type Choice, disclosure } from '#http/core/ui/forms/fields.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { productLink } from '#http/shop/catalog/paths.ts'
+import { orderHref } from '#http/shop/orders/admin/components.ts'
+import type { AuditEntry } from '#node/shop/audit/entry.ts'
+import type { FieldChange } from '#node/util/audit.ts'
+import type { Handle, OrderId } from '#node/util/ids.ts'
 import { auditQuery, listEntries } from './api.ts'
 import { actorKinds, fieldHtml, label, nameValue, nouns, subjects, verbs } from './labels.ts'
 

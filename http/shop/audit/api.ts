@@ -1,12 +1,12 @@
 import { z } from '@hono/zod-openapi'
-import type { AuditPage } from '../../../node/shop/audit/entry.ts'
-import type { AppContext } from '../../core/context.ts'
-import { queryTextLengthMax } from '../../core/limits.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { pageQuery } from '../../core/routes/request-schemas.ts'
-import { createListSchema, responseObject, timeField } from '../../core/routes/response-schemas.ts'
-import { resolvePeriod } from '../../core/ui/i18n/days.ts'
-import { orderFilterQuery } from '../orders/schemas.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { queryTextLengthMax } from '#http/core/limits.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { pageQuery } from '#http/core/routes/request-schemas.ts'
+import { createListSchema, responseObject, timeField } from '#http/core/routes/response-schemas.ts'
+import { resolvePeriod } from '#http/core/ui/i18n/days.ts'
+import { orderFilterQuery } from '#http/shop/orders/schemas.ts'
+import type { AuditPage } from '#node/shop/audit/entry.ts'
 
 /** The query of the audit log. */
 export const auditQuery = pageQuery.extend({

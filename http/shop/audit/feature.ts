@@ -1,8 +1,8 @@
-import { defineFeature } from '../../core/feature.ts'
-import { appendTo } from '../../core/ui/assets/sources.ts'
-import { msg } from '../../core/ui/i18n/admin.ts'
-import { catalogFeature } from '../catalog/feature.ts'
-import { ordersFeature } from '../orders/feature.ts'
+import { defineFeature } from '#http/core/feature.ts'
+import { appendTo } from '#http/core/ui/assets/sources.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { catalogFeature } from '#http/shop/catalog/feature.ts'
+import { ordersFeature } from '#http/shop/orders/feature.ts'
 import { auditPages } from './admin.ts'
 import { auditRoutes } from './api.ts'
 

@@ -1,9 +1,9 @@
 /** The merchant's words for the names in the audit log. A name without one is shown as it is recorded. */
 
 import { html } from 'hono/html'
-import { msg, t } from '../../core/ui/i18n/admin.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
-import { statusLabels } from '../orders/admin/components.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { statusLabels } from '#http/shop/orders/admin/components.ts'
 
 type Labels = { readonly [name: string]: string }
 

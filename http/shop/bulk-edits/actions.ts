@@ -5,18 +5,11 @@
 import { randomUUID, hash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
-import { productStatusSchema, type Product, type ProductChange } from '../../../node/shop/catalog/product.ts'
-import { describeVariant, findFormerPrice, type Variant } from '../../../node/shop/catalog/variant.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import type { Handle } from '../../../node/util/ids.ts'
-import { formatMessage, isMessage, withValues, type Message } from '../../../node/util/message.ts'
-import { priceAmountMax } from '../../../node/util/money.ts'
-import type { AppContext } from '../../core/context.ts'
-import { listLimitMax } from '../../core/limits.ts'
-import { priceBody } from '../../core/routes/money.ts'
-import { requireVersion } from '../../core/routes/versions.ts'
-import { toProductQuery, parseProducts } from '../catalog/actions.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { listLimitMax } from '#http/core/limits.ts'
+import { priceBody } from '#http/core/routes/money.ts'
+import { requireVersion } from '#http/core/routes/versions.ts'
+import { toProductQuery, parseProducts } from '#http/shop/catalog/actions.ts'
 import {
   handleField,
   filterText,
@@ -24,11 +17,18 @@ import {
   saleEndField,
   saleTimeField,
   taxClassField,
-} from '../catalog/schemas.ts'
-import { addTax, findAddedRate, needsPriorPrice, removeTax } from '../catalog/shown-prices.ts'
-import { ImportTally, sendAll } from '../imports/batches.ts'
-import { importProductsMax } from '../imports/limits.ts'
-import { formatWarning, type ImportReport, importResponse } from '../imports/schemas.ts'
+} from '#http/shop/catalog/schemas.ts'
+import { addTax, findAddedRate, needsPriorPrice, removeTax } from '#http/shop/catalog/shown-prices.ts'
+import { ImportTally, sendAll } from '#http/shop/imports/batches.ts'
+import { importProductsMax } from '#http/shop/imports/limits.ts'
+import { formatWarning, type ImportReport, importResponse } from '#http/shop/imports/schemas.ts'
+import { productStatusSchema, type Product, type ProductChange } from '#node/shop/catalog/product.ts'
+import { describeVariant, findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { invalidField } from '#node/util/field-errors.ts'
+import type { Handle } from '#node/util/ids.ts'
+import { formatMessage, isMessage, withValues, type Message } from '#node/util/message.ts'
+import { priceAmountMax } from '#node/util/money.ts'
 
 /** The response schema of a bulk edit. */
 export const bulkResponse = importResponse

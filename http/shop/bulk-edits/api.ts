@@ -1,7 +1,7 @@
-import { largeJsonSizeBytesMax } from '../../core/limits.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { idempotencyKey } from '../../core/routes/input.ts'
-import { changeHeaders, dryRunQuery } from '../../core/routes/request-schemas.ts'
+import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { idempotencyKey } from '#http/core/routes/input.ts'
+import { changeHeaders, dryRunQuery } from '#http/core/routes/request-schemas.ts'
 import { bulkResponse, bulkBody, applyBulkChange, formatBulkReport } from './actions.ts'
 
 /** The endpoint that changes many products. */

@@ -1,6 +1,6 @@
-import { defineFeature } from '../../core/feature.ts'
-import { catalogFeature } from '../catalog/feature.ts'
-import { importsFeature } from '../imports/feature.ts'
+import { defineFeature } from '#http/core/feature.ts'
+import { catalogFeature } from '#http/shop/catalog/feature.ts'
+import { importsFeature } from '#http/shop/imports/feature.ts'
 import { bulkPages, bulkForm } from './admin.ts'
 import { bulkRoutes } from './api.ts'
 

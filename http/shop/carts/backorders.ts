@@ -1,9 +1,9 @@
 /** What a cart says about variants that sell although too few are in stock. */
 
-import type { CartItemView, CartView } from '../../../node/shop/carts/cart.ts'
-import type { ShippingOption } from '../../../node/shop/quotes/shipping.ts'
-import type { AppContext } from '../../core/context.ts'
-import type { CartQuote } from '../quotes/serializers.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { CartQuote } from '#http/shop/quotes/serializers.ts'
+import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
+import type { ShippingOption } from '#node/shop/quotes/shipping.ts'
 
 /** Returns whether all of a cart item is on backorder, or a part, or else null. */
 export function findBackorder({ node }: AppContext, item: CartItemView): 'all' | 'part' | null {

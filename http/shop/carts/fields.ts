@@ -1,15 +1,15 @@
 /** Declared fields: keys of the metadata of a line or an order that have a label, a type and a control. */
 
-import type { CartChange, CartView } from '../../../node/shop/carts/cart.ts'
-import type { Product } from '../../../node/shop/catalog/product.ts'
-import { invalidRequest } from '../../../node/util/field-errors.ts'
-import type { Sku, VariantId } from '../../../node/util/ids.ts'
-import type { Metadata, MetadataPatch } from '../../../node/util/metadata.ts'
-import type { AppContext, SharedContext } from '../../core/context.ts'
-import { defineSlot } from '../../core/slots.ts'
-import type { FormState } from '../../core/ui/forms/fields.ts'
-import type { I18n } from '../../core/ui/i18n/messages.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
+import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { defineSlot } from '#http/core/slots.ts'
+import type { FormState } from '#http/core/ui/forms/fields.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { CartChange, CartView } from '#node/shop/carts/cart.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { invalidRequest } from '#node/util/field-errors.ts'
+import type { Sku, VariantId } from '#node/util/ids.ts'
+import type { Metadata, MetadataPatch } from '#node/util/metadata.ts'
 
 /** As many as the home server considers. */
 const variantsPerSkuMax = 50

@@ -1,11 +1,14 @@
 /** The metadata that shoppers send with a cart line or an order, and how it is shown to them. */
 
 import { html } from 'hono/html'
-import { toLineId } from '../../../crdt/lines.ts'
-import type { CartChange, CartView } from '../../../node/shop/carts/cart.ts'
-import type { UserId } from '../../../node/util/ids.ts'
-import { tryParseJson } from '../../../node/util/json.ts'
-import { toIssue } from '../../../node/util/message.ts'
+import { toLineId } from '#crdt/lines.ts'
+import type { AppRequest } from '#http/core/context.ts'
+import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { CartChange, CartView } from '#node/shop/carts/cart.ts'
+import type { UserId } from '#node/util/ids.ts'
+import { tryParseJson } from '#node/util/json.ts'
+import { toIssue } from '#node/util/message.ts'
 import {
   hasTooManyKeys,
   mergeMetadata,
@@ -13,10 +16,7 @@ import {
   sumMetadataSizeBytes,
   tooManyKeys,
   type Metadata,
-} from '../../../node/util/metadata.ts'
-import type { AppRequest } from '../../core/context.ts'
-import type { FormValues } from '../../core/ui/forms/fields.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
+} from '#node/util/metadata.ts'
 import { describeField, type FieldContext } from './fields.ts'
 
 /** The metadata of a new cart line or order. Empty values are left out, like the blank inputs of a form. */

@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
-import { moneyResponse } from '../../core/routes/money.ts'
-import { metadataResponse, nodeResponse, responseObject } from '../../core/routes/response-schemas.ts'
-import { variantFields, pricePerUnitField } from '../catalog/response-schemas.ts'
-import { totalsFields, missingForFreeShippingField } from '../quotes/schemas.ts'
+import { moneyResponse } from '#http/core/routes/money.ts'
+import { metadataResponse, nodeResponse, responseObject } from '#http/core/routes/response-schemas.ts'
+import { variantFields, pricePerUnitField } from '#http/shop/catalog/response-schemas.ts'
+import { totalsFields, missingForFreeShippingField } from '#http/shop/quotes/schemas.ts'
 
 const quantities = z.array(z.object({ ...variantFields, title: z.string(), quantity: z.int() }))
 /** The response schema of a shopping cart. */

@@ -1,7 +1,7 @@
 /** What other features can add to the cart's pages. */
 
-import type { CartItemView, CartView } from '../../../node/shop/carts/cart.ts'
-import { defineVisitorSlot } from '../../core/ui/html-slots.ts'
+import { defineVisitorSlot } from '#http/core/ui/html-slots.ts'
+import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
 
 /** The cart's page, above its items. A form surrounds the parts, so that their buttons can post. */
 export const cartNotices = defineVisitorSlot<CartView>()

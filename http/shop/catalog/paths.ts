@@ -1,8 +1,8 @@
-import type { Product } from '../../../node/shop/catalog/product.ts'
-import type { Variant } from '../../../node/shop/catalog/variant.ts'
-import { textLink } from '../../core/ui/components.ts'
-import { toQueryString } from '../../core/ui/format.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
+import { textLink } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import type { Variant } from '#node/shop/catalog/variant.ts'
 
 /** Returns the path of a product's page in the storefront, with the variant of this id selected. */
 export function productPath(handle: string, variant?: string): string {

@@ -1,14 +1,14 @@
 /** Converts product input from the admin API and forms to catalog changes. */
 
 import { z } from 'zod'
-import { deriveOptions } from '../../../node/shop/catalog/merge.ts'
-import { productDefaults, type ProductPatch } from '../../../node/shop/catalog/product.ts'
-import { variantTitle, type VariantPatch } from '../../../node/shop/catalog/variant.ts'
-import type { Currency } from '../../../node/util/currencies.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import type { Money } from '../../../node/util/money.ts'
-import { priceBody } from '../../core/routes/money.ts'
+import { priceBody } from '#http/core/routes/money.ts'
+import { deriveOptions } from '#node/shop/catalog/merge.ts'
+import { productDefaults, type ProductPatch } from '#node/shop/catalog/product.ts'
+import { variantTitle, type VariantPatch } from '#node/shop/catalog/variant.ts'
+import type { Currency } from '#node/util/currencies.ts'
+import { invalidField } from '#node/util/field-errors.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import type { Money } from '#node/util/money.ts'
 import { type VariantBody, productBody, productPatchBody } from './schemas.ts'
 
 /**

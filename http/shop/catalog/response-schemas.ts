@@ -1,14 +1,14 @@
 import { z } from '@hono/zod-openapi'
-import { productStatusSchema } from '../../../node/shop/catalog/product.ts'
-import { unitNames } from '../../../node/shop/catalog/unit-price.ts'
-import { focalPointSchema } from '../../../node/util/image.ts'
-import { moneyResponse, optionalMoneyResponse } from '../../core/routes/money.ts'
+import { moneyResponse, optionalMoneyResponse } from '#http/core/routes/money.ts'
 import {
   createListSchema,
   metadataResponse,
   timeField,
   responseObject,
-} from '../../core/routes/response-schemas.ts'
+} from '#http/core/routes/response-schemas.ts'
+import { productStatusSchema } from '#node/shop/catalog/product.ts'
+import { unitNames } from '#node/shop/catalog/unit-price.ts'
+import { focalPointSchema } from '#node/util/image.ts'
 import { measurementField } from './unit-price.ts'
 
 /** The response field with the unit price of a variant. */

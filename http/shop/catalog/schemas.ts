@@ -1,9 +1,13 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { productFieldsSchema, productStatusSchema } from '../../../node/shop/catalog/product.ts'
-import { taxClassSchema, variantSchema, variantsMax } from '../../../node/shop/catalog/variant.ts'
-import { optionValuesMax, type OptionValue } from '../../../node/shop/search/product-query.ts'
-import { idSchema } from '../../../node/util/id-schemas.ts'
+import { queryTextLengthMax } from '#http/core/limits.ts'
+import { pathId } from '#http/core/routes/input.ts'
+import { priceBody } from '#http/core/routes/money.ts'
+import { pageQuery, flagSchema, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
+import { productFieldsSchema, productStatusSchema } from '#node/shop/catalog/product.ts'
+import { taxClassSchema, variantSchema, variantsMax } from '#node/shop/catalog/variant.ts'
+import { optionValuesMax, type OptionValue } from '#node/shop/search/product-query.ts'
+import { idSchema } from '#node/util/id-schemas.ts'
 import {
   parseHandle,
   parseSku,
@@ -11,14 +15,10 @@ import {
   type Sku,
   parseVariantId,
   type VariantId,
-} from '../../../node/util/ids.ts'
-import { focalPointSchema } from '../../../node/util/image.ts'
-import { metadataPatchSchema } from '../../../node/util/metadata.ts'
-import { priceAmountMax } from '../../../node/util/money.ts'
-import { queryTextLengthMax } from '../../core/limits.ts'
-import { pathId } from '../../core/routes/input.ts'
-import { priceBody } from '../../core/routes/money.ts'
-import { pageQuery, flagSchema, readOnlyField, requestObject } from '../../core/routes/request-schemas.ts'
+} from '#node/util/ids.ts'
+import { focalPointSchema } from '#node/util/image.ts'
+import { metadataPatchSchema } from '#node/util/metadata.ts'
+import { priceAmountMax } from '#node/util/money.ts'
 import { measurementField } from './unit-price.ts'
 
 /** The length limit of category, vendor, tag and option names. */

@@ -3,14 +3,14 @@
  * articles 2 and 6a).
  */
 
-import type { CartItemView, CartView } from '../../../node/shop/carts/cart.ts'
-import type { Product } from '../../../node/shop/catalog/product.ts'
-import { exceedsPriorPrice, type Variant } from '../../../node/shop/catalog/variant.ts'
-import { parsePercent, scale, wholePercent } from '../../../node/shop/quotes/rounding.ts'
-import type { ProductFacets, ProductQuery } from '../../../node/shop/search/product-query.ts'
-import { isInEuropeanUnion } from '../../../node/util/european-union.ts'
-import type { Money } from '../../../node/util/money.ts'
-import type { AppContext, SharedContext } from '../../core/context.ts'
+import type { AppContext, SharedContext } from '#http/core/context.ts'
+import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { exceedsPriorPrice, type Variant } from '#node/shop/catalog/variant.ts'
+import { parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
+import type { ProductFacets, ProductQuery } from '#node/shop/search/product-query.ts'
+import { isInEuropeanUnion } from '#node/util/european-union.ts'
+import type { Money } from '#node/util/money.ts'
 
 type Node = SharedContext['node']
 

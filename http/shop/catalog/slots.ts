@@ -1,15 +1,15 @@
 /** What other features can add to the pages of products. */
 
-import type { Product } from '../../../node/shop/catalog/product.ts'
-import type { Variant } from '../../../node/shop/catalog/variant.ts'
-import type { SoukError } from '../../../node/util/errors.ts'
-import type { AppContext, SharedContext } from '../../core/context.ts'
-import type { AdminVisit } from '../../core/routes/admin-page.ts'
-import { defineSlot } from '../../core/slots.ts'
-import type { FormValues } from '../../core/ui/forms/fields.ts'
-import { defineSharedSlot } from '../../core/ui/html-slots.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
-import type { ViewParts } from '../../core/ui/layouts/parts.ts'
+import type { AppContext, SharedContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { defineSlot } from '#http/core/slots.ts'
+import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import { defineSharedSlot } from '#http/core/ui/html-slots.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { ViewParts } from '#http/core/ui/layouts/parts.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import type { Variant } from '#node/shop/catalog/variant.ts'
+import type { SoukError } from '#node/util/errors.ts'
 
 /** A product with the prices that shoppers see, and its chosen variant. */
 export type ShownProduct = { readonly product: Product; readonly variant: Variant }

@@ -1,8 +1,8 @@
 /** The public catalog API. For speed, responses concatenate the stored product JSON instead of parsing it. */
 
-import { responseObject } from '../../core/routes/response-schemas.ts'
-import { JsonText, sharedEndpoint } from '../../core/routes/shared.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { JsonText, sharedEndpoint } from '#http/core/routes/shared.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { requirePathProduct } from './actions.ts'
 import { productResponse, facetSchema, productListResponse } from './response-schemas.ts'
 import { productsQuery } from './schemas.ts'

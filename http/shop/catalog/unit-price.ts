@@ -1,6 +1,7 @@
 /** Units as people write them, and unit prices in the API. */
 
 import { z } from '@hono/zod-openapi'
+import { serializeMoney } from '#http/core/routes/money.ts'
 import {
   checkMeasurement,
   computeUnitPrice,
@@ -8,9 +9,8 @@ import {
   unitNames,
   type Measurement,
   type Unit,
-} from '../../../node/shop/catalog/unit-price.ts'
-import type { Currency } from '../../../node/util/currencies.ts'
-import { serializeMoney } from '../../core/routes/money.ts'
+} from '#node/shop/catalog/unit-price.ts'
+import type { Currency } from '#node/util/currencies.ts'
 
 const symbols: { readonly [unit in Unit]?: string } = { m2: 'm²', m3: 'm³', ft2: 'ft²', floz: 'fl oz' }
 

@@ -1,14 +1,20 @@
 /** What extensions decide about a new order: its declared fields, and its offer. */
 
-import type { CartView } from '../../../node/shop/carts/cart.ts'
-import { hashContents } from '../../../node/shop/carts/pricing.ts'
-import type { OrderRequest } from '../../../node/shop/orders/order.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import type { AppContext, AppRequest } from '../../core/context.ts'
-import { checkFields, checkLine, declaredFields, listCheckoutFields, requireFields } from '../carts/fields.ts'
-import { findOrderByKey, type Attempt } from '../orders/order-contact.ts'
-import type { OrderBody } from '../orders/schemas.ts'
-import { askHooks, quoteHooks } from '../quotes/hooks.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import {
+  checkFields,
+  checkLine,
+  declaredFields,
+  listCheckoutFields,
+  requireFields,
+} from '#http/shop/carts/fields.ts'
+import { findOrderByKey, type Attempt } from '#http/shop/orders/order-contact.ts'
+import type { OrderBody } from '#http/shop/orders/schemas.ts'
+import { askHooks, quoteHooks } from '#http/shop/quotes/hooks.ts'
+import type { CartView } from '#node/shop/carts/cart.ts'
+import { hashContents } from '#node/shop/carts/pricing.ts'
+import type { OrderRequest } from '#node/shop/orders/order.ts'
+import { SoukError } from '#node/util/errors.ts'
 
 const slots = [quoteHooks, declaredFields.line, declaredFields.checkout]
 

@@ -3,17 +3,17 @@
  * key.
  */
 
-import type { NodeApi } from '../../../node/api.ts'
-import { withLineMetadata } from '../../../node/shop/orders/metadata.ts'
-import type { PlaceOrderResult, OrderRequest } from '../../../node/shop/orders/order.ts'
-import { hasErrorCode, ignoreNotFound } from '../../../node/util/errors.ts'
-import type { OrderId, UserId } from '../../../node/util/ids.ts'
-import { LruMap } from '../../../node/util/lru.ts'
-import { sumMetadataSizeBytes } from '../../../node/util/metadata.ts'
-import { defineService } from '../../core/context.ts'
-import type { Budget } from '../../core/server/rate-limits/budgets.ts'
-import type { Client, RateLimiter } from '../../core/server/rate-limits/rate-limiter.ts'
-import { isFailedGuess } from '../quotes/codes.ts'
+import { defineService } from '#http/core/context.ts'
+import type { Budget } from '#http/core/server/rate-limits/budgets.ts'
+import type { Client, RateLimiter } from '#http/core/server/rate-limits/rate-limiter.ts'
+import { isFailedGuess } from '#http/shop/quotes/codes.ts'
+import type { NodeApi } from '#node/api.ts'
+import { withLineMetadata } from '#node/shop/orders/metadata.ts'
+import type { PlaceOrderResult, OrderRequest } from '#node/shop/orders/order.ts'
+import { hasErrorCode, ignoreNotFound } from '#node/util/errors.ts'
+import type { OrderId, UserId } from '#node/util/ids.ts'
+import { LruMap } from '#node/util/lru.ts'
+import { sumMetadataSizeBytes } from '#node/util/metadata.ts'
 
 /**
  * How many ids of charged orders are remembered, so that retries are not charged again. If a rate-limited

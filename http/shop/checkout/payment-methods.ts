@@ -1,16 +1,16 @@
 /** Which payment methods can take an order. */
 
-import type { CartView } from '../../../node/shop/carts/cart.ts'
-import { readShownTotal } from '../../../node/shop/carts/pricing.ts'
-import type { PaymentMethod, Purchase } from '../../../node/shop/orders/payment-methods.ts'
-import type { QuoteChoices } from '../../../node/shop/quotes/quote.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
-import { type FieldError, invalidField } from '../../../node/util/field-errors.ts'
-import type { AppContext, AppRequest } from '../../core/context.ts'
-import { bestEffort } from '../../core/routes/page.ts'
-import { findOrderByKey, type Attempt } from '../orders/order-contact.ts'
-import type { OrderBody } from '../orders/schemas.ts'
-import { askHooks } from '../quotes/hooks.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { bestEffort } from '#http/core/routes/page.ts'
+import { findOrderByKey, type Attempt } from '#http/shop/orders/order-contact.ts'
+import type { OrderBody } from '#http/shop/orders/schemas.ts'
+import { askHooks } from '#http/shop/quotes/hooks.ts'
+import type { CartView } from '#node/shop/carts/cart.ts'
+import { readShownTotal } from '#node/shop/carts/pricing.ts'
+import type { PaymentMethod, Purchase } from '#node/shop/orders/payment-methods.ts'
+import type { QuoteChoices } from '#node/shop/quotes/quote.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import { type FieldError, invalidField } from '#node/util/field-errors.ts'
 import { quoteCart } from './quote.ts'
 
 /**

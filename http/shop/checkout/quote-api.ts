@@ -1,23 +1,23 @@
 import { z } from '@hono/zod-openapi'
-import { listShippingCountries } from '../../../node/shop/quotes/checkout-settings.ts'
-import { countryCodes } from '../../../node/util/countries.ts'
-import { anybody, shopper } from '../../core/routes/endpoint.ts'
-import { encode } from '../../core/routes/money.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
-import { invalidAddress } from '../addresses/api-input.ts'
-import { isVatIdSuspect } from '../addresses/vat-id.ts'
-import { readContact } from '../orders/order-contact.ts'
-import { describeMethod } from '../payments/actions.ts'
-import { methodResponse } from '../payments/store-api.ts'
+import { anybody, shopper } from '#http/core/routes/endpoint.ts'
+import { encode } from '#http/core/routes/money.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { invalidAddress } from '#http/shop/addresses/api-input.ts'
+import { isVatIdSuspect } from '#http/shop/addresses/vat-id.ts'
+import { readContact } from '#http/shop/orders/order-contact.ts'
+import { describeMethod } from '#http/shop/payments/actions.ts'
+import { methodResponse } from '#http/shop/payments/store-api.ts'
 import {
   missingForFreeShippingField,
   shippingOptionResponse,
   totalsFields,
   discountRefusalResponse,
   shippingRefusalResponse,
-} from '../quotes/schemas.ts'
-import { serializeCartQuote, serializeShippingOption } from '../quotes/serializers.ts'
+} from '#http/shop/quotes/schemas.ts'
+import { serializeCartQuote, serializeShippingOption } from '#http/shop/quotes/serializers.ts'
+import { listShippingCountries } from '#node/shop/quotes/checkout-settings.ts'
+import { countryCodes } from '#node/util/countries.ts'
 import { toPurchase } from './payment-methods.ts'
 import { quoteBody, quoteCart, findShippingRefusal } from './quote.ts'
 

@@ -1,10 +1,10 @@
 /** What other features can add to the checkout. */
 
-import type { Contact } from '../../../crdt/order-details.ts'
-import type { AppRequest } from '../../core/context.ts'
-import { defineSlot } from '../../core/slots.ts'
-import type { FormState, FormValues } from '../../core/ui/forms/fields.ts'
-import { defineVisitorSlot } from '../../core/ui/html-slots.ts'
+import type { Contact } from '#crdt/order-details.ts'
+import type { AppRequest } from '#http/core/context.ts'
+import { defineSlot } from '#http/core/slots.ts'
+import type { FormState, FormValues } from '#http/core/ui/forms/fields.ts'
+import { defineVisitorSlot } from '#http/core/ui/html-slots.ts'
 
 /** The checkout's form, below the e-mail address. */
 export const checkoutContactFields = defineVisitorSlot<FormState>()

@@ -1,29 +1,29 @@
 /** Reads the checkout form, and prices the cart for what it holds. */
 
-import { noteLengthMax, type Contact } from '../../../crdt/order-details.ts'
-import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
-import type { CartView } from '../../../node/shop/carts/cart.ts'
-import { normalizeCode, type DiscountRefusal } from '../../../node/shop/discounts/discount.ts'
-import type { Purchase } from '../../../node/shop/orders/payment-methods.ts'
-import { isSoukError, type SoukError } from '../../../node/util/errors.ts'
-import type { OrderId } from '../../../node/util/ids.ts'
-import { mergeMetadata, type Metadata } from '../../../node/util/metadata.ts'
-import type { AppContext, AppRequest } from '../../core/context.ts'
-import { emailField } from '../../core/routes/request-schemas.ts'
-import type { Errors, FormValues } from '../../core/ui/forms/fields.ts'
+import { noteLengthMax, type Contact } from '#crdt/order-details.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { emailField } from '#http/core/routes/request-schemas.ts'
+import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
 import {
   addressToFormValues,
   shownCountry,
   validateAddress,
   type AddressFormOptions,
-} from '../addresses/address.ts'
-import { decidesPrice } from '../addresses/api-input.ts'
-import { validateBilling } from '../addresses/billing.ts'
-import { checkFields, listCheckoutFields, toControlName } from '../carts/fields.ts'
-import { readShopperContact } from '../orders/order-contact.ts'
-import { listUnpaidOrders } from '../orders/storefront/unpaid.ts'
-import { discountRefusalText } from '../quotes/codes.ts'
-import type { CartQuote } from '../quotes/serializers.ts'
+} from '#http/shop/addresses/address.ts'
+import { decidesPrice } from '#http/shop/addresses/api-input.ts'
+import { validateBilling } from '#http/shop/addresses/billing.ts'
+import { checkFields, listCheckoutFields, toControlName } from '#http/shop/carts/fields.ts'
+import { readShopperContact } from '#http/shop/orders/order-contact.ts'
+import { listUnpaidOrders } from '#http/shop/orders/storefront/unpaid.ts'
+import { discountRefusalText } from '#http/shop/quotes/codes.ts'
+import type { CartQuote } from '#http/shop/quotes/serializers.ts'
+import type { SavedAddress } from '#node/shop/accounts/account.ts'
+import type { CartView } from '#node/shop/carts/cart.ts'
+import { normalizeCode, type DiscountRefusal } from '#node/shop/discounts/discount.ts'
+import type { Purchase } from '#node/shop/orders/payment-methods.ts'
+import { isSoukError, type SoukError } from '#node/util/errors.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { mergeMetadata, type Metadata } from '#node/util/metadata.ts'
 import { toPurchase } from './payment-methods.ts'
 import { quoteCart } from './quote.ts'
 

@@ -1,21 +1,26 @@
 /** The parts of the checkout form that depend on its quote. `checkout.js` replaces them by their ids. */
 
 import { html, raw } from 'hono/html'
-import type { CartItemView } from '../../../node/shop/carts/cart.ts'
-import { discountCodeLengthMax } from '../../../node/shop/discounts/discount.ts'
-import { hidden, textLink } from '../../core/ui/components.ts'
-import { privateThumbnail } from '../../core/ui/image.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
-import { decidesTax } from '../addresses/api-input.ts'
-import { countryName } from '../addresses/countries.ts'
-import { metadataHtml } from '../carts/metadata.ts'
-import { itemRemark, itemTitle, itemUnitPrice, freeShippingHint } from '../carts/storefront/components.ts'
-import { deliveryText } from '../catalog/storefront/delivery.ts'
-import { noTaxNote } from '../catalog/storefront/price-notes.ts'
-import { brandMarks } from '../orders/payment/brands.ts'
-import { listPaymentChoices, type PaymentChoice } from '../payments/actions.ts'
-import { unusedCodeText } from '../quotes/codes.ts'
-import { totalsHtml } from '../quotes/totals.ts'
+import { hidden, textLink } from '#http/core/ui/components.ts'
+import { privateThumbnail } from '#http/core/ui/image.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { decidesTax } from '#http/shop/addresses/api-input.ts'
+import { countryName } from '#http/shop/addresses/countries.ts'
+import { metadataHtml } from '#http/shop/carts/metadata.ts'
+import {
+  itemRemark,
+  itemTitle,
+  itemUnitPrice,
+  freeShippingHint,
+} from '#http/shop/carts/storefront/components.ts'
+import { deliveryText } from '#http/shop/catalog/storefront/delivery.ts'
+import { noTaxNote } from '#http/shop/catalog/storefront/price-notes.ts'
+import { brandMarks } from '#http/shop/orders/payment/brands.ts'
+import { listPaymentChoices, type PaymentChoice } from '#http/shop/payments/actions.ts'
+import { unusedCodeText } from '#http/shop/quotes/codes.ts'
+import { totalsHtml } from '#http/shop/quotes/totals.ts'
+import type { CartItemView } from '#node/shop/carts/cart.ts'
+import { discountCodeLengthMax } from '#node/shop/discounts/discount.ts'
 import { findShippingRefusal } from './quote.ts'
 import type { Checkout, PricedCheckout } from './state.ts'
 

@@ -1,4 +1,8 @@
 import { z } from '@hono/zod-openapi'
+import type { AppContext } from '#http/core/context.ts'
+import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
+import { check, requireSameAsPath } from '#http/core/routes/input.ts'
+import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
 import {
   bodySchemas,
   collectionHandleSchema,
@@ -7,13 +11,9 @@ import {
   collectionsMax,
   type Collection,
   collectionRecords,
-} from '../../../node/shop/collections/collection.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import { getRevision, requireRevision } from '../../../node/util/revisions.ts'
-import type { AppContext } from '../../core/context.ts'
-import { administrator, JsonResult, type AdminRequest } from '../../core/routes/endpoint.ts'
-import { check, requireSameAsPath } from '../../core/routes/input.ts'
-import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
+} from '#node/shop/collections/collection.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { getRevision, requireRevision } from '#node/util/revisions.ts'
 
 const listPath = '/api/admin/collections'
 const bodySizeBytesMax = 512 * 1024

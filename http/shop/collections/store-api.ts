@@ -1,12 +1,12 @@
 import { z } from '@hono/zod-openapi'
-import { collectionSchema, type CollectionSummary } from '../../../node/shop/collections/collection.ts'
-import { pickFields } from '../../core/routes/response-schemas.ts'
-import { JsonText, sharedEndpoint } from '../../core/routes/shared.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
-import { toScopedQuery } from '../catalog/actions.ts'
-import { productListResponse } from '../catalog/response-schemas.ts'
-import { productsQuery } from '../catalog/schemas.ts'
-import { serializeProductList } from '../catalog/serializers.ts'
+import { pickFields } from '#http/core/routes/response-schemas.ts'
+import { JsonText, sharedEndpoint } from '#http/core/routes/shared.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { toScopedQuery } from '#http/shop/catalog/actions.ts'
+import { productListResponse } from '#http/shop/catalog/response-schemas.ts'
+import { productsQuery } from '#http/shop/catalog/schemas.ts'
+import { serializeProductList } from '#http/shop/catalog/serializers.ts'
+import { collectionSchema, type CollectionSummary } from '#node/shop/collections/collection.ts'
 
 const collectionResponse = collectionSchema
   .pick({ handle: true, title: true, description: true, image: true, sort: true, inMenu: true })

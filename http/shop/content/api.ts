@@ -1,24 +1,20 @@
 import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import type { HtmlEscapedString } from 'hono/utils/html'
-import {
-  contentPagesSchema,
-  pageRecords,
-  contentPageSchema,
-} from '../../../node/shop/content/content-page.ts'
-import { legalPageKinds, legalSchema, legalSetting } from '../../../node/shop/content/legal.ts'
-import { brandBody, brandSchema, brandSizeBytesMax } from '../../../node/shop/theme/schema/brand.ts'
-import { anybody } from '../../core/routes/endpoint.ts'
-import { recordEndpoints } from '../../core/routes/record-endpoints.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
+import { anybody } from '#http/core/routes/endpoint.ts'
+import { recordEndpoints } from '#http/core/routes/record-endpoints.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
 import {
   singletonEndpoints,
   settingEndpoints,
   revisedEndpoints,
-} from '../../core/routes/setting-endpoints.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
-import { safeDescription } from '../../core/ui/description/sanitize.ts'
-import { checkBrand } from '../../core/ui/theme/checks.ts'
+} from '#http/core/routes/setting-endpoints.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { safeDescription } from '#http/core/ui/description/sanitize.ts'
+import { checkBrand } from '#http/core/ui/theme/checks.ts'
+import { contentPagesSchema, pageRecords, contentPageSchema } from '#node/shop/content/content-page.ts'
+import { legalPageKinds, legalSchema, legalSetting } from '#node/shop/content/legal.ts'
+import { brandBody, brandSchema, brandSizeBytesMax } from '#node/shop/theme/schema/brand.ts'
 import { writeBrand } from './permissions.ts'
 import { contentPageHref } from './storefront.ts'
 

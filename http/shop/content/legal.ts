@@ -1,5 +1,5 @@
-import type { LegalPageKind } from '../../../node/shop/content/legal.ts'
-import { msg } from '../../core/ui/i18n/admin.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import type { LegalPageKind } from '#node/shop/content/legal.ts'
 
 /** The name of each legal text in the admin. Pass it to `t`. */
 export const legalPageLabels: Readonly<Record<LegalPageKind, string>> = {

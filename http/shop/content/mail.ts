@@ -1,10 +1,10 @@
 /** The seller, the legal links and the legal texts in e-mails. */
 
-import { legalPageKinds } from '../../../node/shop/content/legal.ts'
-import type { AppContext } from '../../core/context.ts'
-import { blockElements, parseMarkup } from '../../core/ui/description/parse.ts'
-import { paragraph, section, type Block, type Frame } from '../../core/ui/mail/content.ts'
-import { listSellerAddress } from '../addresses/seller.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { blockElements, parseMarkup } from '#http/core/ui/description/parse.ts'
+import { paragraph, section, type Block, type Frame } from '#http/core/ui/mail/content.ts'
+import { listSellerAddress } from '#http/shop/addresses/seller.ts'
+import { legalPageKinds } from '#node/shop/content/legal.ts'
 import { mailFooterLinks } from './slots.ts'
 import { contentPageHref } from './storefront.ts'
 

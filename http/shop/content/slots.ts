@@ -1,7 +1,7 @@
 /** What other features can add to the frame of e-mails. */
 
-import type { AppContext } from '../../core/context.ts'
-import { defineSlot } from '../../core/slots.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { defineSlot } from '#http/core/slots.ts'
 
 /** A link to a page of the storefront. */
 export type MailLink = { readonly label: string; readonly path: string }

@@ -1,6 +1,6 @@
-import type { ContentPage } from '../../../node/shop/content/content-page.ts'
-import type { SharedContext } from '../../core/context.ts'
-import type { StorefrontParts } from '../../core/ui/layouts/parts.ts'
+import type { SharedContext } from '#http/core/context.ts'
+import type { StorefrontParts } from '#http/core/ui/layouts/parts.ts'
+import type { ContentPage } from '#node/shop/content/content-page.ts'
 
 /** Returns the footer's links to the content pages. */
 export function contentLinks({ node }: SharedContext): StorefrontParts {

@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
-import { getAdminLanguage, t } from '../../core/ui/i18n/admin.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
+import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 
 const height = 60
 const step = 10

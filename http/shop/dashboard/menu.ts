@@ -1,14 +1,14 @@
 /** The routes behind the admin's menu. */
 
 import { z } from 'zod'
-import { dayMs } from '../../../node/util/durations.ts'
-import { languageCookie } from '../../core/routes/admin-language.ts'
-import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
-import { check } from '../../core/routes/input.ts'
-import { readForm, seeOther } from '../../core/routes/page.ts'
-import { adminLanguages } from '../../core/ui/i18n/admin.ts'
-import { listMenuItems } from '../../core/ui/layouts/admin-menu.ts'
-import { formatCount, getMenuCounts } from '../../core/ui/layouts/menu-counts.ts'
+import { languageCookie } from '#http/core/routes/admin-language.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { check } from '#http/core/routes/input.ts'
+import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { adminLanguages } from '#http/core/ui/i18n/admin.ts'
+import { listMenuItems } from '#http/core/ui/layouts/admin-menu.ts'
+import { formatCount, getMenuCounts } from '#http/core/ui/layouts/menu-counts.ts'
+import { dayMs } from '#node/util/durations.ts'
 
 const languageMaxAgeSeconds = (365 * dayMs) / 1_000
 const languageSchema = z.object({

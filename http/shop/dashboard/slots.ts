@@ -1,10 +1,10 @@
 /** What other features can add to the dashboard and to the admin's search. */
 
 import { html } from 'hono/html'
-import { textLink } from '../../core/ui/components.ts'
-import type { Content } from '../../core/ui/forms/fields.ts'
-import { defineAdminSlot } from '../../core/ui/html-slots.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
+import { textLink } from '#http/core/ui/components.ts'
+import type { Content } from '#http/core/ui/forms/fields.ts'
+import { defineAdminSlot } from '#http/core/ui/html-slots.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 
 /** How long a part of the dashboard waits for other nodes before it renders nothing. */
 export const dashboardTimeoutMs = 400

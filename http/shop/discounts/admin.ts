@@ -1,6 +1,21 @@
 /** The list of discount codes, and the form of a code. */
 
 import { html } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
+import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
+import { unmatchedRevision } from '#http/core/routes/versions.ts'
+import { capitalize } from '#http/core/ui/admin-components.ts'
+import { searchInput, pageHead, addLink, listTable } from '#http/core/ui/admin-lists.ts'
+import { badge, introText, nextPageLink, secondaryButton, textLink } from '#http/core/ui/components.ts'
+import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
+import { checkbox, fieldGroup, listChecked, pair, section, toChecked } from '#http/core/ui/forms/fields.ts'
+import { doneNotice } from '#http/core/ui/forms/form-page.ts'
+import { Input, Invalid } from '#http/core/ui/forms/input.ts'
+import { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { formatMoney } from '#http/core/ui/forms/numbers.ts'
+import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
+import { toDay, toLastDay, toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import {
   discountCodeLengthMax,
   discountCollectionsMax,
@@ -8,25 +23,10 @@ import {
   normalizeCode,
   type Discount,
   type DiscountStatus,
-} from '../../../node/shop/discounts/discount.ts'
-import { listMethodNames } from '../../../node/shop/quotes/shipping.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import { Temporal } from '../../../node/util/temporal.ts'
-import type { AppContext } from '../../core/context.ts'
-import { type AdminVisit, adminPage } from '../../core/routes/admin-page.ts'
-import { unmatchedRevision } from '../../core/routes/versions.ts'
-import { capitalize } from '../../core/ui/admin-components.ts'
-import { searchInput, pageHead, addLink, listTable } from '../../core/ui/admin-lists.ts'
-import { badge, introText, nextPageLink, secondaryButton, textLink } from '../../core/ui/components.ts'
-import { editPages, toRecordPaths } from '../../core/ui/forms/editor.ts'
-import { checkbox, fieldGroup, listChecked, pair, section, toChecked } from '../../core/ui/forms/fields.ts'
-import { doneNotice } from '../../core/ui/forms/form-page.ts'
-import { Input, Invalid } from '../../core/ui/forms/input.ts'
-import { InputTypes } from '../../core/ui/forms/inputs.ts'
-import { formatMoney } from '../../core/ui/forms/numbers.ts'
-import { getAdminLanguage, msg, t } from '../../core/ui/i18n/admin.ts'
-import { toDay, toLastDay, toStartOfDay } from '../../core/ui/i18n/days.ts'
-import type { Html, View } from '../../core/ui/layouts/layout.ts'
+} from '#node/shop/discounts/discount.ts'
+import { listMethodNames } from '#node/shop/quotes/shipping.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import { Temporal } from '#node/util/temporal.ts'
 import { pathCode } from './actions.ts'
 
 const path = '/admin/discounts'

@@ -1,5 +1,22 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
+import type { AppContext } from '#http/core/context.ts'
+import type { EventFormat } from '#http/core/events.ts'
+import { administrator, JsonResult } from '#http/core/routes/endpoint.ts'
+import { requireSameAsPath } from '#http/core/routes/input.ts'
+import {
+  optionalMoneyBody,
+  optionalMoneyResponse,
+  percentBody,
+  moneyResponse,
+  moneyBody,
+  encode,
+} from '#http/core/routes/money.ts'
+import { writeProblems } from '#http/core/routes/problems.ts'
+import { pageQuery } from '#http/core/routes/request-schemas.ts'
+import { createListSchema, timeField, responseObject } from '#http/core/routes/response-schemas.ts'
+import type { HeaderList } from '#http/core/routes/responses.ts'
+import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
 import {
   discountCodeLengthMax,
   discountCollectionsMax,
@@ -9,29 +26,12 @@ import {
   normalizeCode,
   type Discount,
   type DiscountFields,
-} from '../../../node/shop/discounts/discount.ts'
-import { listMethodNames } from '../../../node/shop/quotes/shipping.ts'
-import type { Currency } from '../../../node/util/currencies.ts'
-import { hasErrorCode, SoukError } from '../../../node/util/errors.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import type { AppContext } from '../../core/context.ts'
-import type { EventFormat } from '../../core/events.ts'
-import { administrator, JsonResult } from '../../core/routes/endpoint.ts'
-import { requireSameAsPath } from '../../core/routes/input.ts'
-import {
-  optionalMoneyBody,
-  optionalMoneyResponse,
-  percentBody,
-  moneyResponse,
-  moneyBody,
-  encode,
-} from '../../core/routes/money.ts'
-import { writeProblems } from '../../core/routes/problems.ts'
-import { pageQuery } from '../../core/routes/request-schemas.ts'
-import { createListSchema, timeField, responseObject } from '../../core/routes/response-schemas.ts'
-import type { HeaderList } from '../../core/routes/responses.ts'
-import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
+} from '#node/shop/discounts/discount.ts'
+import { listMethodNames } from '#node/shop/quotes/shipping.ts'
+import type { Currency } from '#node/util/currencies.ts'
+import { hasErrorCode, SoukError } from '#node/util/errors.ts'
+import { invalidField } from '#node/util/field-errors.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
 import { requireDiscount, pathCode } from './actions.ts'
 
 const codeField = z

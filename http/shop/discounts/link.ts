@@ -1,18 +1,14 @@
 /** The link that keeps a code in a cookie, and tells the shopper whether it is valid. */
 
 import { html } from 'hono/html'
-import {
-  discountCodeSchema,
-  normalizeCode,
-  type DiscountRefusal,
-} from '../../../node/shop/discounts/discount.ts'
-import { createGuestId } from '../../../node/util/ids.ts'
-import type { AppContext, AppRequest } from '../../core/context.ts'
-import { bestEffort, seeOther, visitors, type Visit } from '../../core/routes/page.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
-import { buttonLink, narrowView } from '../../core/ui/components.ts'
-import type { View } from '../../core/ui/layouts/layout.ts'
-import { discountRefusalText, limitGuesses } from '../quotes/codes.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { bestEffort, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { buttonLink, narrowView } from '#http/core/ui/components.ts'
+import type { View } from '#http/core/ui/layouts/layout.ts'
+import { discountRefusalText, limitGuesses } from '#http/shop/quotes/codes.ts'
+import { discountCodeSchema, normalizeCode, type DiscountRefusal } from '#node/shop/discounts/discount.ts'
+import { createGuestId } from '#node/util/ids.ts'
 import { pathCode } from './actions.ts'
 
 const cookieName = 'souk_code'

@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
-import type { ErasureReport } from '../../../node/shop/erasure/erasure.ts'
-import type { Staff } from '../../core/auth/roles.ts'
-import type { AppContext } from '../../core/context.ts'
-import { requestObject } from '../../core/routes/request-schemas.ts'
+import type { Staff } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { requestObject } from '#http/core/routes/request-schemas.ts'
+import type { ErasureReport } from '#node/shop/erasure/erasure.ts'
 
 /**
  * The body of an erasure request. The email's format is not validated, because orders accept any text as

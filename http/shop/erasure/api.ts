@@ -1,9 +1,9 @@
 /** Erasure of personal data by email. The email is sent in the body because proxies log URLs. */
 
 import { z } from '@hono/zod-openapi'
-import { openOrdersListedMax, type ErasureReport } from '../../../node/shop/erasure/erasure.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { openOrdersListedMax, type ErasureReport } from '#node/shop/erasure/erasure.ts'
 import { erasureBody, erasePerson } from './actions.ts'
 
 const erasureReportSchema = responseObject('Erasure', {

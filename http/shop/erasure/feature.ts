@@ -1,6 +1,6 @@
-import { defineFeature } from '../../core/feature.ts'
-import { msg } from '../../core/ui/i18n/admin.ts'
-import { ordersFeature } from '../orders/feature.ts'
+import { defineFeature } from '#http/core/feature.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { ordersFeature } from '#http/shop/orders/feature.ts'
 import { erasurePages } from './admin.ts'
 import { erasureRoutes } from './api.ts'
 

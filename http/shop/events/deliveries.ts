@@ -1,13 +1,13 @@
 /** The state and the recent attempts of a reader of the feed, for the webhook and email pages. */
 
 import { html } from 'hono/html'
-import type { Delivery, ReaderState } from '../../../node/shop/events/delivery/delivery.ts'
-import type { AppContext } from '../../core/context.ts'
-import { relativeTime } from '../../core/ui/admin-components.ts'
-import { listTable } from '../../core/ui/admin-lists.ts'
-import { badge, textLink } from '../../core/ui/components.ts'
-import { msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { relativeTime } from '#http/core/ui/admin-components.ts'
+import { listTable } from '#http/core/ui/admin-lists.ts'
+import { badge, textLink } from '#http/core/ui/components.ts'
+import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { Delivery, ReaderState } from '#node/shop/events/delivery/delivery.ts'
 
 const pendingTexts = {
   email: {

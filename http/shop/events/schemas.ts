@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
-import type { AppContext } from '../../core/context.ts'
-import type { EventFormat } from '../../core/events.ts'
-import { check } from '../../core/routes/input.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { EventFormat } from '#http/core/events.ts'
+import { check } from '#http/core/routes/input.ts'
 
 /** Serializes an attempt to deliver an event. The API has event numbers as text. */
 export function serializeDelivery({ event, ...delivery }: { readonly event: number | null }): object {

@@ -1,11 +1,11 @@
-import { cartEvent } from '../../../node/shop/carts/cart.ts'
-import { orderEvent } from '../../../node/shop/orders/order.ts'
-import { isGuest } from '../../../node/util/ids.ts'
-import { shopper } from '../../core/routes/endpoint.ts'
-import { streamEndpoint, eventStreamResponse } from '../../core/routes/streams.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
-import { serializeCart } from '../carts/serializers.ts'
-import { serializeOrderForShopper } from '../orders/serializers.ts'
+import { shopper } from '#http/core/routes/endpoint.ts'
+import { streamEndpoint, eventStreamResponse } from '#http/core/routes/streams.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { serializeCart } from '#http/shop/carts/serializers.ts'
+import { serializeOrderForShopper } from '#http/shop/orders/serializers.ts'
+import { cartEvent } from '#node/shop/carts/cart.ts'
+import { orderEvent } from '#node/shop/orders/order.ts'
+import { isGuest } from '#node/util/ids.ts'
 
 /** The endpoint that streams a shopper's cart and order events. */
 export const eventRoutes = [

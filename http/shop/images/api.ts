@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import { administrator } from '../../core/routes/endpoint.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
 import { imageUploadSizeBytesMax, imageTypes, getUploader, uploadedImageSchema } from './uploads.ts'
 
 const upload = administrator('catalog:write').post('/api/admin/images', {

@@ -1,5 +1,5 @@
-import { defineFeature } from '../../core/feature.ts'
-import { appendTo } from '../../core/ui/assets/sources.ts'
+import { defineFeature } from '#http/core/feature.ts'
+import { appendTo } from '#http/core/ui/assets/sources.ts'
 import { imageUploadPages } from './admin/pages.ts'
 import { imageUploadRoutes } from './api.ts'
 import { imageFiles } from './storefront.ts'

@@ -2,9 +2,9 @@
 
 import { createHash, randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import { nested, withValues } from '../../../node/util/message.ts'
-import type { AppContext } from '../../core/context.ts'
-import { needsPriorPrice } from '../catalog/shown-prices.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
+import { nested, withValues } from '#node/util/message.ts'
 import { ImportTally, sendAll, type SendOptions } from './batches.ts'
 import { openCsv, warnOfDialect } from './csv/products.ts'
 import type { Importer, ImportTask } from './jobs.ts'

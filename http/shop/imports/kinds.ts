@@ -1,8 +1,8 @@
 /** The kinds of CSV files, and the fields for which staff can choose a column in each. */
 
-import { chooseColumns, mapColumns, parseChoices, type ColumnFields } from '../../core/csv/columns.ts'
-import type { Header } from '../../core/csv/table.ts'
-import { msg } from '../../core/ui/i18n/admin.ts'
+import { chooseColumns, mapColumns, parseChoices, type ColumnFields } from '#http/core/csv/columns.ts'
+import type { Header } from '#http/core/csv/table.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
 import { listOldUrlFields } from './formats/old-urls.ts'
 import { shopifyFields } from './formats/shopify-columns.ts'
 import { isWooCommerce, translateWooHeader, wooFields } from './formats/woocommerce-columns.ts'

@@ -1,11 +1,11 @@
 import { z } from '@hono/zod-openapi'
-import { wordingLengthMax } from '../../../node/shop/subscribers/subscriber.ts'
-import { formatMessage, type Message } from '../../../node/util/message.ts'
-import { createColumnsSchema } from '../../core/csv/columns.ts'
-import type { Problem } from '../../core/routes/problems.ts'
-import { dryRunQuery, flagSchema } from '../../core/routes/request-schemas.ts'
-import { timeField, responseObject } from '../../core/routes/response-schemas.ts'
-import { fieldChangeSchema } from '../catalog/response-schemas.ts'
+import { createColumnsSchema } from '#http/core/csv/columns.ts'
+import type { Problem } from '#http/core/routes/problems.ts'
+import { dryRunQuery, flagSchema } from '#http/core/routes/request-schemas.ts'
+import { timeField, responseObject } from '#http/core/routes/response-schemas.ts'
+import { fieldChangeSchema } from '#http/shop/catalog/response-schemas.ts'
+import { wordingLengthMax } from '#node/shop/subscribers/subscriber.ts'
+import { formatMessage, type Message } from '#node/util/message.ts'
 
 const fileKindField = z.enum(['products', 'woocommerce', 'customers', 'redirects', 'subscribers'])
 /** How a CSV file is read. `products` has one row for each variant, as at Shopify. */

@@ -4,8 +4,8 @@ import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import { mkdtempDisposable, open, type FileHandle } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { SoukError } from '../../../node/util/errors.ts'
-import { nested, withValues } from '../../../node/util/message.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { nested, withValues } from '#node/util/message.ts'
 
 const chunkSizeBytes = 128 * 1024
 const tagSizeBytes = 16

@@ -1,19 +1,19 @@
 /** Stock in imports. */
 
 import { z } from '@hono/zod-openapi'
-import type { CatalogChangeResult, CatalogHistoryEntry } from '../../../node/shop/catalog/product.ts'
-import { matchVariants } from '../../../node/shop/catalog/variant-matching.ts'
-import { describeVariant } from '../../../node/shop/catalog/variant.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { CatalogChangeResult, CatalogHistoryEntry } from '#node/shop/catalog/product.ts'
+import { matchVariants } from '#node/shop/catalog/variant-matching.ts'
+import { describeVariant } from '#node/shop/catalog/variant.ts'
 import {
   applyImportedStock,
   isSameLevel,
   type ImportedProduct,
   type StockLevel,
   stockQuantitySchema,
-} from '../../../node/shop/stock/stock.ts'
-import { type FieldChange, limitChanges } from '../../../node/util/audit.ts'
-import { indexBy } from '../../../node/util/lists.ts'
-import type { AppContext } from '../../core/context.ts'
+} from '#node/shop/stock/stock.ts'
+import { type FieldChange, limitChanges } from '#node/util/audit.ts'
+import { indexBy } from '#node/util/lists.ts'
 
 /** The stock of a variant in JSON Lines. Null means that it is not tracked. */
 export const stockField = z

@@ -1,4 +1,4 @@
-import { formatMessage, type Message } from '../../../node/util/message.ts'
+import { formatMessage, type Message } from '#node/util/message.ts'
 import type { ImportWarning } from './schemas.ts'
 
 /** The most different warnings of an import. */

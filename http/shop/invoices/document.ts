@@ -4,13 +4,13 @@
  */
 
 import { html } from 'hono/html'
-import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
-import type { AppContext } from '../../core/context.ts'
-import { defineAsset, coreAssets } from '../../core/ui/assets/sources.ts'
-import { factList, tableRow } from '../../core/ui/components.ts'
-import type { Content } from '../../core/ui/forms/fields.ts'
-import type { I18n } from '../../core/ui/i18n/messages.ts'
-import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { defineAsset, coreAssets } from '#http/core/ui/assets/sources.ts'
+import { factList, tableRow } from '#http/core/ui/components.ts'
+import type { Content } from '#http/core/ui/forms/fields.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
 import { toQrPath, toSheet, type Party, type Sheet, type SheetRow } from './sheet.ts'
 
 /** The styles of the document. */

@@ -3,8 +3,8 @@
  * Z12-012.
  */
 
-import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
-import type { I18n } from '../../core/ui/i18n/messages.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { Invoice } from '#node/shop/invoices/invoice.ts'
 
 /** Returns whether a document has the French terms and fields. */
 export function isFrench({ formatVersion, sellerCountry, buyer }: Invoice): boolean {

@@ -1,16 +1,16 @@
 /** The endpoints and the form that set the prefixes and first numbers of documents. */
 
 import { z } from '@hono/zod-openapi'
-import { firstNumberMax, prefixLengthMax, prefixSchema } from '../../../node/shop/invoices/numbering.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
-import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
-import { replaceSpec } from '../../core/routes/versions.ts'
-import { introText } from '../../core/ui/components.ts'
-import { editPages } from '../../core/ui/forms/editor.ts'
-import { pair, section } from '../../core/ui/forms/fields.ts'
-import { Invalid } from '../../core/ui/forms/input.ts'
-import type { InputTypes } from '../../core/ui/forms/inputs.ts'
-import { msg, t } from '../../core/ui/i18n/admin.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { singletonEndpoints } from '#http/core/routes/setting-endpoints.ts'
+import { replaceSpec } from '#http/core/routes/versions.ts'
+import { introText } from '#http/core/ui/components.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { pair, section } from '#http/core/ui/forms/fields.ts'
+import { Invalid } from '#http/core/ui/forms/input.ts'
+import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { firstNumberMax, prefixLengthMax, prefixSchema } from '#node/shop/invoices/numbering.ts'
 
 /** Returns a typed prefix in capitals, and without the hyphen that each number has after it. */
 function normalizePrefix(typed: string): string {

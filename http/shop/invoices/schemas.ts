@@ -1,29 +1,29 @@
 /** The API's schemas of invoices and credit notes, and their serialization. */
 
 import { z } from '@hono/zod-openapi'
+import type { AppContext } from '#http/core/context.ts'
+import type { EventFormat } from '#http/core/events.ts'
+import { moneyResponse, encode } from '#http/core/routes/money.ts'
+import { pageQuery } from '#http/core/routes/request-schemas.ts'
+import { createListSchema, timeField, responseObject } from '#http/core/routes/response-schemas.ts'
+import { resolvePeriod, toDay, toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import { sellerResponse } from '#http/shop/addresses/seller.ts'
+import { orderFilterQuery, reportQuery } from '#http/shop/orders/schemas.ts'
+import { totalsFields } from '#http/shop/quotes/schemas.ts'
 import {
   invoiceKindSchema,
   invoiceNumberLengthMax,
   invoiceSchema,
   type Invoice,
   type InvoiceQuery,
-} from '../../../node/shop/invoices/invoice.ts'
-import { getRetainedUntil } from '../../../node/shop/invoices/retention.ts'
-import { exemptionSchema } from '../../../node/shop/quotes/exemption.ts'
-import { bankAccountSchema } from '../../../node/util/bank-account.ts'
-import type { Currency } from '../../../node/util/currencies.ts'
-import { idSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
-import { parseOrderId } from '../../../node/util/ids.ts'
-import { sumBy } from '../../../node/util/lists.ts'
-import type { AppContext } from '../../core/context.ts'
-import type { EventFormat } from '../../core/events.ts'
-import { moneyResponse, encode } from '../../core/routes/money.ts'
-import { pageQuery } from '../../core/routes/request-schemas.ts'
-import { createListSchema, timeField, responseObject } from '../../core/routes/response-schemas.ts'
-import { resolvePeriod, toDay, toStartOfDay } from '../../core/ui/i18n/days.ts'
-import { sellerResponse } from '../addresses/seller.ts'
-import { orderFilterQuery, reportQuery } from '../orders/schemas.ts'
-import { totalsFields } from '../quotes/schemas.ts'
+} from '#node/shop/invoices/invoice.ts'
+import { getRetainedUntil } from '#node/shop/invoices/retention.ts'
+import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
+import { bankAccountSchema } from '#node/util/bank-account.ts'
+import type { Currency } from '#node/util/currencies.ts'
+import { idSchema, omitUndefined } from '#node/util/id-schemas.ts'
+import { parseOrderId } from '#node/util/ids.ts'
+import { sumBy } from '#node/util/lists.ts'
 
 const numberPattern = new RegExp(`^[A-Z0-9-]{1,${invoiceNumberLengthMax}}$`)
 const numberField = z.string().regex(numberPattern, 'the number of an invoice or credit note')

@@ -3,14 +3,14 @@
  * they can't disagree.
  */
 
-import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
-import { listNamedTaxes } from '../../../node/shop/quotes/totals.ts'
-import { formatSignedMoney } from '../../core/ui/format.ts'
-import type { I18n } from '../../core/ui/i18n/messages.ts'
-import { addressLines } from '../addresses/address.ts'
-import { countryName } from '../addresses/countries.ts'
-import { getTaxIds, listSellerAddress } from '../addresses/seller.ts'
-import { createEpcMatrix } from '../orders/payment/epc-qr.ts'
+import { formatSignedMoney } from '#http/core/ui/format.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import { addressLines } from '#http/shop/addresses/address.ts'
+import { countryName } from '#http/shop/addresses/countries.ts'
+import { getTaxIds, listSellerAddress } from '#http/shop/addresses/seller.ts'
+import { createEpcMatrix } from '#http/shop/orders/payment/epc-qr.ts'
+import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
+import { listNamedTaxes } from '#node/shop/quotes/totals.ts'
 import { listFrenchTerms } from './france.ts'
 import { findDueAt, getListAmount, sumLines } from './schemas.ts'
 

@@ -4,18 +4,23 @@
  */
 
 import { html } from 'hono/html'
-import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
-import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
-import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
-import type { AppContext } from '../../core/context.ts'
-import { seeOther, visitors, type PageResult, type Visit } from '../../core/routes/page.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
-import { buttonLink, notice, textLink } from '../../core/ui/components.ts'
-import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { pathOrder } from '../orders/schemas.ts'
-import { shopperOrderDocuments } from '../orders/slots.ts'
-import { openOrder, orderPath, withoutReferrer, type OrderAccess } from '../orders/storefront/access.ts'
-import { lineList } from '../orders/storefront/components.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { seeOther, visitors, type PageResult, type Visit } from '#http/core/routes/page.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { buttonLink, notice, textLink } from '#http/core/ui/components.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { pathOrder } from '#http/shop/orders/schemas.ts'
+import { shopperOrderDocuments } from '#http/shop/orders/slots.ts'
+import {
+  openOrder,
+  orderPath,
+  withoutReferrer,
+  type OrderAccess,
+} from '#http/shop/orders/storefront/access.ts'
+import { lineList } from '#http/shop/orders/storefront/components.ts'
+import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
+import type { OrderReadResult } from '#node/shop/orders/order.ts'
+import { ignoreExpected, SoukError } from '#node/util/errors.ts'
 import { requireOwnInvoice } from './actions.ts'
 import { invoiceHtml, formatInvoiceTotal, printView } from './document.ts'
 import { downloadPdf } from './pdf/file.ts'

@@ -1,12 +1,12 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import type { ShopEvent } from '../../../node/api.ts'
-import { audiences, type Audience, type Mail } from '../../../node/shop/mail/mail.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import { hasPermission, type Staff } from '../../core/auth/roles.ts'
-import type { AppContext } from '../../core/context.ts'
-import { pathId } from '../../core/routes/input.ts'
-import { redactOrderLinks } from '../orders/order-links.ts'
+import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { pathId } from '#http/core/routes/input.ts'
+import { redactOrderLinks } from '#http/shop/orders/order-links.ts'
+import type { ShopEvent } from '#node/api.ts'
+import { audiences, type Audience, type Mail } from '#node/shop/mail/mail.ts'
+import { SoukError } from '#node/util/errors.ts'
 
 /** Whom an e-mail is for. */
 export const audienceField = z.enum(audiences)

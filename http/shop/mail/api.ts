@@ -1,11 +1,11 @@
 import { z } from '@hono/zod-openapi'
-import { defaultMailLimits, mailLimitMax, mailSetting } from '../../../node/shop/mail/mail.ts'
-import { mailProblems } from '../../../node/shop/mail/status.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { emailField, requestObject } from '../../core/routes/request-schemas.ts'
-import { responseObject, createListSchema } from '../../core/routes/response-schemas.ts'
-import { settingEndpoints } from '../../core/routes/setting-endpoints.ts'
-import { serializeDelivery } from '../events/schemas.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { emailField, requestObject } from '#http/core/routes/request-schemas.ts'
+import { responseObject, createListSchema } from '#http/core/routes/response-schemas.ts'
+import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
+import { serializeDelivery } from '#http/shop/events/schemas.ts'
+import { defaultMailLimits, mailLimitMax, mailSetting } from '#node/shop/mail/mail.ts'
+import { mailProblems } from '#node/shop/mail/status.ts'
 import {
   audienceField,
   type Preview,

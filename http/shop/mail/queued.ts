@@ -1,4 +1,4 @@
-import { paragraph, type MailRule } from '../../core/ui/mail/content.ts'
+import { paragraph, type MailRule } from '#http/core/ui/mail/content.ts'
 
 /** The e-mails that extensions queue. Any node renders them, with or without the extension. */
 export const queuedMails: MailRule = {

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { encode } from '../../core/routes/money.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { encode } from '#http/core/routes/money.ts'
 import { downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
 import { archiveQuery, monthEndQuery, monthEndResponse, sumsExportQuery } from './schemas.ts'

@@ -1,9 +1,9 @@
 import { z } from '@hono/zod-openapi'
-import { monthPattern, yearPattern } from '../../../node/shop/invoices/month.ts'
-import { exemptionSchema } from '../../../node/shop/quotes/exemption.ts'
-import { moneyResponse } from '../../core/routes/money.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
-import { reportQuery } from '../orders/schemas.ts'
+import { moneyResponse } from '#http/core/routes/money.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { reportQuery } from '#http/shop/orders/schemas.ts'
+import { monthPattern, yearPattern } from '#node/shop/invoices/month.ts'
+import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
 
 const monthQuery = z.object({
   month: z

@@ -1,9 +1,9 @@
-import { addMonths, toMonths, type MonthSummary } from '../../../node/shop/invoices/month.ts'
-import { endOfTime } from '../../../node/shop/invoices/retention.ts'
-import type { Balances } from '../../../node/shop/orders/balances/balances.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import type { AppContext } from '../../core/context.ts'
-import { toDay, toLastDay, toStartOfDay } from '../../core/ui/i18n/days.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { toDay, toLastDay, toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import { addMonths, toMonths, type MonthSummary } from '#node/shop/invoices/month.ts'
+import { endOfTime } from '#node/shop/invoices/retention.ts'
+import type { Balances } from '#node/shop/orders/balances/balances.ts'
+import { invalidField } from '#node/util/field-errors.ts'
 import type { MonthEndQuery } from './schemas.ts'
 
 /** The sums of a month or a year, and the open balances at the end of the day `asOf`. */

@@ -1,14 +1,14 @@
 /** The tables of the month-end page. */
 
 import { html } from 'hono/html'
-import type { MonthAmounts, MonthSummary } from '../../../node/shop/invoices/month.ts'
-import type { AppContext } from '../../core/context.ts'
-import { textLink, type Cells } from '../../core/ui/components.ts'
-import { formatDecimal, formatMoney } from '../../core/ui/forms/numbers.ts'
-import { getAdminLanguage, t } from '../../core/ui/i18n/admin.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
-import { countryName } from '../addresses/countries.ts'
-import { exemptionLabels } from '../quotes/admin/tax-form.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { textLink, type Cells } from '#http/core/ui/components.ts'
+import { formatDecimal, formatMoney } from '#http/core/ui/forms/numbers.ts'
+import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { countryName } from '#http/shop/addresses/countries.ts'
+import { exemptionLabels } from '#http/shop/quotes/admin/tax-form.ts'
+import type { MonthAmounts, MonthSummary } from '#node/shop/invoices/month.ts'
 
 type Rate = Pick<MonthSummary['rows'][number], 'rate' | 'exemption'>
 type Column = readonly [title: string, field: keyof MonthAmounts]

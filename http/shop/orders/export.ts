@@ -1,32 +1,32 @@
 import type { z } from '@hono/zod-openapi'
-import { getCurrent, type CurrentItems, deductCredits } from '../../../node/shop/orders/ledger/current.ts'
+import type { AppRequest } from '#http/core/context.ts'
+import { formatHeader, formatRows, type Cell, type Columns } from '#http/core/csv/report.ts'
+import { staleHeaders } from '#http/core/routes/response-schemas.ts'
+import { formatPages } from '#http/core/routes/responses.ts'
+import { toLocalTimestamp } from '#http/core/ui/i18n/days.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import { getCurrent, type CurrentItems, deductCredits } from '#node/shop/orders/ledger/current.ts'
 import {
   countReturned,
   getCashLedger,
   getRemainder,
   getEditedTotal,
   listStoredCredits,
-} from '../../../node/shop/orders/ledger/ledger.ts'
-import { isVoided } from '../../../node/shop/orders/ledger/references.ts'
-import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
-import type { OrderPage, OrderRecord, OrderStep } from '../../../node/shop/orders/order.ts'
+} from '#node/shop/orders/ledger/ledger.ts'
+import { isVoided } from '#node/shop/orders/ledger/references.ts'
+import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
+import type { OrderPage, OrderRecord, OrderStep } from '#node/shop/orders/order.ts'
 import {
   countShipped,
   findShippedAt,
   listShipments,
   listTrackingNumbers,
-} from '../../../node/shop/orders/shipments/shipments.ts'
-import { restate } from '../../../node/shop/quotes/credits.ts'
-import { allocateTaxes, getAdjustment, type TaxLine } from '../../../node/shop/quotes/totals.ts'
-import type { Currency } from '../../../node/util/currencies.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import { sumBy } from '../../../node/util/lists.ts'
-import type { AppRequest } from '../../core/context.ts'
-import { formatHeader, formatRows, type Cell, type Columns } from '../../core/csv/report.ts'
-import { staleHeaders } from '../../core/routes/response-schemas.ts'
-import { formatPages } from '../../core/routes/responses.ts'
-import { toLocalTimestamp } from '../../core/ui/i18n/days.ts'
-import { formatPrice } from '../../core/ui/i18n/price.ts'
+} from '#node/shop/orders/shipments/shipments.ts'
+import { restate } from '#node/shop/quotes/credits.ts'
+import { allocateTaxes, getAdjustment, type TaxLine } from '#node/shop/quotes/totals.ts'
+import type { Currency } from '#node/util/currencies.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { sumBy } from '#node/util/lists.ts'
 import { toOrderQuery, type orderExportQuery } from './schemas.ts'
 import { serializeOrder } from './serializers.ts'
 

@@ -1,13 +1,13 @@
 /** Shows the metadata of an order and of its lines. */
 
 import { html } from 'hono/html'
-import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
-import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import { section } from '../../core/ui/forms/fields.ts'
-import { t } from '../../core/ui/i18n/admin.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
-import { describeField, listFields, type FieldContext } from '../carts/fields.ts'
-import { metadataHtml } from '../carts/metadata.ts'
+import { section } from '#http/core/ui/forms/fields.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { describeField, listFields, type FieldContext } from '#http/shop/carts/fields.ts'
+import { metadataHtml } from '#http/shop/carts/metadata.ts'
+import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 
 /** Renders the metadata of the line with an index, as staff see it. */
 export function lineMetadataHtml(shop: FieldContext, order: OrderRecord, line: number): Html[] {

@@ -1,17 +1,17 @@
 /** Validates and normalizes the contact of a new order, without failing the retry of an existing one. */
 
-import type { Contact } from '../../../crdt/order-details.ts'
-import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import { ignoreNotFound } from '../../../node/util/errors.ts'
-import type { UserId } from '../../../node/util/ids.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { Contact } from '#crdt/order-details.ts'
+import type { AppContext } from '#http/core/context.ts'
 import {
   invalidAddress,
   readContactFields,
   type Confirmable,
   type ReadOptions,
-} from '../addresses/api-input.ts'
-import { isPricedByAddress, quoteHooks } from '../quotes/hooks.ts'
+} from '#http/shop/addresses/api-input.ts'
+import { isPricedByAddress, quoteHooks } from '#http/shop/quotes/hooks.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { ignoreNotFound } from '#node/util/errors.ts'
+import type { UserId } from '#node/util/ids.ts'
 
 /** An attempt to order. Its retries have the same idempotency `key`. */
 export type Attempt = { readonly shop: AppContext; readonly user: UserId; readonly key: string }

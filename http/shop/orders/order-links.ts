@@ -1,10 +1,10 @@
 import { z } from 'zod'
-import { isClosed, type OrderRecord } from '../../../node/shop/orders/order.ts'
-import { dayMs } from '../../../node/util/durations.ts'
-import { orderIdSchema } from '../../../node/util/id-schemas.ts'
-import { signToken, verifyToken, type TokenSigner } from '../../core/auth/tokens.ts'
-import { defineService } from '../../core/context.ts'
-import { sessionLifetimeMs } from '../../core/limits.ts'
+import { signToken, verifyToken, type TokenSigner } from '#http/core/auth/tokens.ts'
+import { defineService } from '#http/core/context.ts'
+import { sessionLifetimeMs } from '#http/core/limits.ts'
+import { isClosed, type OrderRecord } from '#node/shop/orders/order.ts'
+import { dayMs } from '#node/util/durations.ts'
+import { orderIdSchema } from '#node/util/id-schemas.ts'
 
 /** How long a payment link is valid. */
 export const paymentLinkLifetimeMs = sessionLifetimeMs

@@ -1,10 +1,10 @@
 /** Who may do what to an order, for the pages and endpoints that can do several things. */
 
-import type { OrderChange } from '../../../node/shop/orders/changes/order-change.ts'
-import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import { withValues } from '../../../node/util/message.ts'
-import { hasPermission, type Permission, type Staff } from '../../core/auth/roles.ts'
+import { hasPermission, type Permission, type Staff } from '#http/core/auth/roles.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { withValues } from '#node/util/message.ts'
 
 const permissions = {
   paid: 'payments:write',

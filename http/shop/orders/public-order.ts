@@ -5,15 +5,9 @@
  * The lists are allowlists: a field that is added to orders stays hidden until it is named here.
  */
 
-import { omitOfferedTexts } from '../../../node/shop/orders/offered-texts.ts'
-import type {
-  HistoryEntry,
-  Hold,
-  OrderItems,
-  OrderRecord,
-  Tracking,
-} from '../../../node/shop/orders/order.ts'
-import { listTrackingNumbers } from '../../../node/shop/orders/shipments/shipments.ts'
+import { omitOfferedTexts } from '#node/shop/orders/offered-texts.ts'
+import type { HistoryEntry, Hold, OrderItems, OrderRecord, Tracking } from '#node/shop/orders/order.ts'
+import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
 import { toTracking } from './carriers.ts'
 
 /** No page shows these. Links are signed with some, and the type demands the others. */

@@ -1,7 +1,29 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { contactSchema, orderDetailsSchema } from '../../../crdt/order-details.ts'
-import { shownCartLengthMax } from '../../../node/shop/carts/cart.ts'
+import { contactSchema, orderDetailsSchema } from '#crdt/order-details.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { queryTextLengthMax } from '#http/core/limits.ts'
+import { pathId } from '#http/core/routes/input.ts'
+import { moneyResponse, optionalMoneyResponse } from '#http/core/routes/money.ts'
+import {
+  exportQuery,
+  pageQuery,
+  flagSchema,
+  requestObject,
+  changeHeaders,
+} from '#http/core/routes/request-schemas.ts'
+import {
+  timeField,
+  createListSchema,
+  metadataResponse,
+  responseObject,
+} from '#http/core/routes/response-schemas.ts'
+import { resolvePeriod } from '#http/core/ui/i18n/days.ts'
+import { addressShape } from '#http/shop/addresses/schemas.ts'
+import { newMetadataField } from '#http/shop/carts/metadata.ts'
+import { variantFields } from '#http/shop/catalog/response-schemas.ts'
+import { choiceFields, taxesResponse, totalsFields } from '#http/shop/quotes/schemas.ts'
+import { shownCartLengthMax } from '#node/shop/carts/cart.ts'
 import {
   openOrdersSchema,
   orderPaymentSchema,
@@ -13,35 +35,13 @@ import {
   referenceLengthMax,
   trackingLengthMax,
   trackingNumbersMax,
-} from '../../../node/shop/orders/order.ts'
-import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
-import { lowQuantityMax } from '../../../node/shop/stock/stock.ts'
-import { bankAccountSchema } from '../../../node/util/bank-account.ts'
-import { toStoredEmail } from '../../../node/util/email.ts'
-import { idSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
-import { parseUserId, parseOrderId, type OrderId } from '../../../node/util/ids.ts'
-import type { AppContext } from '../../core/context.ts'
-import { queryTextLengthMax } from '../../core/limits.ts'
-import { pathId } from '../../core/routes/input.ts'
-import { moneyResponse, optionalMoneyResponse } from '../../core/routes/money.ts'
-import {
-  exportQuery,
-  pageQuery,
-  flagSchema,
-  requestObject,
-  changeHeaders,
-} from '../../core/routes/request-schemas.ts'
-import {
-  timeField,
-  createListSchema,
-  metadataResponse,
-  responseObject,
-} from '../../core/routes/response-schemas.ts'
-import { resolvePeriod } from '../../core/ui/i18n/days.ts'
-import { addressShape } from '../addresses/schemas.ts'
-import { newMetadataField } from '../carts/metadata.ts'
-import { variantFields } from '../catalog/response-schemas.ts'
-import { choiceFields, taxesResponse, totalsFields } from '../quotes/schemas.ts'
+} from '#node/shop/orders/order.ts'
+import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { lowQuantityMax } from '#node/shop/stock/stock.ts'
+import { bankAccountSchema } from '#node/util/bank-account.ts'
+import { toStoredEmail } from '#node/util/email.ts'
+import { idSchema, omitUndefined } from '#node/util/id-schemas.ts'
+import { parseUserId, parseOrderId, type OrderId } from '#node/util/ids.ts'
 import { fitsTracking, parseLink } from './carriers.ts'
 
 /** The query of a shopper's order list. */

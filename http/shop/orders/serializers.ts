@@ -1,36 +1,32 @@
-import { getCurrent } from '../../../node/shop/orders/ledger/current.ts'
-import { hasHold } from '../../../node/shop/orders/ledger/holds.ts'
+import type { Staff } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { EventFormat } from '#http/core/events.ts'
+import { serializeMoney, encode } from '#http/core/routes/money.ts'
+import { type Read, staleHeaders, pickFields } from '#http/core/routes/response-schemas.ts'
+import type { HeaderList } from '#http/core/routes/responses.ts'
+import { unmatchedRevision } from '#http/core/routes/versions.ts'
+import { serializeTotals } from '#http/shop/quotes/serializers.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import {
   countReturned,
   getConfirmationDeadline,
   getLedger,
   getQuote,
-} from '../../../node/shop/orders/ledger/ledger.ts'
-import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
+} from '#node/shop/orders/ledger/ledger.ts'
+import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
 import type {
   OrderItems,
   OrderRecord,
   OrderReadResult,
   OrderPage,
   Tracking,
-} from '../../../node/shop/orders/order.ts'
-import { countUnshipped, isBackordered } from '../../../node/shop/orders/shipments/fulfillment.ts'
-import {
-  countShipped,
-  listAllShipments,
-  listShipments,
-} from '../../../node/shop/orders/shipments/shipments.ts'
-import type { Quote } from '../../../node/shop/quotes/quote.ts'
-import { allocateTaxes, getAdjustment } from '../../../node/shop/quotes/totals.ts'
-import type { Currency } from '../../../node/util/currencies.ts'
-import type { Staff } from '../../core/auth/roles.ts'
-import type { AppContext } from '../../core/context.ts'
-import type { EventFormat } from '../../core/events.ts'
-import { serializeMoney, encode } from '../../core/routes/money.ts'
-import { type Read, staleHeaders, pickFields } from '../../core/routes/response-schemas.ts'
-import type { HeaderList } from '../../core/routes/responses.ts'
-import { unmatchedRevision } from '../../core/routes/versions.ts'
-import { serializeTotals } from '../quotes/serializers.ts'
+} from '#node/shop/orders/order.ts'
+import { countUnshipped, isBackordered } from '#node/shop/orders/shipments/fulfillment.ts'
+import { countShipped, listAllShipments, listShipments } from '#node/shop/orders/shipments/shipments.ts'
+import type { Quote } from '#node/shop/quotes/quote.ts'
+import { allocateTaxes, getAdjustment } from '#node/shop/quotes/totals.ts'
+import type { Currency } from '#node/util/currencies.ts'
 import { trackingUrl } from './carriers.ts'
 import { createEpcPayload } from './payment/epc-qr.ts'
 import { findWayToPay } from './payment/provider.ts'

@@ -1,6 +1,6 @@
-import type { PaymentMethod, Purchase } from '../../../node/shop/orders/payment-methods.ts'
-import type { AppContext } from '../../core/context.ts'
-import { nameBrands } from '../orders/payment/brands.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { nameBrands } from '#http/shop/orders/payment/brands.ts'
+import type { PaymentMethod, Purchase } from '#node/shop/orders/payment-methods.ts'
 
 /**
  * Describes a method to a shopper who has yet to order, for a total in minor units if that is known. Bank

@@ -1,5 +1,13 @@
 import { z } from '@hono/zod-openapi'
-import { instructionsLengthMax } from '../../../node/shop/orders/payment-methods.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { moneyResponse, encode } from '#http/core/routes/money.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { singletonEndpoints } from '#http/core/routes/setting-endpoints.ts'
+import { pathPayment } from '#http/shop/orders/payment/refunds.ts'
+import { orderChangeSpec, pathOrder } from '#http/shop/orders/schemas.ts'
+import { respondWithOrder } from '#http/shop/orders/serializers.ts'
+import { instructionsLengthMax } from '#node/shop/orders/payment-methods.ts'
 import {
   connectionSchema,
   disputeSchema,
@@ -7,19 +15,11 @@ import {
   nodeGatewaysSchema,
   turnSchema,
   type PaymentRecord,
-} from '../../../node/shop/payments/payment.ts'
-import { bankAccountSchema } from '../../../node/util/bank-account.ts'
-import { countryCodes } from '../../../node/util/countries.ts'
-import type { OrderId } from '../../../node/util/ids.ts'
-import { sumBy } from '../../../node/util/lists.ts'
-import type { AppContext } from '../../core/context.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { moneyResponse, encode } from '../../core/routes/money.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
-import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
-import { pathPayment } from '../orders/payment/refunds.ts'
-import { orderChangeSpec, pathOrder } from '../orders/schemas.ts'
-import { respondWithOrder } from '../orders/serializers.ts'
+} from '#node/shop/payments/payment.ts'
+import { bankAccountSchema } from '#node/util/bank-account.ts'
+import { countryCodes } from '#node/util/countries.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { sumBy } from '#node/util/lists.ts'
 import { preparePaymentSettings } from './settings.ts'
 
 const source = { gateway: z.string(), provider: z.string().describe('The name of the gateway’s provider') }

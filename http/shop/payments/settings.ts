@@ -1,12 +1,12 @@
 /** Checks the settings of the manual payment methods, for the admin page and the API. */
 
 import { isQRIBAN, isValidBIC, isValidIBAN } from 'ibantools'
-import type { PaymentSettings } from '../../../node/shop/orders/payment-methods.ts'
-import type { BankAccount } from '../../../node/util/bank-account.ts'
-import { isCountry } from '../../../node/util/countries.ts'
-import { requireValid, type FieldError } from '../../../node/util/field-errors.ts'
-import { toPlainText } from '../../core/ui/forms/typed-text.ts'
-import { t } from '../../core/ui/i18n/admin.ts'
+import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { PaymentSettings } from '#node/shop/orders/payment-methods.ts'
+import type { BankAccount } from '#node/util/bank-account.ts'
+import { isCountry } from '#node/util/countries.ts'
+import { requireValid, type FieldError } from '#node/util/field-errors.ts'
 
 function normalizeAccount({ holder, iban, bic, bank }: BankAccount): BankAccount {
   const toLine = (text: string): string => text.replaceAll(/\s+/g, ' ')

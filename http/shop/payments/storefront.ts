@@ -1,21 +1,26 @@
 /** Forwards the shopper to the payment provider. */
 
 import { html } from 'hono/html'
-import { getAmountDue } from '../../../node/shop/orders/ledger/ledger.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
-import type { AppContext, SharedContext } from '../../core/context.ts'
-import { seeOther, visitors } from '../../core/routes/page.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
-import { buttonLink, quietNotice, textLink } from '../../core/ui/components.ts'
-import { toQueryString } from '../../core/ui/format.ts'
-import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import type { StorefrontParts } from '../../core/ui/layouts/parts.ts'
-import { withProblemStatus } from '../../core/ui/problem-view.ts'
-import { brandMarks } from '../orders/payment/brands.ts'
-import { paymentNotice, payButtons } from '../orders/payment/notices.ts'
-import { listWaysToPay } from '../orders/payment/provider.ts'
-import { pathOrder } from '../orders/schemas.ts'
-import { openOrder, orderPath, withoutReferrer, type OrderAccess } from '../orders/storefront/access.ts'
+import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { seeOther, visitors } from '#http/core/routes/page.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { buttonLink, quietNotice, textLink } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import type { StorefrontParts } from '#http/core/ui/layouts/parts.ts'
+import { withProblemStatus } from '#http/core/ui/problem-view.ts'
+import { brandMarks } from '#http/shop/orders/payment/brands.ts'
+import { paymentNotice, payButtons } from '#http/shop/orders/payment/notices.ts'
+import { listWaysToPay } from '#http/shop/orders/payment/provider.ts'
+import { pathOrder } from '#http/shop/orders/schemas.ts'
+import {
+  openOrder,
+  orderPath,
+  withoutReferrer,
+  type OrderAccess,
+} from '#http/shop/orders/storefront/access.ts'
+import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
+import { isSoukError } from '#node/util/errors.ts'
 import { startPayment } from './start.ts'
 
 /**

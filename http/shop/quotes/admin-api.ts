@@ -1,13 +1,8 @@
 import { z } from '@hono/zod-openapi'
-import { initialCheckoutSettings as initial } from '../../../node/shop/quotes/checkout-settings.ts'
-import { exemptionSchema } from '../../../node/shop/quotes/exemption.ts'
-import { paymentTermDaysDefault } from '../../../node/shop/quotes/seller.ts'
-import { placesMax, shippingRatesMax } from '../../../node/shop/quotes/shipping.ts'
-import { taxPartsMax, taxRateSchema, taxRatesMax } from '../../../node/shop/quotes/tax-rate.ts'
-import { createColumnsSchema } from '../../core/csv/columns.ts'
-import type { EventFormat } from '../../core/events.ts'
-import { largeJsonSizeBytesMax } from '../../core/limits.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
+import { createColumnsSchema } from '#http/core/csv/columns.ts'
+import type { EventFormat } from '#http/core/events.ts'
+import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
 import {
   optionalMoneyBody,
   optionalMoneyResponse,
@@ -15,12 +10,17 @@ import {
   moneyResponse,
   moneyBody,
   encode,
-} from '../../core/routes/money.ts'
-import { emailField, requestObject } from '../../core/routes/request-schemas.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
-import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
-import { sellerResponse, sellerVatIdField } from '../addresses/seller.ts'
-import { prepareSettings } from '../addresses/tax-places.ts'
+} from '#http/core/routes/money.ts'
+import { emailField, requestObject } from '#http/core/routes/request-schemas.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { singletonEndpoints } from '#http/core/routes/setting-endpoints.ts'
+import { sellerResponse, sellerVatIdField } from '#http/shop/addresses/seller.ts'
+import { prepareSettings } from '#http/shop/addresses/tax-places.ts'
+import { initialCheckoutSettings as initial } from '#node/shop/quotes/checkout-settings.ts'
+import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
+import { paymentTermDaysDefault } from '#node/shop/quotes/seller.ts'
+import { placesMax, shippingRatesMax } from '#node/shop/quotes/shipping.ts'
+import { taxPartsMax, taxRateSchema, taxRatesMax } from '#node/shop/quotes/tax-rate.ts'
 import { allowSellerNote } from './admin/editing.ts'
 import { arrangeTable } from './tax-table/columns.ts'
 import { tableSizeBytesMax } from './tax-table/read.ts'

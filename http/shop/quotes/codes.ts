@@ -1,10 +1,10 @@
 /** Prices a cart with a shopper's code, within the limit on wrong ones. */
 
-import type { CartView } from '../../../node/shop/carts/cart.ts'
-import type { DiscountRefusal } from '../../../node/shop/discounts/discount.ts'
-import type { UserId } from '../../../node/util/ids.ts'
-import type { AppContext, AppRequest } from '../../core/context.ts'
-import type { I18n } from '../../core/ui/i18n/messages.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { CartView } from '#node/shop/carts/cart.ts'
+import type { DiscountRefusal } from '#node/shop/discounts/discount.ts'
+import type { UserId } from '#node/util/ids.ts'
 import type { CartQuote } from './serializers.ts'
 
 /**

@@ -1,12 +1,12 @@
 /** Asks the quote hooks. No result passes through a client: the request that orders asks them itself. */
 
-import type { Contact } from '../../../crdt/order-details.ts'
-import type { CartView } from '../../../node/shop/carts/cart.ts'
-import { hasRates } from '../../../node/shop/quotes/checkout-settings.ts'
-import { offeredOptionsMax, type Offer } from '../../../node/shop/quotes/offer.ts'
-import type { Metadata } from '../../../node/util/metadata.ts'
-import type { AppContext, AppRequest } from '../../core/context.ts'
-import { defineSlot } from '../../core/slots.ts'
+import type { Contact } from '#crdt/order-details.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { defineSlot } from '#http/core/slots.ts'
+import type { CartView } from '#node/shop/carts/cart.ts'
+import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
+import { offeredOptionsMax, type Offer } from '#node/shop/quotes/offer.ts'
+import type { Metadata } from '#node/util/metadata.ts'
 
 /** What a shopper has entered, as far as hooks get it. */
 export type HookInput = { readonly contact?: Contact | undefined; readonly metadata?: Metadata | undefined }

@@ -1,15 +1,11 @@
 /** The schemas of a shopper's choices at checkout, and of the reasons why a cart can't be ordered. */
 
 import { z } from '@hono/zod-openapi'
-import {
-  discountCodeLengthMax,
-  discountRefusalSchema,
-  normalizeCode,
-} from '../../../node/shop/discounts/discount.ts'
-import { exemptionSchema } from '../../../node/shop/quotes/exemption.ts'
-import { shippingMethodLengthMax } from '../../../node/shop/quotes/shipping.ts'
-import { moneyResponse, optionalMoneyResponse } from '../../core/routes/money.ts'
-import { timeField, responseObject } from '../../core/routes/response-schemas.ts'
+import { moneyResponse, optionalMoneyResponse } from '#http/core/routes/money.ts'
+import { timeField, responseObject } from '#http/core/routes/response-schemas.ts'
+import { discountCodeLengthMax, discountRefusalSchema, normalizeCode } from '#node/shop/discounts/discount.ts'
+import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
+import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 
 /** The response schema of the taxes of a quote, a credit or an invoice. */
 export const taxesResponse = z

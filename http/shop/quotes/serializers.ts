@@ -1,10 +1,10 @@
-import type { Quote } from '../../../node/shop/quotes/quote.ts'
-import type { ShippingOption } from '../../../node/shop/quotes/shipping.ts'
-import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
-import type { Currency } from '../../../node/util/currencies.ts'
-import { sumBy } from '../../../node/util/lists.ts'
-import type { AppContext } from '../../core/context.ts'
-import { serializeMoney } from '../../core/routes/money.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { serializeMoney } from '#http/core/routes/money.ts'
+import type { Quote } from '#node/shop/quotes/quote.ts'
+import type { ShippingOption } from '#node/shop/quotes/shipping.ts'
+import type { TaxLine } from '#node/shop/quotes/totals.ts'
+import type { Currency } from '#node/util/currencies.ts'
+import { sumBy } from '#node/util/lists.ts'
 import type { HookAnswer } from './hooks.ts'
 
 /** A cart's quote with its `hash`, shipping options and problems. */

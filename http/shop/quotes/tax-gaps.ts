@@ -1,15 +1,15 @@
 /** Finds the countries that the shop sells to without a decision on their tax. */
 
 import { html } from 'hono/html'
-import { getHome, type CheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
-import { otherCountries, type Destination } from '../../../node/shop/quotes/places.ts'
-import { findOtherMemberState, findTax, listCountryRates } from '../../../node/shop/quotes/tax.ts'
-import { countryCodes } from '../../../node/util/countries.ts'
-import type { AppContext } from '../../core/context.ts'
-import { textLink } from '../../core/ui/components.ts'
-import { t } from '../../core/ui/i18n/admin.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
-import { listRegions } from '../addresses/regions.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { textLink } from '#http/core/ui/components.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { listRegions } from '#http/shop/addresses/regions.ts'
+import { getHome, type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { otherCountries, type Destination } from '#node/shop/quotes/places.ts'
+import { findOtherMemberState, findTax, listCountryRates } from '#node/shop/quotes/tax.ts'
+import { countryCodes } from '#node/util/countries.ts'
 import { describeCountries } from './admin/places.ts'
 
 /** What the merchant has yet to decide. */

@@ -1,9 +1,9 @@
 /** Chooses the 404s that are worth a redirect. Anybody can send these URLs. */
 
 import type { Context } from 'hono'
-import { redirectsModule } from '../../../node/shop/redirects/module.ts'
-import type { AppContext } from '../../core/context.ts'
-import { computeClientId } from '../../core/server/client-ip.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { computeClientId } from '#http/core/server/client-ip.ts'
+import { redirectsModule } from '#node/shop/redirects/module.ts'
 import { toSourcePath } from './input.ts'
 import { listSegments, toLocalUrl } from './live-pages.ts'
 import { isLocale, isPrivatePath } from './standard-urls.ts'

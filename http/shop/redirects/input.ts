@@ -1,13 +1,13 @@
 /** Checks the redirects that staff enter, in a form, through the API or in a file. */
 
-import { toCanonicalPath, urlLengthMax, type RedirectFields } from '../../../node/shop/redirects/redirect.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import { isCleanText } from '../../../node/util/ids.ts'
-import { withValues, type Message } from '../../../node/util/message.ts'
-import { normalizeUnicode } from '../../../node/util/unicode.ts'
-import { hasPermission, type Staff } from '../../core/auth/roles.ts'
-import type { AppContext } from '../../core/context.ts'
+import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { toCanonicalPath, urlLengthMax, type RedirectFields } from '#node/shop/redirects/redirect.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { invalidField } from '#node/util/field-errors.ts'
+import { isCleanText } from '#node/util/ids.ts'
+import { withValues, type Message } from '#node/util/message.ts'
+import { normalizeUnicode } from '#node/util/unicode.ts'
 import { isReserved, localOrigin } from './live-pages.ts'
 
 /**

@@ -1,11 +1,11 @@
 /** Tells whether the shop has a page at a URL, without rendering it. */
 
-import type { Product } from '../../../node/shop/catalog/product.ts'
-import type { Handle } from '../../../node/util/ids.ts'
-import { normalizeUnicode } from '../../../node/util/unicode.ts'
-import type { AppContext, SharedContext } from '../../core/context.ts'
-import { isForOperators } from '../../core/routes/audience.ts'
-import type { Route } from '../../core/routes/serve.ts'
+import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { isForOperators } from '#http/core/routes/audience.ts'
+import type { Route } from '#http/core/routes/serve.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import type { Handle } from '#node/util/ids.ts'
+import { normalizeUnicode } from '#node/util/unicode.ts'
 import { findBySlug } from './slugs.ts'
 
 /** Stands in for the shop's origin. */

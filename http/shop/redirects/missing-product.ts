@@ -1,14 +1,14 @@
 /** What the 404 page of a product offers instead. */
 
 import { html } from 'hono/html'
-import { hasErrorCode } from '../../../node/util/errors.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
-import { admit } from '../../core/server/rate-limits/metering.ts'
-import { itemList, textLink } from '../../core/ui/components.ts'
-import { toQueryString } from '../../core/ui/format.ts'
-import { missingPages } from '../../core/ui/layouts/slots.ts'
-import { listShownProducts } from '../catalog/actions.ts'
-import { card } from '../catalog/storefront/card.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { admit } from '#http/core/server/rate-limits/metering.ts'
+import { itemList, textLink } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import { missingPages } from '#http/core/ui/layouts/slots.ts'
+import { listShownProducts } from '#http/shop/catalog/actions.ts'
+import { card } from '#http/shop/catalog/storefront/card.ts'
+import { hasErrorCode } from '#node/util/errors.ts'
 import { findProductSlug } from './standard-urls.ts'
 
 const productsMax = 4

@@ -4,12 +4,12 @@
  */
 
 import type { Context } from 'hono'
-import { redirectsModule } from '../../../node/shop/redirects/module.ts'
-import { isTrackingParameter, toCanonicalPath } from '../../../node/shop/redirects/redirect.ts'
-import type { Handle } from '../../../node/util/ids.ts'
-import type { AppContext, AppRequest, OldUrls, SharedContext } from '../../core/context.ts'
-import { withSecurityHeaders } from '../../core/routes/page.ts'
-import { admit } from '../../core/server/rate-limits/metering.ts'
+import type { AppContext, AppRequest, OldUrls, SharedContext } from '#http/core/context.ts'
+import { withSecurityHeaders } from '#http/core/routes/page.ts'
+import { admit } from '#http/core/server/rate-limits/metering.ts'
+import { redirectsModule } from '#node/shop/redirects/module.ts'
+import { isTrackingParameter, toCanonicalPath } from '#node/shop/redirects/redirect.ts'
+import type { Handle } from '#node/util/ids.ts'
 import { countBrokenLink } from './broken-links.ts'
 import { toSourcePath } from './input.ts'
 import {

@@ -3,9 +3,9 @@
  * `sanitize_title_with_dashes`.
  */
 
-import { LruMap } from '../../../node/util/lru.ts'
-import { normalizeUnicode, plainSpellings } from '../../../node/util/unicode.ts'
-import { getSlugSpellings } from '../../core/ui/format.ts'
+import { getSlugSpellings } from '#http/core/ui/format.ts'
+import { LruMap } from '#node/util/lru.ts'
+import { normalizeUnicode, plainSpellings } from '#node/util/unicode.ts'
 
 type Letters = typeof plainSpellings
 

@@ -1,14 +1,14 @@
 import { z } from '@hono/zod-openapi'
-import { remoteImagesModule } from '../../../node/shop/remote-images/module.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { remoteImagesModule } from '#node/shop/remote-images/module.ts'
 import {
   copyStatusSchema,
   failureSchema,
   failuresPerPageMax,
   type CopyStatus,
-} from '../../../node/shop/remote-images/status.ts'
-import { formatMessage } from '../../../node/util/message.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
+} from '#node/shop/remote-images/status.ts'
+import { formatMessage } from '#node/util/message.ts'
 import { failuresQuery } from './schemas.ts'
 
 const path = '/api/admin/remote-images'

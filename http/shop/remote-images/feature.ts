@@ -1,6 +1,6 @@
-import { defineFeature } from '../../core/feature.ts'
-import { msg } from '../../core/ui/i18n/admin.ts'
-import { catalogFeature } from '../catalog/feature.ts'
+import { defineFeature } from '#http/core/feature.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { catalogFeature } from '#http/shop/catalog/feature.ts'
 import { remoteImagePages } from './admin.ts'
 import { remoteImageRoutes } from './api.ts'
 

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
-import type { SharedContext } from '../../core/context.ts'
-import { queryTextLengthMax } from '../../core/limits.ts'
-import { listShownProducts } from '../catalog/actions.ts'
+import type { SharedContext } from '#http/core/context.ts'
+import { queryTextLengthMax } from '#http/core/limits.ts'
+import { listShownProducts } from '#http/shop/catalog/actions.ts'
 
 const productsMax = 6
 const categoriesMax = 3

@@ -1,15 +1,15 @@
 import { html } from 'hono/html'
+import { largeForm } from '#http/core/limits.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import {
   synonymGroupsMax,
   synonymLengthMax,
   synonymsPerGroupMax,
   synonyms,
   type Synonyms,
-} from '../../../node/shop/search/synonyms.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import { largeForm } from '../../core/limits.ts'
-import { editPages } from '../../core/ui/forms/editor.ts'
-import { msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
+} from '#node/shop/search/synonyms.ts'
+import { invalidField } from '#node/util/field-errors.ts'
 
 /** Formats synonym groups as text, one group per line. */
 export function formatSynonyms(groups: Synonyms): string {

@@ -1,21 +1,21 @@
 import { z } from '@hono/zod-openapi'
+import type { SharedContext } from '#http/core/context.ts'
+import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
+import { moneyResponse, serializeMoney } from '#http/core/routes/money.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
+import { sharedEndpoint } from '#http/core/routes/shared.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import type { ListedProduct } from '#http/shop/catalog/actions.ts'
+import { findCheapestVariant, hasOtherPrices } from '#http/shop/catalog/prices.ts'
+import { pricePerUnitField, facetSchema, nearestSchema } from '#http/shop/catalog/response-schemas.ts'
+import { serializePricePerUnit } from '#http/shop/catalog/unit-price.ts'
 import {
   synonymGroupsMax,
   synonymLengthMax,
   synonymsPerGroupMax,
   synonyms,
-} from '../../../node/shop/search/synonyms.ts'
-import type { SharedContext } from '../../core/context.ts'
-import { largeJsonSizeBytesMax } from '../../core/limits.ts'
-import { moneyResponse, serializeMoney } from '../../core/routes/money.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
-import { settingEndpoints } from '../../core/routes/setting-endpoints.ts'
-import { sharedEndpoint } from '../../core/routes/shared.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
-import type { ListedProduct } from '../catalog/actions.ts'
-import { findCheapestVariant, hasOtherPrices } from '../catalog/prices.ts'
-import { pricePerUnitField, facetSchema, nearestSchema } from '../catalog/response-schemas.ts'
-import { serializePricePerUnit } from '../catalog/unit-price.ts'
+} from '#node/shop/search/synonyms.ts'
 import { suggestionsQuery, suggest } from './actions.ts'
 
 const groupsField = z

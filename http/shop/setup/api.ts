@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
-import type { AppContext } from '../../core/context.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { requestObject } from '../../core/routes/request-schemas.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { requestObject } from '#http/core/routes/request-schemas.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { readChecklist, setSkipped, stepIds } from './checklist.ts'
 import { confirmRecoveryFile } from './recovery.ts'
 import {

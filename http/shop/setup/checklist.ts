@@ -4,13 +4,13 @@
  */
 
 import { z } from 'zod'
-import type { Setting } from '../../../node/shop/settings/setting.ts'
-import { defaultBrand } from '../../../node/shop/theme/schema/brand.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import type { AppContext } from '../../core/context.ts'
-import { getAdminLanguage, msg, t } from '../../core/ui/i18n/admin.ts'
-import { legalPageLabels } from '../content/legal.ts'
-import { describeTaxGaps } from '../quotes/tax-gaps.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
+import { legalPageLabels } from '#http/shop/content/legal.ts'
+import { describeTaxGaps } from '#http/shop/quotes/tax-gaps.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
+import { defaultBrand } from '#node/shop/theme/schema/brand.ts'
+import { invalidField } from '#node/util/field-errors.ts'
 import { checkRecoveryFile } from './recovery.ts'
 import {
   countSample,

@@ -1,10 +1,10 @@
 /** The step of the checklist that asks until the recovery file is stored away from the hosts. */
 
 import { z } from 'zod'
-import type { Setting } from '../../../node/shop/settings/setting.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import type { AppContext } from '../../core/context.ts'
-import { t } from '../../core/ui/i18n/admin.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
+import { invalidField } from '#node/util/field-errors.ts'
 
 /** Hosts have different files while their settings are being changed. */
 const codesMax = 3

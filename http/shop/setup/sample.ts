@@ -5,17 +5,17 @@
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import { catalogChangeItemsMax, type ProductChange } from '../../../node/shop/catalog/product.ts'
-import { collectionRecords, type Collection } from '../../../node/shop/collections/collection.ts'
-import { paymentSetting } from '../../../node/shop/orders/payment-methods.ts'
-import type { CheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
-import type { Seller } from '../../../node/shop/quotes/seller.ts'
-import type { Setting } from '../../../node/shop/settings/setting.ts'
-import { ignoreExpected, isSoukError } from '../../../node/util/errors.ts'
-import type { Handle } from '../../../node/util/ids.ts'
-import type { AppContext } from '../../core/context.ts'
-import { collectionPath } from '../../core/paths.ts'
-import { readWelcome, updateWelcome } from '../theme/welcome.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { collectionPath } from '#http/core/paths.ts'
+import { readWelcome, updateWelcome } from '#http/shop/theme/welcome.ts'
+import { catalogChangeItemsMax, type ProductChange } from '#node/shop/catalog/product.ts'
+import { collectionRecords, type Collection } from '#node/shop/collections/collection.ts'
+import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import type { Seller } from '#node/shop/quotes/seller.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
+import { ignoreExpected, isSoukError } from '#node/util/errors.ts'
+import type { Handle } from '#node/util/ids.ts'
 
 /** The parts of the sample whose items are recognized by their content. */
 export const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates'] as const

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { largeJsonSizeBytesMax } from '../../core/limits.ts'
-import { revisedEndpoints } from '../../core/routes/setting-endpoints.ts'
+import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
+import { revisedEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { writeSnippets, readSnippets } from './actions.ts'
 import { listWarnings } from './inspect.ts'
 import { snippetsSchema } from './schemas.ts'

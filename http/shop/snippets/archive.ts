@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { archivedSnippets } from '../theme/slots.ts'
+import { archivedSnippets } from '#http/shop/theme/slots.ts'
 import { checkSnippets, readSnippets, writeSnippets } from './actions.ts'
 
 /** Adds the snippets to the export and the import of a theme. */

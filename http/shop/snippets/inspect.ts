@@ -2,8 +2,8 @@
 
 import { hash } from 'node:crypto'
 import { Parser } from 'htmlparser2'
-import type { AppContext } from '../../core/context.ts'
-import { t } from '../../core/ui/i18n/admin.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Placement, Snippet } from './schemas.ts'
 
 type Attributes = { readonly [name: string]: string }

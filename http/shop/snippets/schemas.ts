@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { defineRecords } from '../../../node/shop/records/kind.ts'
-import { text } from '../../../node/util/id-schemas.ts'
+import { defineRecords } from '#node/shop/records/kind.ts'
+import { text } from '#node/util/id-schemas.ts'
 
 /** Where a snippet appears. */
 export const placements = ['head', 'product', 'footer', 'confirmation'] as const

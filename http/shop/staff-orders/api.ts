@@ -1,35 +1,25 @@
 /** The admin endpoints that create, edit and exchange orders. */
 
 import { z } from '@hono/zod-openapi'
-import { orderLinesMax } from '../../../node/shop/carts/cart.ts'
-import { toErrorData } from '../../../node/shop/orders/ledger/state-machine.ts'
-import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
-import { lineQuantityMax, type Draft } from '../../../node/shop/staff-orders/draft.ts'
-import { staffOrdersModule } from '../../../node/shop/staff-orders/module.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import type { OrderId } from '../../../node/util/ids.ts'
-import type { AppContext } from '../../core/context.ts'
-import { administrator, JsonResult, type AdminRequest } from '../../core/routes/endpoint.ts'
-import { computeCommandId, idempotencyKey } from '../../core/routes/input.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
+import { computeCommandId, idempotencyKey } from '#http/core/routes/input.ts'
 import {
   createMoneyCodec,
   moneyBody,
   moneyResponse,
   priceBody,
   serializeMoney,
-} from '../../core/routes/money.ts'
-import { changeHeaders, dryRunQuery, requestObject } from '../../core/routes/request-schemas.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
-import { readIfMatch } from '../../core/routes/versions.ts'
-import { invalidAddress } from '../addresses/api-input.ts'
-import { toSelector } from '../carts/actions.ts'
-import { listDeclaredKeys } from '../carts/fields.ts'
-import { newMetadataField } from '../carts/metadata.ts'
-import { skuField, variantField } from '../catalog/schemas.ts'
-import { readContact } from '../orders/order-contact.ts'
+} from '#http/core/routes/money.ts'
+import { changeHeaders, dryRunQuery, requestObject } from '#http/core/routes/request-schemas.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { readIfMatch } from '#http/core/routes/versions.ts'
+import { invalidAddress } from '#http/shop/addresses/api-input.ts'
+import { toSelector } from '#http/shop/carts/actions.ts'
+import { listDeclaredKeys } from '#http/shop/carts/fields.ts'
+import { newMetadataField } from '#http/shop/carts/metadata.ts'
+import { skuField, variantField } from '#http/shop/catalog/schemas.ts'
+import { readContact } from '#http/shop/orders/order-contact.ts'
 import {
   currentTotalsResponse,
   itemsFields,
@@ -37,7 +27,7 @@ import {
   orderChangeSpec,
   orderResponse,
   pathOrder,
-} from '../orders/schemas.ts'
+} from '#http/shop/orders/schemas.ts'
 import {
   orderHeaders,
   parseRevision,
@@ -45,10 +35,20 @@ import {
   serializeItems,
   serializeOrder,
   withHowToPay,
-} from '../orders/serializers.ts'
-import { choiceFields, shippingOptionResponse, totalsFields } from '../quotes/schemas.ts'
-import { serializeShippingOption, serializeTotals } from '../quotes/serializers.ts'
-import { findBySku } from '../stock/api.ts'
+} from '#http/shop/orders/serializers.ts'
+import { choiceFields, shippingOptionResponse, totalsFields } from '#http/shop/quotes/schemas.ts'
+import { serializeShippingOption, serializeTotals } from '#http/shop/quotes/serializers.ts'
+import { findBySku } from '#http/shop/stock/api.ts'
+import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { toErrorData } from '#node/shop/orders/ledger/state-machine.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { lineQuantityMax, type Draft } from '#node/shop/staff-orders/draft.ts'
+import { staffOrdersModule } from '#node/shop/staff-orders/module.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { invalidField } from '#node/util/field-errors.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import type { OrderId } from '#node/util/ids.ts'
 import { changePaymentMethod, withPaymentMethod, requireDraftFields } from './actions.ts'
 
 const lineFields = {

@@ -1,6 +1,6 @@
-import { getAmountDue, isSale } from '../../../node/shop/orders/ledger/ledger.ts'
-import { opening, type MailRule } from '../../core/ui/mail/content.ts'
-import { forOrder, orderNow, withEarlierOrders } from '../orders/mail/mails.ts'
+import { opening, type MailRule } from '#http/core/ui/mail/content.ts'
+import { forOrder, orderNow, withEarlierOrders } from '#http/shop/orders/mail/mails.ts'
+import { getAmountDue, isSale } from '#node/shop/orders/ledger/ledger.ts'
 
 const askToPay = forOrder((shop, order, number) => {
   const amount = getAmountDue(order)

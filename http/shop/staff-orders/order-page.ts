@@ -2,27 +2,27 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import { listExchanges } from '../../../node/shop/orders/ledger/exchanges.ts'
-import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { buttonLink, hidden, notice, quietNotice } from '#http/core/ui/components.ts'
+import { formatEmail } from '#http/core/ui/email.ts'
+import { field, type Choice } from '#http/core/ui/forms/fields.ts'
+import { buttonForm } from '#http/core/ui/forms/form-page.ts'
+import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { actionMenu, orderHref } from '#http/shop/orders/admin/components.ts'
+import { getOrderLinks, isLinkable } from '#http/shop/orders/order-links.ts'
+import { listWaysToPay } from '#http/shop/orders/payment/provider.ts'
+import { formatRevision } from '#http/shop/orders/serializers.ts'
+import type { AdminOrder } from '#http/shop/orders/slots.ts'
+import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
   findEditProblem,
   findExchangeProblem,
   findMethodProblem,
   findRequestProblem,
-} from '../../../node/shop/staff-orders/problems.ts'
-import type { AppContext } from '../../core/context.ts'
-import type { AdminVisit } from '../../core/routes/admin-page.ts'
-import { buttonLink, hidden, notice, quietNotice } from '../../core/ui/components.ts'
-import { formatEmail } from '../../core/ui/email.ts'
-import { field, type Choice } from '../../core/ui/forms/fields.ts'
-import { buttonForm } from '../../core/ui/forms/form-page.ts'
-import { linkTo, t, tHtml } from '../../core/ui/i18n/admin.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
-import { actionMenu, orderHref } from '../orders/admin/components.ts'
-import { getOrderLinks, isLinkable } from '../orders/order-links.ts'
-import { listWaysToPay } from '../orders/payment/provider.ts'
-import { formatRevision } from '../orders/serializers.ts'
-import type { AdminOrder } from '../orders/slots.ts'
+} from '#node/shop/staff-orders/problems.ts'
 import { listOfferedMethods } from './actions.ts'
 
 function link(href: string, label: string): Html {

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto'
-import type { ApiKey, PutKeyResult } from '../../../node/shop/staff/api-key.ts'
-import type { Person } from '../../../node/shop/staff/person.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import { requireUncommon } from '../../core/auth/common-passwords.ts'
-import { parseStaffName, type Staff } from '../../core/auth/roles.ts'
-import type { AppContext, AppRequest } from '../../core/context.ts'
-import { t } from '../../core/ui/i18n/admin.ts'
+import { requireUncommon } from '#http/core/auth/common-passwords.ts'
+import { parseStaffName, type Staff } from '#http/core/auth/roles.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { ApiKey, PutKeyResult } from '#node/shop/staff/api-key.ts'
+import type { Person } from '#node/shop/staff/person.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { invalidField } from '#node/util/field-errors.ts'
 
 /**
  * Names that people and API keys may not have, because order and catalog histories use them for other actors.

@@ -1,9 +1,9 @@
 import { html } from 'hono/html'
-import type { Staff } from '../../core/auth/roles.ts'
-import type { AppContext } from '../../core/context.ts'
-import { textLink } from '../../core/ui/components.ts'
-import { t } from '../../core/ui/i18n/admin.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
+import type { Staff } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { textLink } from '#http/core/ui/components.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 
 /** Renders the keys and invitations that would end with a key or an owner, if there are any. */
 export function dependentsNotice({ apiKeys }: AppContext, grantor: Pick<Staff, 'kind' | 'id'>): Html | '' {

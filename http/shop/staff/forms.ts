@@ -1,10 +1,10 @@
 /** What the pages for logging in and the profile share. */
 
 import { html } from 'hono/html'
-import type { AppRequest } from '../../core/context.ts'
-import { inAdminLanguage } from '../../core/routes/admin-language.ts'
-import { createPageBuilder, readForm, type PageResult } from '../../core/routes/page.ts'
-import type { Content, Errors, FormValues } from '../../core/ui/forms/fields.ts'
+import type { AppRequest } from '#http/core/context.ts'
+import { inAdminLanguage } from '#http/core/routes/admin-language.ts'
+import { createPageBuilder, readForm, type PageResult } from '#http/core/routes/page.ts'
+import type { Content, Errors, FormValues } from '#http/core/ui/forms/fields.ts'
 import {
   Invalid,
   parseInputs,
@@ -13,12 +13,12 @@ import {
   type InputFields,
   type Inputs,
   type InputValues,
-} from '../../core/ui/forms/input.ts'
-import { createInputs, type InputTypes } from '../../core/ui/forms/inputs.ts'
-import { assignErrors, attempt } from '../../core/ui/forms/submission.ts'
-import { getAdminLanguage, t } from '../../core/ui/i18n/admin.ts'
-import { adminLayout } from '../../core/ui/layouts/admin-layout.ts'
-import { render, type Html, type View } from '../../core/ui/layouts/layout.ts'
+} from '#http/core/ui/forms/input.ts'
+import { createInputs, type InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { assignErrors, attempt } from '#http/core/ui/forms/submission.ts'
+import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
+import { adminLayout } from '#http/core/ui/layouts/admin-layout.ts'
+import { render, type Html, type View } from '#http/core/ui/layouts/layout.ts'
 
 const passwordLengthMin = 12
 const secret = { type: 'password', lengthMax: 200, isVerbatim: true } as const

@@ -4,15 +4,15 @@
  */
 
 import { z } from 'zod'
-import type { Person } from '../../../node/shop/staff/person.ts'
-import { hourMs } from '../../../node/util/durations.ts'
-import { defaultAdminName } from '../../core/auth/roles.ts'
-import { defineService, type AppContext, type AppRequest } from '../../core/context.ts'
-import { WindowCounter } from '../../core/server/rate-limits/window-counter.ts'
-import { t } from '../../core/ui/i18n/admin.ts'
-import type { Block, Content } from '../../core/ui/mail/content.ts'
-import { renderHtml } from '../../core/ui/mail/html.ts'
-import { renderText } from '../../core/ui/mail/text.ts'
+import { defaultAdminName } from '#http/core/auth/roles.ts'
+import { defineService, type AppContext, type AppRequest } from '#http/core/context.ts'
+import { WindowCounter } from '#http/core/server/rate-limits/window-counter.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Block, Content } from '#http/core/ui/mail/content.ts'
+import { renderHtml } from '#http/core/ui/mail/html.ts'
+import { renderText } from '#http/core/ui/mail/text.ts'
+import type { Person } from '#node/shop/staff/person.ts'
+import { hourMs } from '#node/util/durations.ts'
 
 /** The page that a link opens. */
 export const linkPath = '/admin/new-password'

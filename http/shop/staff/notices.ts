@@ -1,8 +1,8 @@
-import { hasPermission } from '../../core/auth/roles.ts'
-import type { AdminVisit } from '../../core/routes/admin-page.ts'
-import { warningNotice } from '../../core/ui/components.ts'
-import { linkTo, tHtml } from '../../core/ui/i18n/admin.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
+import { hasPermission } from '#http/core/auth/roles.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { warningNotice } from '#http/core/ui/components.ts'
+import { linkTo, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { isOrphaned } from './actions.ts'
 
 /**

@@ -1,13 +1,13 @@
 /** The e-mails that tell all owners of a sensitive change. */
 
-import type { Person } from '../../../node/shop/staff/person.ts'
-import type { Audited } from '../../../node/util/audit.ts'
-import { indexBy } from '../../../node/util/lists.ts'
-import { defineService, type AppRequest } from '../../core/context.ts'
-import type { SensitiveChange } from '../../core/routes/sensitive.ts'
-import { t } from '../../core/ui/i18n/admin.ts'
-import type { Block } from '../../core/ui/mail/content.ts'
-import { actorKinds, label, nouns, subjects, verbs } from '../audit/labels.ts'
+import { defineService, type AppRequest } from '#http/core/context.ts'
+import type { SensitiveChange } from '#http/core/routes/sensitive.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Block } from '#http/core/ui/mail/content.ts'
+import { actorKinds, label, nouns, subjects, verbs } from '#http/shop/audit/labels.ts'
+import type { Person } from '#node/shop/staff/person.ts'
+import type { Audited } from '#node/util/audit.ts'
+import { indexBy } from '#node/util/lists.ts'
 import { send } from './links.ts'
 
 /** The most changes whose e-mails wait on one node. */

@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
-import type { Role } from '../../core/auth/roles.ts'
-import { msg, t } from '../../core/ui/i18n/admin.ts'
+import type { Role } from '#http/core/auth/roles.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
 
 const texts: { readonly [role in Role]: readonly [name: string, description: string] } = {
   owner: [msg('Owner'), msg('everything, including staff, bank details, API keys and the cluster')],

@@ -1,16 +1,16 @@
 /** The lists of sessions: one's own in the profile, and everybody's for owners. */
 
 import { html } from 'hono/html'
-import type { ListedSession } from '../../core/auth/staff-sessions.ts'
-import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
-import { readForm, seeOther } from '../../core/routes/page.ts'
-import { breadcrumb, relativeTime } from '../../core/ui/admin-components.ts'
-import { listTable, pageHead } from '../../core/ui/admin-lists.ts'
-import { hidden } from '../../core/ui/components.ts'
-import { buttonForm, settingsView } from '../../core/ui/forms/form-page.ts'
-import { t } from '../../core/ui/i18n/admin.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
-import { actorKinds, label } from '../audit/labels.ts'
+import type { ListedSession } from '#http/core/auth/staff-sessions.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
+import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
+import { hidden } from '#http/core/ui/components.ts'
+import { buttonForm, settingsView } from '#http/core/ui/forms/form-page.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { actorKinds, label } from '#http/shop/audit/labels.ts'
 import { findSession } from './login.ts'
 
 /** The page with everybody's sessions. */

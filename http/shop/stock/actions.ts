@@ -2,8 +2,12 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
-import type { Product } from '../../../node/shop/catalog/product.ts'
-import { variantsMax } from '../../../node/shop/catalog/variant.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { pageQuery } from '#http/core/routes/request-schemas.ts'
+import { toProductQuery, parseProducts } from '#http/shop/catalog/actions.ts'
+import { filterText, handleField, skuField } from '#http/shop/catalog/schemas.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { variantsMax } from '#node/shop/catalog/variant.ts'
 import {
   canSell,
   lowQuantityMax,
@@ -13,14 +17,10 @@ import {
   type StockLevel,
   type TrackedFilter,
   type StockConflict,
-} from '../../../node/shop/stock/stock.ts'
-import { hasErrorCode } from '../../../node/util/errors.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import type { VariantId } from '../../../node/util/ids.ts'
-import type { AppContext } from '../../core/context.ts'
-import { pageQuery } from '../../core/routes/request-schemas.ts'
-import { toProductQuery, parseProducts } from '../catalog/actions.ts'
-import { filterText, handleField, skuField } from '../catalog/schemas.ts'
+} from '#node/shop/stock/stock.ts'
+import { hasErrorCode } from '#node/util/errors.ts'
+import { invalidField } from '#node/util/field-errors.ts'
+import type { VariantId } from '#node/util/ids.ts'
 
 /** The query of the stock list. */
 export const stockQuery = pageQuery.extend({

@@ -2,7 +2,16 @@
 
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import type { VariantInfo } from '../../../node/shop/catalog/queries.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { EventFormat } from '#http/core/events.ts'
+import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
+import { administrator, type AdminRequest } from '#http/core/routes/endpoint.ts'
+import { computeCommandId, idempotencyKey, pathId } from '#http/core/routes/input.ts'
+import { keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
+import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
+import { variantFields } from '#http/shop/catalog/response-schemas.ts'
+import { catalogWriteProblems, skuField, variantField } from '#http/shop/catalog/schemas.ts'
+import type { VariantInfo } from '#node/shop/catalog/queries.ts'
 import {
   canSell,
   stockChangesMax,
@@ -10,21 +19,12 @@ import {
   toStockItem,
   type StockChange,
   type StockItem,
-} from '../../../node/shop/stock/stock.ts'
-import { hasErrorCode, SoukError } from '../../../node/util/errors.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import { parseSku, type Sku, type VariantId } from '../../../node/util/ids.ts'
-import { nested, withValues, type Message } from '../../../node/util/message.ts'
-import type { AppContext } from '../../core/context.ts'
-import type { EventFormat } from '../../core/events.ts'
-import { largeJsonSizeBytesMax } from '../../core/limits.ts'
-import { administrator, type AdminRequest } from '../../core/routes/endpoint.ts'
-import { computeCommandId, idempotencyKey, pathId } from '../../core/routes/input.ts'
-import { keyHeader, requestObject } from '../../core/routes/request-schemas.ts'
-import { createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
-import { variantFields } from '../catalog/response-schemas.ts'
-import { catalogWriteProblems, skuField, variantField } from '../catalog/schemas.ts'
+} from '#node/shop/stock/stock.ts'
+import { hasErrorCode, SoukError } from '#node/util/errors.ts'
+import { invalidField } from '#node/util/field-errors.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import { parseSku, type Sku, type VariantId } from '#node/util/ids.ts'
+import { nested, withValues, type Message } from '#node/util/message.ts'
 import { listStock, readLevels, stockQuery, readConflicts } from './actions.ts'
 
 /** The response schema of a variant's stock. */

@@ -1,9 +1,9 @@
-import { mailRunSetting, mailSetting } from '../../../node/shop/mail/mail.ts'
-import { subscribersModule } from '../../../node/shop/subscribers/module.ts'
-import { wordingLengthMax, type Subscriber } from '../../../node/shop/subscribers/subscriber.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import type { AppRequest, SharedContext } from '../../core/context.ts'
-import { computeClientId } from '../../core/server/client-ip.ts'
+import type { AppRequest, SharedContext } from '#http/core/context.ts'
+import { computeClientId } from '#http/core/server/client-ip.ts'
+import { mailRunSetting, mailSetting } from '#node/shop/mail/mail.ts'
+import { subscribersModule } from '#node/shop/subscribers/module.ts'
+import { wordingLengthMax, type Subscriber } from '#node/shop/subscribers/subscriber.ts'
+import { SoukError } from '#node/util/errors.ts'
 import { mailingListSetting } from './schemas.ts'
 
 /** Returns whether the list is on and the shop sends e-mail. It reads only settings, so pages stay shared. */

@@ -1,17 +1,17 @@
 import { z } from '@hono/zod-openapi'
-import { subscribersModule } from '../../../node/shop/subscribers/module.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { administrator, anybody, tagged } from '#http/core/routes/endpoint.ts'
+import { writeProblems } from '#http/core/routes/problems.ts'
+import { emailField, pageQuery, requestObject } from '#http/core/routes/request-schemas.ts'
+import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
+import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { subscribersModule } from '#node/shop/subscribers/module.ts'
 import {
   subscriberStatuses,
   subscribersPerPageMax,
   wordingLengthMax,
-} from '../../../node/shop/subscribers/subscriber.ts'
-import type { AppContext } from '../../core/context.ts'
-import { administrator, anybody, tagged } from '../../core/routes/endpoint.ts'
-import { writeProblems } from '../../core/routes/problems.ts'
-import { emailField, pageQuery, requestObject } from '../../core/routes/request-schemas.ts'
-import { createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
-import { settingEndpoints } from '../../core/routes/setting-endpoints.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
+} from '#node/shop/subscribers/subscriber.ts'
 import { getWording, isListOffered, requestSubscription } from './actions.ts'
 import { exportQuery, exportSubscribers } from './export.ts'
 import { mailingListSchema, mailingListSetting, serializeSubscriber, subscriberResponse } from './schemas.ts'

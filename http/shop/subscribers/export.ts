@@ -1,12 +1,12 @@
 /** Exports the mailing list as CSV. */
 
 import { z } from 'zod'
-import { subscribersModule } from '../../../node/shop/subscribers/module.ts'
-import { subscribersPerPageMax, type Subscriber } from '../../../node/shop/subscribers/subscriber.ts'
-import { hasPermission, type Staff } from '../../core/auth/roles.ts'
-import type { AppRequest } from '../../core/context.ts'
-import { formatHeader, formatRows, type Columns } from '../../core/csv/report.ts'
-import { formatPages } from '../../core/routes/responses.ts'
+import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
+import type { AppRequest } from '#http/core/context.ts'
+import { formatHeader, formatRows, type Columns } from '#http/core/csv/report.ts'
+import { formatPages } from '#http/core/routes/responses.ts'
+import { subscribersModule } from '#node/shop/subscribers/module.ts'
+import { subscribersPerPageMax, type Subscriber } from '#node/shop/subscribers/subscriber.ts'
 import { toLinkPath } from './schemas.ts'
 
 /** The query of an export. It has one status, so that nobody mails those who have left by mistake. */

@@ -1,16 +1,16 @@
 import { z } from '@hono/zod-openapi'
-import type { ShopEvent } from '../../../node/api.ts'
-import type { Setting } from '../../../node/shop/settings/setting.ts'
-import type { subscribersModule } from '../../../node/shop/subscribers/module.ts'
+import type { EventFormat } from '#http/core/events.ts'
+import { responseObject, timeField } from '#http/core/routes/response-schemas.ts'
+import type { ShopEvent } from '#node/api.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
+import type { subscribersModule } from '#node/shop/subscribers/module.ts'
 import {
   consentSchema,
   subscriberStatuses,
   type Subscriber,
   toLinkToken,
-} from '../../../node/shop/subscribers/subscriber.ts'
-import { subscriberEventTypes } from '../../../node/shop/subscribers/subscribers-table.ts'
-import type { EventFormat } from '../../core/events.ts'
-import { responseObject, timeField } from '../../core/routes/response-schemas.ts'
+} from '#node/shop/subscribers/subscriber.ts'
+import { subscriberEventTypes } from '#node/shop/subscribers/subscribers-table.ts'
 
 /** Whether shoppers can subscribe. */
 export const mailingListSchema = z.object({

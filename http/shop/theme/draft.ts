@@ -1,18 +1,13 @@
 /** Changes the draft of the theme in the name of a staff member, and publishes it. */
 
-import { presets } from '../../../node/shop/theme/schema/presets.ts'
-import {
-  applyFields,
-  type Theme,
-  type ThemeField,
-  type ThemeFields,
-} from '../../../node/shop/theme/schema/theme.ts'
-import { getRevision, requireRevision } from '../../../node/util/revisions.ts'
-import { hasPermission, type Staff } from '../../core/auth/roles.ts'
-import type { AppContext } from '../../core/context.ts'
-import type { AdminVisit } from '../../core/routes/admin-page.ts'
-import { listTextErrors } from '../../core/ui/theme/checks.ts'
-import { allowPaymentTexts, allowLivePaymentTexts } from '../content/permissions.ts'
+import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { listTextErrors } from '#http/core/ui/theme/checks.ts'
+import { allowPaymentTexts, allowLivePaymentTexts } from '#http/shop/content/permissions.ts'
+import { presets } from '#node/shop/theme/schema/presets.ts'
+import { applyFields, type Theme, type ThemeField, type ThemeFields } from '#node/shop/theme/schema/theme.ts'
+import { getRevision, requireRevision } from '#node/util/revisions.ts'
 
 /** The fields that the role `catalog` may change: those that put no words on the checkout or an order. */
 const catalogFields: ReadonlySet<string> = new Set([

@@ -1,19 +1,14 @@
 /** Points out what shoppers won't see of a theme as the merchant has set it. */
 
-import {
-  isHero,
-  type Link,
-  listSectionCollections,
-  type Section,
-} from '../../../node/shop/theme/schema/sections.ts'
-import type { Theme } from '../../../node/shop/theme/schema/theme.ts'
-import type { Handle } from '../../../node/util/ids.ts'
-import { parseImageUrl } from '../../../node/util/image.ts'
-import type { SharedContext } from '../../core/context.ts'
-import { formatDecimal } from '../../core/ui/forms/numbers.ts'
-import { getAdminLanguage, msg, t } from '../../core/ui/i18n/admin.ts'
-import { listAdjustments } from '../../core/ui/theme/colors.ts'
-import { listBrokenUrls } from '../../core/ui/theme/styles.ts'
+import type { SharedContext } from '#http/core/context.ts'
+import { formatDecimal } from '#http/core/ui/forms/numbers.ts'
+import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
+import { listAdjustments } from '#http/core/ui/theme/colors.ts'
+import { listBrokenUrls } from '#http/core/ui/theme/styles.ts'
+import { isHero, type Link, listSectionCollections, type Section } from '#node/shop/theme/schema/sections.ts'
+import type { Theme } from '#node/shop/theme/schema/theme.ts'
+import type { Handle } from '#node/util/ids.ts'
+import { parseImageUrl } from '#node/util/image.ts'
 import { findTarget } from './storefront/navigation.ts'
 
 const adjustmentTexts = {

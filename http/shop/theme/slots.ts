@@ -1,8 +1,8 @@
 /** What other features can add to the theme's archive. */
 
-import type { AppContext } from '../../core/context.ts'
-import type { AdminVisit } from '../../core/routes/admin-page.ts'
-import { defineSlot } from '../../core/slots.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { defineSlot } from '#http/core/slots.ts'
 
 /** Reads and writes the archive's file `snippets.json`. Only the first part is used. */
 export const archivedSnippets = defineSlot<{

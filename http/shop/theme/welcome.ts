@@ -2,6 +2,8 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { z } from '@hono/zod-openapi'
+import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { checkChanges } from '#http/core/ui/theme/checks.ts'
 import {
   createSection,
   imageSchema,
@@ -9,11 +11,9 @@ import {
   linkSchema,
   listSectionCollections,
   type Section,
-} from '../../../node/shop/theme/schema/sections.ts'
-import { themeSetting } from '../../../node/shop/theme/settings.ts'
-import { lengthsMax, trimmed } from '../../../node/util/content-fields.ts'
-import type { AppContext, SharedContext } from '../../core/context.ts'
-import { checkChanges } from '../../core/ui/theme/checks.ts'
+} from '#node/shop/theme/schema/sections.ts'
+import { themeSetting } from '#node/shop/theme/settings.ts'
+import { lengthsMax, trimmed } from '#node/util/content-fields.ts'
 
 /** Validates a welcome. */
 export const welcomeSchema = z.strictObject({

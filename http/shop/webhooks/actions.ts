@@ -1,15 +1,15 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
+import type { AppContext } from '#http/core/context.ts'
+import { pathId } from '#http/core/routes/input.ts'
+import { pathField, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
 import {
   validateUrl,
   webhookEventsMax,
   webhookNamePattern,
   webhookUrlLengthMax,
-} from '../../../node/shop/webhooks/webhook.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import type { AppContext } from '../../core/context.ts'
-import { pathId } from '../../core/routes/input.ts'
-import { pathField, readOnlyField, requestObject } from '../../core/routes/request-schemas.ts'
+} from '#node/shop/webhooks/webhook.ts'
+import { SoukError } from '#node/util/errors.ts'
 
 /** The request body that creates or updates a webhook. */
 export const webhookBody = requestObject('NewWebhook', {

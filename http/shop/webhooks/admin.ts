@@ -1,18 +1,13 @@
 import { html } from 'hono/html'
-import type { ReaderState } from '../../../node/shop/events/delivery/delivery.ts'
-import { webhookNamePattern, type WebhookView } from '../../../node/shop/webhooks/webhook.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
-import { getFieldErrors, invalidRequest, invalidField } from '../../../node/util/field-errors.ts'
-import { atField } from '../../../node/util/message.ts'
-import type { AppContext } from '../../core/context.ts'
-import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
-import { check } from '../../core/routes/input.ts'
-import { readForm, seeOther } from '../../core/routes/page.ts'
-import { keyField } from '../../core/routes/request-schemas.ts'
-import { breadcrumb, relativeTime, capitalize } from '../../core/ui/admin-components.ts'
-import { pageHead } from '../../core/ui/admin-lists.ts'
-import { badge, hidden, table, textLink } from '../../core/ui/components.ts'
-import { Editor } from '../../core/ui/forms/editor.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { check } from '#http/core/routes/input.ts'
+import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { keyField } from '#http/core/routes/request-schemas.ts'
+import { breadcrumb, relativeTime, capitalize } from '#http/core/ui/admin-components.ts'
+import { pageHead } from '#http/core/ui/admin-lists.ts'
+import { badge, hidden, table, textLink } from '#http/core/ui/components.ts'
+import { Editor } from '#http/core/ui/forms/editor.ts'
 import {
   type FormState,
   checkbox,
@@ -23,15 +18,25 @@ import {
   toChecked,
   listChecked,
   type Content,
-} from '../../core/ui/forms/fields.ts'
-import { buttonForm, type FormPage } from '../../core/ui/forms/form-page.ts'
-import { Input, Invalid } from '../../core/ui/forms/input.ts'
-import { InputTypes } from '../../core/ui/forms/inputs.ts'
-import { msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
-import { translateMessage } from '../../core/ui/i18n/errors.ts'
-import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { deliveriesHtml, readerStateHtml } from '../events/deliveries.ts'
-import { parseFeedCursor, feedCursorSchema, checkEventFilters, listEventSubjects } from '../events/schemas.ts'
+} from '#http/core/ui/forms/fields.ts'
+import { buttonForm, type FormPage } from '#http/core/ui/forms/form-page.ts'
+import { Input, Invalid } from '#http/core/ui/forms/input.ts'
+import { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { translateMessage } from '#http/core/ui/i18n/errors.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { deliveriesHtml, readerStateHtml } from '#http/shop/events/deliveries.ts'
+import {
+  parseFeedCursor,
+  feedCursorSchema,
+  checkEventFilters,
+  listEventSubjects,
+} from '#http/shop/events/schemas.ts'
+import type { ReaderState } from '#node/shop/events/delivery/delivery.ts'
+import { webhookNamePattern, type WebhookView } from '#node/shop/webhooks/webhook.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import { getFieldErrors, invalidRequest, invalidField } from '#node/util/field-errors.ts'
+import { atField } from '#node/util/message.ts'
 import { requireWebhook, unknownWebhook, webhookBody, webhookName } from './actions.ts'
 
 type WebhookDetails = Awaited<ReturnType<typeof requireWebhook>>

@@ -1,11 +1,16 @@
 import { z } from '@hono/zod-openapi'
-import type { WebhookView } from '../../../node/shop/webhooks/webhook.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { requireSameAsPath } from '../../core/routes/input.ts'
-import { writeProblems } from '../../core/routes/problems.ts'
-import { requestObject } from '../../core/routes/request-schemas.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
-import { checkEventFilters, parseFeedCursor, feedCursorSchema, serializeDelivery } from '../events/schemas.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { requireSameAsPath } from '#http/core/routes/input.ts'
+import { writeProblems } from '#http/core/routes/problems.ts'
+import { requestObject } from '#http/core/routes/request-schemas.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import {
+  checkEventFilters,
+  parseFeedCursor,
+  feedCursorSchema,
+  serializeDelivery,
+} from '#http/shop/events/schemas.ts'
+import type { WebhookView } from '#node/shop/webhooks/webhook.ts'
 import { requireWebhook, webhookName, webhookBody } from './actions.ts'
 
 const timestamp = z.iso.datetime()

@@ -1,7 +1,7 @@
-import { defineFeature } from '../../core/feature.ts'
-import { appendTo } from '../../core/ui/assets/sources.ts'
-import { msg } from '../../core/ui/i18n/admin.ts'
-import { eventsFeature } from '../events/feature.ts'
+import { defineFeature } from '#http/core/feature.ts'
+import { appendTo } from '#http/core/ui/assets/sources.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { eventsFeature } from '#http/shop/events/feature.ts'
 import { webhookPages } from './admin.ts'
 import { webhookRoutes } from './api.ts'
 

@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
-import { withdrawalsModule } from '../../../node/shop/withdrawals/module.ts'
-import { parseOrderId } from '../../../node/util/ids.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { createListSchema } from '../../core/routes/response-schemas.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { createListSchema } from '#http/core/routes/response-schemas.ts'
+import { withdrawalsModule } from '#node/shop/withdrawals/module.ts'
+import { parseOrderId } from '#node/util/ids.ts'
 import { exportWithdrawals, changeWithdrawal } from './actions.ts'
 import {
   serializeWithdrawal,

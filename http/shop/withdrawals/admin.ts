@@ -1,19 +1,12 @@
 /** The admin pages of withdrawals, and their notices on the dashboard and on an order. */
 
 import { html } from 'hono/html'
-import { withdrawalsModule } from '../../../node/shop/withdrawals/module.ts'
-import {
-  openCountMax,
-  withdrawalIdSchema,
-  type Withdrawal,
-} from '../../../node/shop/withdrawals/withdrawal.ts'
-import { ignoreExpected } from '../../../node/util/errors.ts'
-import type { AppContext } from '../../core/context.ts'
-import { adminPage, nonEmptyQuery, type AdminVisit } from '../../core/routes/admin-page.ts'
-import { check, checkQuery } from '../../core/routes/input.ts'
-import { bestEffort, readForm, seeOther } from '../../core/routes/page.ts'
-import { breadcrumb, relativeTime, tabs } from '../../core/ui/admin-components.ts'
-import { rowCheckbox, selectAllCheckbox, selectedIds, pageHead } from '../../core/ui/admin-lists.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { check, checkQuery } from '#http/core/routes/input.ts'
+import { bestEffort, readForm, seeOther } from '#http/core/routes/page.ts'
+import { breadcrumb, relativeTime, tabs } from '#http/core/ui/admin-components.ts'
+import { rowCheckbox, selectAllCheckbox, selectedIds, pageHead } from '#http/core/ui/admin-lists.ts'
 import {
   badge,
   hidden,
@@ -23,16 +16,19 @@ import {
   definitions,
   textLink,
   warningNotice,
-} from '../../core/ui/components.ts'
-import { formatEmail, toMailtoUrl } from '../../core/ui/email.ts'
-import { toQueryString } from '../../core/ui/format.ts'
-import { editPages } from '../../core/ui/forms/editor.ts'
-import { section } from '../../core/ui/forms/fields.ts'
-import { buttonForm } from '../../core/ui/forms/form-page.ts'
-import { linkTo, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
-import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { orderHref } from '../orders/admin/components.ts'
-import type { AdminOrder } from '../orders/slots.ts'
+} from '#http/core/ui/components.ts'
+import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { section } from '#http/core/ui/forms/fields.ts'
+import { buttonForm } from '#http/core/ui/forms/form-page.ts'
+import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { orderHref } from '#http/shop/orders/admin/components.ts'
+import type { AdminOrder } from '#http/shop/orders/slots.ts'
+import { withdrawalsModule } from '#node/shop/withdrawals/module.ts'
+import { openCountMax, withdrawalIdSchema, type Withdrawal } from '#node/shop/withdrawals/withdrawal.ts'
+import { ignoreExpected } from '#node/util/errors.ts'
 import { changeWithdrawal, exportWithdrawals, findOrderNumber } from './actions.ts'
 import { pathWithdrawal, withdrawalPatchBody, withdrawalsQuery } from './schemas.ts'
 import { formatReceipt } from './storefront.ts'

@@ -1,8 +1,8 @@
-import type { ShopEvent } from '../../../node/api.ts'
-import type { withdrawalsModule } from '../../../node/shop/withdrawals/module.ts'
-import type { Statement, Withdrawal } from '../../../node/shop/withdrawals/withdrawal.ts'
-import type { AppContext } from '../../core/context.ts'
-import { paragraph, table, type Block, type Content, type MailRule } from '../../core/ui/mail/content.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { paragraph, table, type Block, type Content, type MailRule } from '#http/core/ui/mail/content.ts'
+import type { ShopEvent } from '#node/api.ts'
+import type { withdrawalsModule } from '#node/shop/withdrawals/module.ts'
+import type { Statement, Withdrawal } from '#node/shop/withdrawals/withdrawal.ts'
 import { findOrderNumber } from './actions.ts'
 import { listReceiptFacts } from './storefront.ts'
 

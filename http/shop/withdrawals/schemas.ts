@@ -2,20 +2,20 @@
 
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import type { ShopEvent } from '../../../node/api.ts'
-import type { withdrawalsModule } from '../../../node/shop/withdrawals/module.ts'
+import type { EventFormat } from '#http/core/events.ts'
+import { listLimitDefault } from '#http/core/limits.ts'
+import { pathId } from '#http/core/routes/input.ts'
+import { emailField, createLimitSchema, requestObject } from '#http/core/routes/request-schemas.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import type { ShopEvent } from '#node/api.ts'
+import type { withdrawalsModule } from '#node/shop/withdrawals/module.ts'
 import {
   statementLengthsMax,
   type Withdrawal,
   withdrawalIdSchema,
   withdrawalsPerPageMax,
-} from '../../../node/shop/withdrawals/withdrawal.ts'
-import { withdrawalEventTypes } from '../../../node/shop/withdrawals/withdrawals-table.ts'
-import type { EventFormat } from '../../core/events.ts'
-import { listLimitDefault } from '../../core/limits.ts'
-import { pathId } from '../../core/routes/input.ts'
-import { emailField, createLimitSchema, requestObject } from '../../core/routes/request-schemas.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
+} from '#node/shop/withdrawals/withdrawal.ts'
+import { withdrawalEventTypes } from '#node/shop/withdrawals/withdrawals-table.ts'
 
 const statusSchema = z.enum(['open', 'resolved'])
 const typed = (lengthMax: number) => z.string().trim().max(lengthMax)

@@ -1,8 +1,8 @@
-import { anybody } from '../../core/routes/endpoint.ts'
-import { idempotencyKey } from '../../core/routes/input.ts'
-import { writeProblems } from '../../core/routes/problems.ts'
-import { keyHeader } from '../../core/routes/request-schemas.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
+import { anybody } from '#http/core/routes/endpoint.ts'
+import { idempotencyKey } from '#http/core/routes/input.ts'
+import { writeProblems } from '#http/core/routes/problems.ts'
+import { keyHeader } from '#http/core/routes/request-schemas.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { submitWithdrawal } from './actions.ts'
 import { receiptResponse, statementBody } from './schemas.ts'
 

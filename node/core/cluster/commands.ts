@@ -1,12 +1,12 @@
 /** The commands that create a cluster and change its members. */
 
 import { z } from 'zod'
-import { watch, type Describe } from '../../util/audit.ts'
-import { memberIdSchema } from '../../util/id-schemas.ts'
-import type { LogIndex, MemberId } from '../../util/ids.ts'
-import { command } from '../log/commands.ts'
-import { findLevelRefusal } from '../log/feature-level.ts'
-import { succeeded, failed, effect, type ApplyOutcome } from '../log/outcome.ts'
+import { command } from '#node/core/log/commands.ts'
+import { findLevelRefusal } from '#node/core/log/feature-level.ts'
+import { succeeded, failed, effect, type ApplyOutcome } from '#node/core/log/outcome.ts'
+import { watch, type Describe } from '#node/util/audit.ts'
+import { memberIdSchema } from '#node/util/id-schemas.ts'
+import type { LogIndex, MemberId } from '#node/util/ids.ts'
 import { memberJoinSchema, memberRecordSchema, type MemberJoin, type MemberRecord } from './member.ts'
 import type { ClusterRows } from './members-table.ts'
 

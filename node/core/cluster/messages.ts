@@ -1,4 +1,8 @@
 import { z } from 'zod'
+import { calendarSchema } from '#node/core/log/calendar.ts'
+import { clusterLevelSchema } from '#node/core/log/feature-level.ts'
+import { paddingSchema } from '#node/core/network/frames.ts'
+import { rpc, topic } from '#node/core/network/messages.ts'
 import {
   clusterIdSchema,
   digestSchema,
@@ -6,12 +10,8 @@ import {
   memberIdSchema,
   text,
   zoneSchema,
-} from '../../util/id-schemas.ts'
-import { logLevels } from '../../util/log-level.ts'
-import { calendarSchema } from '../log/calendar.ts'
-import { clusterLevelSchema } from '../log/feature-level.ts'
-import { paddingSchema } from '../network/frames.ts'
-import { rpc, topic } from '../network/messages.ts'
+} from '#node/util/id-schemas.ts'
+import { logLevels } from '#node/util/log-level.ts'
 import { backlogsSchema } from './backlog.ts'
 import { slowCauses } from './latency/verdict.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'

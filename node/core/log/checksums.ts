@@ -5,7 +5,7 @@
  */
 
 import { crc32 } from 'node:zlib'
-import type { LogEntry } from '../raft/types.ts'
+import type { LogEntry } from '#node/core/raft/types.ts'
 
 /** A row of the table `entries`. */
 export type EntryRow = LogEntry & { readonly header_crc: number; readonly data_crc: number }

@@ -4,10 +4,10 @@
  */
 
 import { crc32 } from 'node:zlib'
-import { CorruptDatabaseError } from '../../util/errors.ts'
-import type { MemberId } from '../../util/ids.ts'
-import { emptyConfig } from '../raft/config.ts'
-import type { Connection } from '../sqlite/connection.ts'
+import { emptyConfig } from '#node/core/raft/config.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import { CorruptDatabaseError } from '#node/util/errors.ts'
+import type { MemberId } from '#node/util/ids.ts'
 
 type NodeRow = {
   readonly member_id: string

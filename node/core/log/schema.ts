@@ -1,4 +1,4 @@
-import type { Schema } from '../sqlite/open.ts'
+import type { Schema } from '#node/core/sqlite/open.ts'
 
 /**
  * The schema of `log.db`: the node's identity, its term and vote, the Raft log, and incarnations (runs of a

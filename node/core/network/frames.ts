@@ -1,10 +1,10 @@
 /** Wire framing between nodes: a 4-byte big-endian length followed by that many bytes of JSON. */
 
 import { z } from 'zod'
-import { SoukError, errorCodes, isSoukError } from '../../util/errors.ts'
-import { boundedMessage, compiled, memberIdSchema, text } from '../../util/id-schemas.ts'
-import { tryParseJson } from '../../util/json.ts'
-import type { RaftMessage } from '../raft/types.ts'
+import type { RaftMessage } from '#node/core/raft/types.ts'
+import { SoukError, errorCodes, isSoukError } from '#node/util/errors.ts'
+import { boundedMessage, compiled, memberIdSchema, text } from '#node/util/id-schemas.ts'
+import { tryParseJson } from '#node/util/json.ts'
 import { helloSchema, proofSchema } from './handshake.ts'
 import { raftMessageSchema } from './raft-messages.ts'
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { text } from '../../util/id-schemas.ts'
-import type { RaftMessage } from '../raft/types.ts'
+import type { RaftMessage } from '#node/core/raft/types.ts'
+import { text } from '#node/util/id-schemas.ts'
 
 const index = z.int().min(0)
 const term = z.int().min(0)

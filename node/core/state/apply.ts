@@ -1,10 +1,10 @@
 /** Runs one command: its deduplication, its rule and the observers. */
 
-import { isRandomCommandId, type LogIndex } from '../../util/ids.ts'
-import { applyClusterTimeMs } from '../log/cluster-time.ts'
-import type { Command } from '../log/commands.ts'
-import { failed, type ApplyOutcome } from '../log/outcome.ts'
-import type { LogRows } from '../log/rows.ts'
+import { applyClusterTimeMs } from '#node/core/log/cluster-time.ts'
+import type { Command } from '#node/core/log/commands.ts'
+import { failed, type ApplyOutcome } from '#node/core/log/outcome.ts'
+import type { LogRows } from '#node/core/log/rows.ts'
+import { isRandomCommandId, type LogIndex } from '#node/util/ids.ts'
 import type { CommandTable } from './commands.ts'
 
 /** Advances the stored cluster time. Runs for every command, including duplicates and rejected ones. */

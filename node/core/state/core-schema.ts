@@ -1,4 +1,4 @@
-import { baseline } from '../sqlite/migrations.ts'
+import { baseline } from '#node/core/sqlite/migrations.ts'
 import type { Owner } from './layout.ts'
 
 const createMeta = 'CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;'

@@ -4,11 +4,11 @@
  */
 
 import type { z } from 'zod'
-import type { LogIndex, UserId } from '../../util/ids.ts'
-import type { LogClient } from '../log/client.ts'
-import type { Trigger } from '../sqlite/changesets.ts'
-import type { Connection } from '../sqlite/connection.ts'
-import type { Meta } from '../sqlite/meta.ts'
+import type { LogClient } from '#node/core/log/client.ts'
+import type { Trigger } from '#node/core/sqlite/changesets.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Meta } from '#node/core/sqlite/meta.ts'
+import type { LogIndex, UserId } from '#node/util/ids.ts'
 import type { CommandTable } from './commands.ts'
 import type { JsonColumn } from './dropped-fields.ts'
 import type { StorageDefinition, Layout } from './layout.ts'

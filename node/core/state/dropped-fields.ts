@@ -1,12 +1,12 @@
 /** Notices when a command replaces JSON to which a newer release has added a field. */
 
 import type { z } from 'zod'
-import { assert } from '../../util/errors.ts'
-import { findMissingField, tryParseJson } from '../../util/json.ts'
-import { findDroppedField } from '../../util/stored.ts'
-import { matchKey, type Changeset } from '../sqlite/changesets.ts'
-import type { Connection, RowKey } from '../sqlite/connection.ts'
-import type { TableSchemas } from '../sqlite/migrations.ts'
+import { matchKey, type Changeset } from '#node/core/sqlite/changesets.ts'
+import type { Connection, RowKey } from '#node/core/sqlite/connection.ts'
+import type { TableSchemas } from '#node/core/sqlite/migrations.ts'
+import { assert } from '#node/util/errors.ts'
+import { findMissingField, tryParseJson } from '#node/util/json.ts'
+import { findDroppedField } from '#node/util/stored.ts'
 
 /** A column of `shop.db` that holds JSON, and the schema with all the fields that this release knows. */
 export type JsonColumn = { readonly table: string; readonly column: string; readonly schema: z.ZodType }

@@ -2,14 +2,20 @@
  * Runs commands on the primary, and turns each into the data of a log entry. See "Evaluating" in README.md.
  */
 
-import type { Environment } from '../../util/environment.ts'
-import { isSoukError, isStorageFailure } from '../../util/errors.ts'
-import { isRandomCommandId } from '../../util/ids.ts'
-import { clusterCommands, createCluster, finalizeUpgrade } from '../cluster/commands.ts'
-import type { Command, CommandEvaluator, CommandRequest, Evaluation, LogView } from '../log/commands.ts'
-import { failed, ruleFailed, type ApplyOutcome } from '../log/outcome.ts'
-import type { LogPosition } from '../log/pending.ts'
-import type { Changeset } from '../sqlite/changesets.ts'
+import { clusterCommands, createCluster, finalizeUpgrade } from '#node/core/cluster/commands.ts'
+import type {
+  Command,
+  CommandEvaluator,
+  CommandRequest,
+  Evaluation,
+  LogView,
+} from '#node/core/log/commands.ts'
+import { failed, ruleFailed, type ApplyOutcome } from '#node/core/log/outcome.ts'
+import type { LogPosition } from '#node/core/log/pending.ts'
+import type { Changeset } from '#node/core/sqlite/changesets.ts'
+import type { Environment } from '#node/util/environment.ts'
+import { isSoukError, isStorageFailure } from '#node/util/errors.ts'
+import { isRandomCommandId } from '#node/util/ids.ts'
 import { runCommand } from './apply.ts'
 import type { CommandTable } from './commands.ts'
 import type { CrashGuard } from './crash-guard.ts'

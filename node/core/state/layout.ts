@@ -1,8 +1,8 @@
 /** What the modules declare about their storage, combined into the layout of `shop.db` and `local.db`. */
 
-import { assert } from '../../util/errors.ts'
-import type { Migration, TableSchemas } from '../sqlite/migrations.ts'
-import { openMemory, type Schema } from '../sqlite/open.ts'
+import type { Migration, TableSchemas } from '#node/core/sqlite/migrations.ts'
+import { openMemory, type Schema } from '#node/core/sqlite/open.ts'
+import { assert } from '#node/util/errors.ts'
 import { readTableSchemas } from './table-schemas.ts'
 
 /**

@@ -3,15 +3,15 @@
  * file blocks startup until all three are rewritten, and a repeated recovery skips those that already are.
  */
 
-import { StorageError } from '../../util/errors.ts'
-import type { ClusterId, MemberId } from '../../util/ids.ts'
-import { noteReleaseChange } from '../cluster/commands.ts'
-import type { MemberRecord } from '../cluster/member.ts'
-import { emptyHoldNote } from '../cluster/timelines/hold-note.ts'
-import { skipAhead } from '../cluster/timelines/timeline.ts'
-import { updateNode } from '../log/node-row.ts'
-import type { AppliedState } from '../log/rows.ts'
-import type { Connection } from '../sqlite/connection.ts'
+import { noteReleaseChange } from '#node/core/cluster/commands.ts'
+import type { MemberRecord } from '#node/core/cluster/member.ts'
+import { emptyHoldNote } from '#node/core/cluster/timelines/hold-note.ts'
+import { skipAhead } from '#node/core/cluster/timelines/timeline.ts'
+import { updateNode } from '#node/core/log/node-row.ts'
+import type { AppliedState } from '#node/core/log/rows.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import { StorageError } from '#node/util/errors.ts'
+import type { ClusterId, MemberId } from '#node/util/ids.ts'
 import {
   connect,
   createStores,

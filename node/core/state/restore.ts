@@ -1,10 +1,10 @@
 /** The storage side of `souk restore`: creates a new cluster's first databases from a backup. */
 
-import { StorageError } from '../../util/errors.ts'
-import type { ClusterId, LogIndex } from '../../util/ids.ts'
-import { createNode } from '../log/node-row.ts'
-import type { Identity } from '../log/store.ts'
-import type { Connection } from '../sqlite/connection.ts'
+import { createNode } from '#node/core/log/node-row.ts'
+import type { Identity } from '#node/core/log/store.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import { StorageError } from '#node/util/errors.ts'
+import type { ClusterId, LogIndex } from '#node/util/ids.ts'
 import { connect, createStores, type Stores, type StoreHandles, type StoresOf } from './databases.ts'
 import type { StateDefinition, StateModules } from './definition.ts'
 import { deleteClusterRows } from './snapshots/copy.ts'

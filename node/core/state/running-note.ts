@@ -1,7 +1,7 @@
 import { closeSync, constants, openSync, readFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
-import { translateError } from '../sqlite/connection.ts'
-import { ownerOnly } from '../sqlite/open.ts'
+import { translateError } from '#node/core/sqlite/connection.ts'
+import { ownerOnly } from '#node/core/sqlite/open.ts'
 
 /**
  * The file `running` of a data directory, with the fingerprint of the request that is running, or 0. It has

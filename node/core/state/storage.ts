@@ -14,16 +14,21 @@ import {
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import Database from 'better-sqlite3'
-import { closing } from '../../util/closing.ts'
-import { CorruptDatabaseError, UnlinkedFileError, StorageError } from '../../util/errors.ts'
-import { seePage } from '../../util/pages.ts'
-import { logSchema } from '../log/schema.ts'
-import { hasStaleWal } from '../sqlite/clean-close.ts'
-import { Connection, translateError } from '../sqlite/connection.ts'
-import { OpenFile } from '../sqlite/files.ts'
-import { describeOldRelease, findFormatRefusal, readFormatVersion, readHeader } from '../sqlite/format.ts'
-import { predatesBaseline } from '../sqlite/migrations.ts'
-import { openFile, openMemory, syncDirectory, ownerOnly, type Schema } from '../sqlite/open.ts'
+import { logSchema } from '#node/core/log/schema.ts'
+import { hasStaleWal } from '#node/core/sqlite/clean-close.ts'
+import { Connection, translateError } from '#node/core/sqlite/connection.ts'
+import { OpenFile } from '#node/core/sqlite/files.ts'
+import {
+  describeOldRelease,
+  findFormatRefusal,
+  readFormatVersion,
+  readHeader,
+} from '#node/core/sqlite/format.ts'
+import { predatesBaseline } from '#node/core/sqlite/migrations.ts'
+import { openFile, openMemory, syncDirectory, ownerOnly, type Schema } from '#node/core/sqlite/open.ts'
+import { closing } from '#node/util/closing.ts'
+import { CorruptDatabaseError, UnlinkedFileError, StorageError } from '#node/util/errors.ts'
+import { seePage } from '#node/util/pages.ts'
 import { coreStorage } from './core-schema.ts'
 import { removeInStepsSync } from './large-files.ts'
 import type { Layout } from './layout.ts'

@@ -3,9 +3,9 @@
  * release to any later one. See "Migrations" in docs/internals/compatibility.md.
  */
 
-import { assert } from '../../util/errors.ts'
-import type { Migration, TableSchemas } from '../sqlite/migrations.ts'
-import { openMemory, type Schema } from '../sqlite/open.ts'
+import type { Migration, TableSchemas } from '#node/core/sqlite/migrations.ts'
+import { openMemory, type Schema } from '#node/core/sqlite/open.ts'
+import { assert } from '#node/util/errors.ts'
 
 type Column = { table: string; name: string; isKey: number; defaultSql: string }
 

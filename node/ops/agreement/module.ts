@@ -1,4 +1,4 @@
-import { defineModule } from '../../core/module.ts'
+import { defineModule } from '#node/core/module.ts'
 import { AgreementMonitor, type AgreementPorts } from './agreement.ts'
 import { fingerprintsRpc, settingsHeartbeat } from './messages.ts'
 

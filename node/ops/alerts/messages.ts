@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { fields } from '../../core/cluster/fields.ts'
-import { heartbeatSchema } from '../../core/cluster/messages.ts'
-import { rpc } from '../../core/network/messages.ts'
-import { text } from '../../util/id-schemas.ts'
+import { fields } from '#node/core/cluster/fields.ts'
+import { heartbeatSchema } from '#node/core/cluster/messages.ts'
+import { rpc } from '#node/core/network/messages.ts'
+import { text } from '#node/util/id-schemas.ts'
 
 /** The most troubles that a message or a notice lists. The most severe come first. */
 export const troublesMax = 30

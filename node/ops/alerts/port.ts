@@ -1,4 +1,4 @@
-import type { WebhookPorts } from '../../shop/webhooks/port.ts'
+import type { WebhookPorts } from '#node/shop/webhooks/port.ts'
 
 /** What an alert says about the shop, and whom it goes to. */
 export type ShopProfile = {

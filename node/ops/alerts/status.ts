@@ -1,4 +1,4 @@
-import type { MailProblem } from '../../shop/mail/status.ts'
+import type { MailProblem } from '#node/shop/mail/status.ts'
 import type { Trouble } from './messages.ts'
 
 /** Who is told of troubles, and of which. */

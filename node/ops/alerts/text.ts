@@ -1,8 +1,8 @@
 /** The e-mails about alerts. They are English, like the status that they quote. */
 
-import { formatMinute } from '../../core/log/outcome.ts'
-import type { Mail } from '../../shop/mail/mail.ts'
-import { formatDuration } from '../../util/durations.ts'
+import { formatMinute } from '#node/core/log/outcome.ts'
+import type { Mail } from '#node/shop/mail/mail.ts'
+import { formatDuration } from '#node/util/durations.ts'
 import type { Alert, Notice } from './messages.ts'
 import type { ShopProfile } from './port.ts'
 import { waitingKey } from './troubles.ts'

@@ -3,12 +3,12 @@
  * `souk recover`.
  */
 
-import { mergeIndexes, skipAhead, type Timeline } from '../../core/cluster/timelines/timeline.ts'
-import type { FormerMember } from '../../core/cluster/timelines/timelines-table.ts'
-import type { FeedRows } from '../../shop/events/events-table.ts'
-import type { ShopTimeline } from '../../shop/events/timeline.ts'
-import type { OrderRows } from '../../shop/orders/orders-table.ts'
-import type { ClusterId } from '../../util/ids.ts'
+import { mergeIndexes, skipAhead, type Timeline } from '#node/core/cluster/timelines/timeline.ts'
+import type { FormerMember } from '#node/core/cluster/timelines/timelines-table.ts'
+import type { FeedRows } from '#node/shop/events/events-table.ts'
+import type { ShopTimeline } from '#node/shop/events/timeline.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { ClusterId } from '#node/util/ids.ts'
 
 /**
  * Describes a restore or recovery: the new timeline, and the members of its parent. `replaces` need not

@@ -1,5 +1,5 @@
-import { defineModule } from '../../core/module.ts'
-import { settingsModule } from '../../shop/settings/module.ts'
+import { defineModule } from '#node/core/module.ts'
+import { settingsModule } from '#node/shop/settings/module.ts'
 import { CertificateService } from './certificates.ts'
 import { PortGate } from './port-gate.ts'
 import type { HttpsPorts } from './port.ts'

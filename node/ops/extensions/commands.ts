@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { command } from '../../core/log/commands.ts'
-import { succeeded } from '../../core/log/outcome.ts'
-import { createCheckpointSchema } from '../../shop/events/delivery/delivery.ts'
-import type { ProgressTable } from '../../shop/events/delivery/progress-table.ts'
+import { command } from '#node/core/log/commands.ts'
+import { succeeded } from '#node/core/log/outcome.ts'
+import { createCheckpointSchema } from '#node/shop/events/delivery/delivery.ts'
+import type { ProgressTable } from '#node/shop/events/delivery/progress-table.ts'
 
 /** The most extensions that get events, including those that were removed lately. */
 export const subscriptionsMax = 60

@@ -1,5 +1,5 @@
-import type { FeedEvent } from '../../shop/events/event.ts'
-import type { RecordKind } from '../../shop/records/kind.ts'
+import type { FeedEvent } from '#node/shop/events/event.ts'
+import type { RecordKind } from '#node/shop/records/kind.ts'
 
 /** The most extensions of one node. */
 export const extensionsMax = 20

@@ -1,5 +1,5 @@
-import { defineModule } from '../../core/module.ts'
-import { recordsModule } from '../../shop/records/module.ts'
+import { defineModule } from '#node/core/module.ts'
+import { recordsModule } from '#node/shop/records/module.ts'
 import { JoinTokenService } from './join-tokens.ts'
 
 /** The tokens with which new hosts get the cluster's secrets and settings. */

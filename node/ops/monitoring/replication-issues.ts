@@ -6,7 +6,7 @@ import {
   type Backlog,
   type BacklogReport,
   type DataKind,
-} from '../../core/cluster/backlog.ts'
+} from '#node/core/cluster/backlog.ts'
 
 type ReplicationIssue = {
   kind: 'replicating' | 'unavailable'

@@ -1,6 +1,6 @@
-import type { MemberRecord } from '../../core/cluster/member.ts'
-import type { UpgradeStatus } from '../../core/cluster/upgrades.ts'
-import { formatInstant } from '../../core/log/outcome.ts'
+import type { MemberRecord } from '#node/core/cluster/member.ts'
+import type { UpgradeStatus } from '#node/core/cluster/upgrades.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
 
 type Input = UpgradeStatus & {
   readonly members: readonly Pick<MemberRecord, 'node' | 'level' | 'release'>[]

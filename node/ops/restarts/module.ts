@@ -1,15 +1,15 @@
 /** Lets one node at a time restart, and only while the others can spare it. See README.md. */
 
 import { z } from 'zod'
-import { command, defineModule, failed, succeeded, type Database } from '../../core/module.ts'
-import { quorumSize } from '../../core/raft/quorum.ts'
-import type { CoreRows } from '../../core/state/rows.ts'
-import { SoukError } from '../../util/errors.ts'
-import { idSchema } from '../../util/id-schemas.ts'
-import { parseNodeName, type NodeName } from '../../util/ids.ts'
-import type { HealthIssue } from '../monitoring/health.ts'
-import { monitoringModule } from '../monitoring/module.ts'
-import type { ClusterView } from '../monitoring/status.ts'
+import { command, defineModule, failed, succeeded, type Database } from '#node/core/module.ts'
+import { quorumSize } from '#node/core/raft/quorum.ts'
+import type { CoreRows } from '#node/core/state/rows.ts'
+import type { HealthIssue } from '#node/ops/monitoring/health.ts'
+import { monitoringModule } from '#node/ops/monitoring/module.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { idSchema } from '#node/util/id-schemas.ts'
+import { parseNodeName, type NodeName } from '#node/util/ids.ts'
 
 /**
  * Long enough to wait two minutes for a release that never gets ready, and to go back to the previous one.

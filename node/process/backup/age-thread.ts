@@ -2,8 +2,8 @@
 
 import { workerData } from 'node:worker_threads'
 import { Decrypter, Encrypter, identityToRecipient } from 'age-encryption'
-import { serve } from '../../core/thread.ts'
-import { joinPieces } from '../../util/join-pieces.ts'
+import { serve } from '#node/core/thread.ts'
+import { joinPieces } from '#node/util/join-pieces.ts'
 
 /** A request to the thread. It aborts `output` with a text if the input or the key is invalid. */
 export type AgeRequest = {

@@ -4,9 +4,9 @@
 
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { Thread } from '../../core/thread.ts'
-import { SoukError } from '../../util/errors.ts'
-import { UsageError } from '../flags/command-line.ts'
+import { Thread } from '#node/core/thread.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
+import { SoukError } from '#node/util/errors.ts'
 import type { AgeRequest } from './age-thread.ts'
 
 /** What every age file starts with. */

@@ -2,19 +2,19 @@
 
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
-import { checkEncryption } from '../../ops/backup/bucket/keys.ts'
-import { listBucket } from '../../ops/backup/bucket/listing.ts'
-import { isRefused, type Bucket } from '../../ops/backup/bucket/port.ts'
-import type { BackupPorts } from '../../ops/backup/module.ts'
+import { checkEncryption } from '#node/ops/backup/bucket/keys.ts'
+import { listBucket } from '#node/ops/backup/bucket/listing.ts'
+import { isRefused, type Bucket } from '#node/ops/backup/bucket/port.ts'
+import type { BackupPorts } from '#node/ops/backup/module.ts'
 import {
   compareWithBucket,
   type BackupComparison,
   type SurvivorPosition,
-} from '../../ops/backup/restore/bucket-catch-up.ts'
-import { SoukError } from '../../util/errors.ts'
-import type { S3Flags } from '../flags/backup-flags.ts'
-import { UsageError } from '../flags/command-line.ts'
-import type { NodeFlags } from '../flags/flags.ts'
+} from '#node/ops/backup/restore/bucket-catch-up.ts'
+import type { S3Flags } from '#node/process/flags/backup-flags.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
+import type { NodeFlags } from '#node/process/flags/flags.ts'
+import { SoukError } from '#node/util/errors.ts'
 import { readBackupKey } from './backup-key.ts'
 import { openSource } from './backup-source.ts'
 import { DirectoryBucket, hasObjects } from './directory-bucket.ts'

@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers'
-import { isFencingKey, plainSuffix } from '../../ops/backup/bucket/keys.ts'
-import type { Bucket, ListedObject, ListOptions } from '../../ops/backup/bucket/port.ts'
-import { hasErrorCode } from '../../util/errors.ts'
+import { isFencingKey, plainSuffix } from '#node/ops/backup/bucket/keys.ts'
+import type { Bucket, ListedObject, ListOptions } from '#node/ops/backup/bucket/port.ts'
+import { hasErrorCode } from '#node/util/errors.ts'
 import { toPlainSize, type BackupKey } from './backup-key.ts'
 
 /** Returns the bucket as the holder of a key sees it. Without a key, that is the bucket itself. */

@@ -5,7 +5,7 @@
  */
 
 import { spawn, type ChildProcess } from 'node:child_process'
-import { SoukError } from '../../util/errors.ts'
+import { SoukError } from '#node/util/errors.ts'
 
 /**
  * The child's program: `node:fs/promises` over IPC. It kills itself when the node ends, because exiting waits

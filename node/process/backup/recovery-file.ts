@@ -2,8 +2,8 @@
 
 import { hash } from 'node:crypto'
 import { closeSync, existsSync, openSync, readFileSync, readSync, statSync } from 'node:fs'
-import { tryParseJson } from '../../util/json.ts'
-import { UsageError, type Variables } from '../flags/command-line.ts'
+import { UsageError, type Variables } from '#node/process/flags/command-line.ts'
+import { tryParseJson } from '#node/util/json.ts'
 import { BackupKey } from './backup-key.ts'
 
 const title = '# Souk recovery file'

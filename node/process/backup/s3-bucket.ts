@@ -2,9 +2,9 @@ import { hash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { AwsV4Signer } from 'aws4fetch'
 import { Parser } from 'htmlparser2'
-import { isRefused, type Bucket, type ListedObject, type ListOptions } from '../../ops/backup/bucket/port.ts'
-import { SoukError } from '../../util/errors.ts'
-import type { BucketAddress, S3Flags } from '../flags/backup-flags.ts'
+import { isRefused, type Bucket, type ListedObject, type ListOptions } from '#node/ops/backup/bucket/port.ts'
+import type { BucketAddress, S3Flags } from '#node/process/flags/backup-flags.ts'
+import { SoukError } from '#node/util/errors.ts'
 import type { S3Credentials } from './s3-credentials.ts'
 
 /** How long a server may stay silent. An upload also gets the time that it takes at `uploadBytesPerMsMin`. */

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { UsageError } from '../flags/command-line.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
 
 /** An access key. Temporary ones have a `sessionToken`. */
 export type S3Credentials = {

@@ -1,7 +1,7 @@
 /** The flags that say where backups go, and which one to restore. */
 
 import { z } from 'zod'
-import { hourMs } from '../../util/durations.ts'
+import { hourMs } from '#node/util/durations.ts'
 import { UsageError, type FlagTable, type FlagValues } from './command-line.ts'
 import { duration, wholeNumber } from './flag-values.ts'
 

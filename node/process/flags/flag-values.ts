@@ -2,8 +2,8 @@
 
 import { BlockList, isIP } from 'node:net'
 import { z } from 'zod'
-import type { Address } from '../../core/network/address.ts'
-import { isReachable } from '../network/reachable.ts'
+import type { Address } from '#node/core/network/address.ts'
+import { isReachable } from '#node/process/network/reachable.ts'
 
 /** `HOST:PORT`. An IPv6 address goes in brackets. */
 export const hostPort = z

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import { domainToASCII } from 'node:url'
 import { z } from 'zod'
-import { aliasesMax } from '../../ops/certificates/state.ts'
+import { aliasesMax } from '#node/ops/certificates/state.ts'
 import { UsageError, type FlagTable, type FlagValues } from './command-line.ts'
 import { hostPort, splitHostPort } from './flag-values.ts'
 

@@ -1,9 +1,9 @@
 /** Which settings the hosts of a shop share, and which of them name files. */
 
-import { environmentName, type Variables } from '../flags/command-line.ts'
-import { splitHostPort } from '../flags/flag-values.ts'
-import { nodeFlags } from '../flags/flags.ts'
-import { isWildcard } from '../network/reachable.ts'
+import { environmentName, type Variables } from '#node/process/flags/command-line.ts'
+import { splitHostPort } from '#node/process/flags/flag-values.ts'
+import { nodeFlags } from '#node/process/flags/flags.ts'
+import { isWildcard } from '#node/process/network/reachable.ts'
 
 /** The flags that describe one host. */
 const ownFlags: readonly string[] = [

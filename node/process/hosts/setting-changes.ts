@@ -8,11 +8,11 @@ import { readFileSync, statSync } from 'node:fs'
 import { connect } from 'node:net'
 import { dirname, join } from 'node:path'
 import { z } from 'zod'
-import type { EnrollmentHandler, requestEnrollment } from '../../core/network/enrollment.ts'
-import type { Logger } from '../../util/clock.ts'
-import { getErrorMessage, SoukError } from '../../util/errors.ts'
-import { requestSizeBytesMax } from '../../util/host-services.ts'
-import type { Keyring } from '../secrets/keyring.ts'
+import type { EnrollmentHandler, requestEnrollment } from '#node/core/network/enrollment.ts'
+import type { Keyring } from '#node/process/secrets/keyring.ts'
+import type { Logger } from '#node/util/clock.ts'
+import { getErrorMessage, SoukError } from '#node/util/errors.ts'
+import { requestSizeBytesMax } from '#node/util/host-services.ts'
 
 const handOverTimeoutMs = 3_000
 const changeId = z.string().regex(/^[0-9a-f]{32}$/)

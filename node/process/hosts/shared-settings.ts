@@ -2,12 +2,12 @@
 
 import { readFileSync } from 'node:fs'
 import { BlockList } from 'node:net'
-import type { SharedSettings } from '../../ops/agreement/agreement.ts'
-import { readBackupKey } from '../backup/backup-key.ts'
-import { readS3Credentials } from '../backup/s3-credentials.ts'
-import { environmentName, toCamelCase, type Variables } from '../flags/command-line.ts'
-import { nodeFlags, type NodeFlags } from '../flags/flags.ts'
-import { Keyring } from '../secrets/keyring.ts'
+import type { SharedSettings } from '#node/ops/agreement/agreement.ts'
+import { readBackupKey } from '#node/process/backup/backup-key.ts'
+import { readS3Credentials } from '#node/process/backup/s3-credentials.ts'
+import { environmentName, toCamelCase, type Variables } from '#node/process/flags/command-line.ts'
+import { nodeFlags, type NodeFlags } from '#node/process/flags/flags.ts'
+import { Keyring } from '#node/process/secrets/keyring.ts'
 import { isShared } from './host-settings.ts'
 
 /** Shared flags that may differ, that the cluster checks itself, or that count as another flag. */

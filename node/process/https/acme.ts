@@ -10,10 +10,10 @@ import {
   type Certificate,
   type OrderFailure,
   type RenewalInfo,
-} from '../../ops/certificates/port.ts'
-import { readAtMost } from '../../util/streams.ts'
-import { exponentialDelayMs } from '../../util/timing.ts'
-import { describeError, parseRetryAfterMs, withDeadline } from '../network/http-client.ts'
+} from '#node/ops/certificates/port.ts'
+import { describeError, parseRetryAfterMs, withDeadline } from '#node/process/network/http-client.ts'
+import { readAtMost } from '#node/util/streams.ts'
+import { exponentialDelayMs } from '#node/util/timing.ts'
 import { getCertificateId, parseCertificate } from './certificate.ts'
 
 /** The largest response is a chain, which has about 4 kB. */

@@ -1,8 +1,8 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { createSecureContext } from 'node:tls'
-import type { Certificate } from '../../ops/certificates/port.ts'
-import { SoukError } from '../../util/errors.ts'
+import type { Certificate } from '#node/ops/certificates/port.ts'
+import { SoukError } from '#node/util/errors.ts'
 
 /** The tags in a certificate (RFC 5280, sections 4.1 and 4.2.1.1). */
 const derTags = { integer: 0x02, octets: 0x04, objectId: 0x06, sequence: 0x30, keyId: 0x80, extensions: 0xa3 }

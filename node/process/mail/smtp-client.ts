@@ -1,8 +1,8 @@
 import { hostname } from 'node:os'
 import { domainToASCII } from 'node:url'
 import type { NodemailerError } from 'nodemailer'
-import { sendTimeoutMs, type OutgoingMail, type SmtpClient, type SmtpResponse } from '../../shop/mail/port.ts'
-import { withDeadline } from '../network/http-client.ts'
+import { withDeadline } from '#node/process/network/http-client.ts'
+import { sendTimeoutMs, type OutgoingMail, type SmtpClient, type SmtpResponse } from '#node/shop/mail/port.ts'
 import type { SmtpServer } from './smtp-url.ts'
 
 /** Time limits for connecting, for the greeting and for silence. */

@@ -1,5 +1,5 @@
-import { smtpConnections } from '../../shop/mail/port.ts'
-import { UsageError } from '../flags/command-line.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
+import { smtpConnections } from '#node/shop/mail/port.ts'
 
 /** How to reach an SMTP server. */
 export type SmtpServer = {

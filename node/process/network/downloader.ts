@@ -1,9 +1,9 @@
 /** Downloads remote images under the address policy of webhooks, which applies again at each redirect. */
 
 import type { IncomingMessage } from 'node:http'
-import type { Download, DownloadResult } from '../../shop/remote-images/port.ts'
-import { withValues, type Message } from '../../util/message.ts'
-import { readAtMost } from '../../util/streams.ts'
+import type { Download, DownloadResult } from '#node/shop/remote-images/port.ts'
+import { withValues, type Message } from '#node/util/message.ts'
+import { readAtMost } from '#node/util/streams.ts'
 import {
   DeadlineError,
   ForbiddenAddressError,

@@ -14,10 +14,10 @@ import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import { isIP, type LookupFunction } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import ipaddr from 'ipaddr.js'
-import { postTimeoutMs, type CheckUrl, type OutgoingPost, type Post } from '../../shop/webhooks/port.ts'
-import { getErrorMessage } from '../../util/errors.ts'
-import { formatMessage, withValues, type Message } from '../../util/message.ts'
-import { readPrefix } from '../../util/streams.ts'
+import { postTimeoutMs, type CheckUrl, type OutgoingPost, type Post } from '#node/shop/webhooks/port.ts'
+import { getErrorMessage } from '#node/util/errors.ts'
+import { formatMessage, withValues, type Message } from '#node/util/message.ts'
+import { readPrefix } from '#node/util/streams.ts'
 
 /** Only this much of a response body is read, for diagnostics. */
 const responseSizeBytesMax = 1_024

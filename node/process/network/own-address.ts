@@ -3,11 +3,11 @@
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import ipaddr from 'ipaddr.js'
-import type { Clock, Logger } from '../../util/clock.ts'
-import type { NodeConfig } from '../../util/node-config.ts'
-import { repeatingTask } from '../../util/timing.ts'
-import { joinHostPort, splitHostPort } from '../flags/flag-values.ts'
-import type { NodeFlags } from '../flags/flags.ts'
+import { joinHostPort, splitHostPort } from '#node/process/flags/flag-values.ts'
+import type { NodeFlags } from '#node/process/flags/flags.ts'
+import type { Clock, Logger } from '#node/util/clock.ts'
+import type { NodeConfig } from '#node/util/node-config.ts'
+import { repeatingTask } from '#node/util/timing.ts'
 import { deriveNodeUrl, isWildcard } from './reachable.ts'
 
 const checkIntervalMs = 15_000

@@ -5,8 +5,8 @@
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { ClientRequest, IncomingMessage } from 'node:http'
-import type { Clock } from '../../util/clock.ts'
-import { dayMs } from '../../util/durations.ts'
+import type { Clock } from '#node/util/clock.ts'
+import { dayMs } from '#node/util/durations.ts'
 
 type FetchRequest = { readonly origin: string; readonly method: string; readonly headers: readonly unknown[] }
 type Reading = { readonly dateMs: number; readonly leadMs: number; readonly atMs: number }

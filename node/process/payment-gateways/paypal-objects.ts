@@ -1,6 +1,6 @@
 /** The objects of PayPal's API, as far as the gateway reads them. */
 
-import type { GatewayHost, GatewayNotice, GatewayRefund } from '../../shop/payments/gateway.ts'
+import type { GatewayHost, GatewayNotice, GatewayRefund } from '#node/shop/payments/gateway.ts'
 
 /** `value` is a decimal number. */
 export type Money = { currency_code: string; value: string }

@@ -4,7 +4,7 @@
  * docs/internals/real-services.md for the sources.
  */
 
-import type { GatewayDispute, GatewayHost, GatewayPayment, Turn } from '../../shop/payments/gateway.ts'
+import type { GatewayDispute, GatewayHost, GatewayPayment, Turn } from '#node/shop/payments/gateway.ts'
 import {
   findToken,
   isHeld,

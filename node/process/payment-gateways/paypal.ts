@@ -20,7 +20,7 @@ import type {
   Recipient,
   Turn,
   Webhook,
-} from '../../shop/payments/gateway.ts'
+} from '#node/shop/payments/gateway.ts'
 import {
   findCapture,
   isHeld,

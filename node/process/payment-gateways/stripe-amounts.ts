@@ -3,7 +3,7 @@
  * docs.stripe.com/currencies.
  */
 
-import type { GatewayHost } from '../../shop/payments/gateway.ts'
+import type { GatewayHost } from '#node/shop/payments/gateway.ts'
 
 type Currency = GatewayHost['currency']
 

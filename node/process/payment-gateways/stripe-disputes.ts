@@ -1,7 +1,7 @@
 /** Reads what a dispute at Stripe has taken from its balance transactions. */
 
 import type { Stripe } from 'stripe'
-import type { GatewayDispute, GatewayHost, Turn } from '../../shop/payments/gateway.ts'
+import type { GatewayDispute, GatewayHost, Turn } from '#node/shop/payments/gateway.ts'
 import { fromStripeAmount } from './stripe-amounts.ts'
 
 /** The statuses of an open dispute. Those with `warning` are an inquiry's, and an appeal follows a loss. */

@@ -16,7 +16,7 @@ import type {
   PaymentGateway,
   Recipient,
   Webhook,
-} from '../../shop/payments/gateway.ts'
+} from '#node/shop/payments/gateway.ts'
 import { canChargeAtStripe, fromStripeAmount, toStripeAmount } from './stripe-amounts.ts'
 import { toDispute } from './stripe-disputes.ts'
 

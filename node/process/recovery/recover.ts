@@ -3,30 +3,30 @@
  * majority of its voters for good, or that is on hold after a snapshot, a clone or a move.
  */
 
-import type { MemberRecord } from '../../core/cluster/member.ts'
-import { mergeIndexes, skipAhead, type ClusterIndexes } from '../../core/cluster/timelines/timeline.ts'
-import type { AppliedState } from '../../core/log/rows.ts'
-import { Applier } from '../../core/state/applier.ts'
-import type { RecoveryStores as CoreRecoveryStores } from '../../core/state/recovery.ts'
-import type { ShopStores } from '../../modules.ts'
-import { forkTimeline, skipOrderNumbers } from '../../ops/backup/fork.ts'
-import { checkStopped, fenceShop, type TakeoverPorts } from '../../ops/backup/history/takeover.ts'
+import type { MemberRecord } from '#node/core/cluster/member.ts'
+import { mergeIndexes, skipAhead, type ClusterIndexes } from '#node/core/cluster/timelines/timeline.ts'
+import type { AppliedState } from '#node/core/log/rows.ts'
+import { Applier } from '#node/core/state/applier.ts'
+import type { RecoveryStores as CoreRecoveryStores } from '#node/core/state/recovery.ts'
+import type { ShopStores } from '#node/modules.ts'
+import { forkTimeline, skipOrderNumbers } from '#node/ops/backup/fork.ts'
+import { checkStopped, fenceShop, type TakeoverPorts } from '#node/ops/backup/history/takeover.ts'
 import type {
   BackupComparison,
   CatchUpPorts,
   SurvivorPosition,
-} from '../../ops/backup/restore/bucket-catch-up.ts'
-import { holdOldOrders } from '../../ops/backup/restore/old-orders.ts'
-import { applyRenumbered } from '../../ops/backup/restore/renumbering.ts'
-import type { ShopTimeline } from '../../shop/events/timeline.ts'
-import { formatOrderNumber } from '../../shop/orders/order-number.ts'
-import { recoverStock } from '../../shop/stock/recovery.ts'
-import type { Logger, Random } from '../../util/clock.ts'
-import { SoukError, StorageError, assert } from '../../util/errors.ts'
-import { formatCount } from '../../util/format-count.ts'
-import type { ClusterId, LogIndex } from '../../util/ids.ts'
-import { Metrics } from '../../util/metrics.ts'
-import { seePage } from '../../util/pages.ts'
+} from '#node/ops/backup/restore/bucket-catch-up.ts'
+import { holdOldOrders } from '#node/ops/backup/restore/old-orders.ts'
+import { applyRenumbered } from '#node/ops/backup/restore/renumbering.ts'
+import type { ShopTimeline } from '#node/shop/events/timeline.ts'
+import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
+import { recoverStock } from '#node/shop/stock/recovery.ts'
+import type { Logger, Random } from '#node/util/clock.ts'
+import { SoukError, StorageError, assert } from '#node/util/errors.ts'
+import { formatCount } from '#node/util/format-count.ts'
+import type { ClusterId, LogIndex } from '#node/util/ids.ts'
+import { Metrics } from '#node/util/metrics.ts'
+import { seePage } from '#node/util/pages.ts'
 
 /** Hex digits of the cluster id that the operator must type to confirm. */
 const confirmationDigits = 8

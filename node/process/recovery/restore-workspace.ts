@@ -10,12 +10,12 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ownerOnly, syncDirectory } from '../../core/sqlite/open.ts'
-import { claimForRestore } from '../../core/state/restore.ts'
-import { createFileReader } from '../../core/state/snapshots/jobs.ts'
-import { makeDirectory, type DirectoryStorage } from '../../core/state/storage.ts'
-import { application } from '../../lifecycle/modules.ts'
-import type { ReplayPorts } from '../../ops/backup/restore/bucket-replay.ts'
+import { ownerOnly, syncDirectory } from '#node/core/sqlite/open.ts'
+import { claimForRestore } from '#node/core/state/restore.ts'
+import { createFileReader } from '#node/core/state/snapshots/jobs.ts'
+import { makeDirectory, type DirectoryStorage } from '#node/core/state/storage.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import type { ReplayPorts } from '#node/ops/backup/restore/bucket-replay.ts'
 
 const lockName = 'lock.db'
 const stopSignals = ['SIGINT', 'SIGTERM'] as const

@@ -2,13 +2,13 @@
 
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Bucket } from '../../ops/backup/bucket/port.ts'
-import type { TakeoverPorts } from '../../ops/backup/history/takeover.ts'
-import { isRecoveryFile, readRecoveryFile } from '../backup/recovery-file.ts'
-import type { takeoverFlags } from '../flags/backup-flags.ts'
-import { UsageError, type FlagValues } from '../flags/command-line.ts'
-import { systemRandom } from '../runtime/system.ts'
-import { Keyring } from '../secrets/keyring.ts'
+import type { Bucket } from '#node/ops/backup/bucket/port.ts'
+import type { TakeoverPorts } from '#node/ops/backup/history/takeover.ts'
+import { isRecoveryFile, readRecoveryFile } from '#node/process/backup/recovery-file.ts'
+import type { takeoverFlags } from '#node/process/flags/backup-flags.ts'
+import { UsageError, type FlagValues } from '#node/process/flags/command-line.ts'
+import { systemRandom } from '#node/process/runtime/system.ts'
+import { Keyring } from '#node/process/secrets/keyring.ts'
 
 const shopTimeoutMs = 3_000
 

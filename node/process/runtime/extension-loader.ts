@@ -8,7 +8,7 @@ import { setImmediate } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
 import { Worker } from 'node:worker_threads'
-import { UsageError } from '../flags/command-line.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
 
 /** The time limit for the import and the `setup` of one extension. */
 const loadTimeoutMsDefault = 20_000

@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks'
-import type { Clock } from '../../util/clock.ts'
-import { every } from '../../util/timing.ts'
+import type { Clock } from '#node/util/clock.ts'
+import { every } from '#node/util/timing.ts'
 import { createIdleCollector, processHeap } from './idle-gc.ts'
 
 /** The sampling interval of event loop utilization. */

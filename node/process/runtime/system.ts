@@ -4,9 +4,9 @@ import { randomBytes, randomInt, scrypt, timingSafeEqual } from 'node:crypto'
 import { constants, fstatSync, openSync, statfsSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { destination, pino, type DestinationStream, type Logger } from 'pino'
-import type { CancelTimer, Clock, DiskSpace, PasswordHasher, Random } from '../../util/clock.ts'
-import { Semaphore } from '../../util/concurrency.ts'
-import type { LogLevel, ProcessLog } from '../../util/log-level.ts'
+import type { CancelTimer, Clock, DiskSpace, PasswordHasher, Random } from '#node/util/clock.ts'
+import { Semaphore } from '#node/util/concurrency.ts'
+import type { LogLevel, ProcessLog } from '#node/util/log-level.ts'
 
 /**
  * Timers of at least this length are coalesced to multiples of it, because wakeups dominate an idle node's

@@ -1,7 +1,7 @@
 /** Reports to systemd that the node has started and that its event loop runs (sd_notify(3)). */
 
-import type { Clock, Logger } from '../../util/clock.ts'
-import { every } from '../../util/timing.ts'
+import type { Clock, Logger } from '#node/util/clock.ts'
+import { every } from '#node/util/timing.ts'
 
 /** Frequent notifications leave nearly the whole timeout to a stall. Each is one datagram. */
 const notificationsPerTimeout = 8

@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
-import type { Cipher } from '../../ops/certificates/port.ts'
+import type { Cipher } from '#node/ops/certificates/port.ts'
 import type { Keyring } from './keyring.ts'
 
 const nonceSizeBytes = 12

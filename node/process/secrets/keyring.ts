@@ -1,6 +1,6 @@
 import { createHmac, createSecretKey, hkdfSync, timingSafeEqual, type KeyObject } from 'node:crypto'
-import { Emitter } from '../../util/emitter.ts'
-import { SoukError } from '../../util/errors.ts'
+import { Emitter } from '#node/util/emitter.ts'
+import { SoukError } from '#node/util/errors.ts'
 
 /** Minimum size of a key in the cluster secret file: 128 bits, to resist brute force. */
 const keySizeBytesMin = 16

@@ -1,7 +1,7 @@
 import { open, rename, type FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { ownerOnly } from '../../core/sqlite/open.ts'
-import { removeInSteps } from '../../core/state/large-files.ts'
+import { ownerOnly } from '#node/core/sqlite/open.ts'
+import { removeInSteps } from '#node/core/state/large-files.ts'
 
 /**
  * Writes a file atomically: fills and fsyncs `part`, renames it to `path`, and fsyncs the directory. On

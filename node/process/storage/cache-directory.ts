@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
-import { createFlushCounter, removeInSteps, stepSizeBytes } from '../../core/state/large-files.ts'
-import type { CacheStorage } from '../../shop/search/cache/file.ts'
+import { createFlushCounter, removeInSteps, stepSizeBytes } from '#node/core/state/large-files.ts'
+import type { CacheStorage } from '#node/shop/search/cache/file.ts'
 import { writeAtomically } from './atomic-write.ts'
 import { sourceHash } from './source-hash.ts'
 

@@ -6,8 +6,8 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { ownerOnly } from '../../core/sqlite/open.ts'
-import type { Clock } from '../../util/clock.ts'
+import { ownerOnly } from '#node/core/sqlite/open.ts'
+import type { Clock } from '#node/util/clock.ts'
 
 /**
  * The least delay before the first check, by the size of the databases. The check saturates the disk, from

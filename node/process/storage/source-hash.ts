@@ -9,7 +9,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire, findPackageJSON } from 'node:module'
 import { pathToFileURL } from 'node:url'
 // `sourceHash` covers the imports of this file, so this line names the code that is hashed.
-import '../../shop/search/module.ts'
+import '#node/shop/search/module.ts'
 
 /** Matches an import or a re-export of one of Souk's own files, unless it has only types. */
 const importPattern = /(?:^(?:import|export) (?!type )[\w\s{},*]*|\bimport\()'([.#][^']+)'/gm

@@ -1,9 +1,11 @@
-import type { HomeLocation } from '../../core/homes/homes.ts'
-import type { CommandDefinition } from '../../core/log/commands.ts'
-import { formatInstant } from '../../core/log/outcome.ts'
-import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
-import type { CancelTimer } from '../../util/clock.ts'
-import { hasErrorCode, rethrowAfterSideEffect, SoukError, assert, isSoukError } from '../../util/errors.ts'
+import type { HomeLocation } from '#node/core/homes/homes.ts'
+import type { CommandDefinition } from '#node/core/log/commands.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import { ignoreDiskFull } from '#node/core/sqlite/disk-full.ts'
+import type { CartService } from '#node/shop/carts/carts.ts'
+import { isExpiredGuest } from '#node/shop/carts/guest-expiry.ts'
+import type { CancelTimer } from '#node/util/clock.ts'
+import { hasErrorCode, rethrowAfterSideEffect, SoukError, assert, isSoukError } from '#node/util/errors.ts'
 import {
   createAccountId,
   createGuestId,
@@ -11,10 +13,8 @@ import {
   type CommandId,
   type LogIndex,
   type UserId,
-} from '../../util/ids.ts'
-import { backoffMs } from '../../util/timing.ts'
-import type { CartService } from '../carts/carts.ts'
-import { isExpiredGuest } from '../carts/guest-expiry.ts'
+} from '#node/util/ids.ts'
+import { backoffMs } from '#node/util/timing.ts'
 import {
   accountRecordSchema,
   accountSummarySchema,

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { changes } from '../../core/cluster/changes.ts'
-import { fields } from '../../core/cluster/fields.ts'
-import { memberListSchema } from '../../core/cluster/messages.ts'
-import { rpc, topic } from '../../core/network/messages.ts'
-import { orderIdSchema, userIdSchema } from '../../util/id-schemas.ts'
+import { changes } from '#node/core/cluster/changes.ts'
+import { fields } from '#node/core/cluster/fields.ts'
+import { memberListSchema } from '#node/core/cluster/messages.ts'
+import { rpc, topic } from '#node/core/network/messages.ts'
+import { orderIdSchema, userIdSchema } from '#node/util/id-schemas.ts'
 import { revokedTokenSchema, revokedTokensMax } from './account.ts'
 
 const index = z.int().min(0)

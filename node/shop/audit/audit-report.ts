@@ -1,7 +1,7 @@
 /** Searches the audit log. It reads only the tail, and the ranges whose summary allows a match. */
 
-import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
-import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
+import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
+import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
 import { measureTail, readEntry, toSearchText, type IdRange } from './audit-rows.ts'
 import type { AuditEntry, AuditPage, AuditQuery } from './entry.ts'
 

@@ -1,4 +1,4 @@
-import type { Connection } from '../../core/sqlite/connection.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
 import { getNoun, measureTail, readEntry, toSearchText } from './audit-rows.ts'
 import type { AuditEntry } from './entry.ts'
 

@@ -1,5 +1,6 @@
 import { z } from 'zod'
-import { userEvent } from '../../core/cluster/user-events.ts'
+import { userEvent } from '#node/core/cluster/user-events.ts'
+import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import {
   handleSchema,
   nodeNameSchema,
@@ -8,10 +9,9 @@ import {
   text,
   userIdSchema,
   variantIdSchema,
-} from '../../util/id-schemas.ts'
-import { metadataSchema } from '../../util/metadata.ts'
-import { currencySchema } from '../../util/money.ts'
-import { variantReferenceShape } from '../catalog/variant.ts'
+} from '#node/util/id-schemas.ts'
+import { metadataSchema } from '#node/util/metadata.ts'
+import { currencySchema } from '#node/util/money.ts'
 
 /** Largest quantity of one cart change. */
 export const quantityMax = 999

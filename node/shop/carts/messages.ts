@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { fields } from '../../core/cluster/fields.ts'
-import { heartbeatSchema } from '../../core/cluster/messages.ts'
-import { homeAssignmentSchema, homeRequestFields } from '../../core/homes/messages.ts'
-import { frameSizeBytesMax } from '../../core/network/frames.ts'
-import { rpc } from '../../core/network/messages.ts'
-import { batches } from '../../util/batches.ts'
-import { memberIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
+import { fields } from '#node/core/cluster/fields.ts'
+import { heartbeatSchema } from '#node/core/cluster/messages.ts'
+import { homeAssignmentSchema, homeRequestFields } from '#node/core/homes/messages.ts'
+import { frameSizeBytesMax } from '#node/core/network/frames.ts'
+import { rpc } from '#node/core/network/messages.ts'
+import { batches } from '#node/util/batches.ts'
+import { memberIdSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
 import { cartChangeSchema, cartViewSchema } from './cart.ts'
 
 /** Most carts in one message, which bounds the work per event loop tick. */

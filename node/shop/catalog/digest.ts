@@ -1,4 +1,4 @@
-import type { RunningDigestSpec } from '../../core/state/layout.ts'
+import type { RunningDigestSpec } from '#node/core/state/layout.ts'
 
 /** Tells the database integrity check where the catalog digest is stored, and how to recompute it. */
 export const runningDigest: RunningDigestSpec = {

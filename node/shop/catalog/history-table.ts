@@ -1,6 +1,6 @@
-import type { Connection } from '../../core/sqlite/connection.ts'
-import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
-import type { AppendEvent } from '../events/events-table.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
+import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { CatalogHistoryEntry } from './product.ts'
 import type { CatalogHistoryPage, CatalogHistoryQuery } from './queries.ts'
 

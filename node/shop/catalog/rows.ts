@@ -1,5 +1,5 @@
-import type { CurrencyRows } from '../currency/currency-table.ts'
-import type { SettingRows } from '../settings/settings-table.ts'
+import type { CurrencyRows } from '#node/shop/currency/currency-table.ts'
+import type { SettingRows } from '#node/shop/settings/settings-table.ts'
 import type { CopyRequestTable } from './copy-requests-table.ts'
 import type { HistoryTable } from './history-table.ts'
 import type { ProductTable } from './products-table.ts'

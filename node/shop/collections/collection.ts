@@ -1,17 +1,17 @@
 /** Schemas, limits and revisions of collections. */
 
 import { z } from 'zod'
-import { lengthsMax, defineImageSchema, trimmed } from '../../util/content-fields.ts'
-import { SoukError } from '../../util/errors.ts'
-import type { FieldError } from '../../util/field-errors.ts'
-import { text } from '../../util/id-schemas.ts'
-import { nested, withValues } from '../../util/message.ts'
-import { priceAmountMax } from '../../util/money.ts'
-import { getRevision } from '../../util/revisions.ts'
-import type { Product } from '../catalog/product.ts'
-import { defineRecords } from '../records/kind.ts'
-import type { ProductQuery, ScopeFilter } from '../search/product-query.ts'
-import { normalize } from '../search/text/characters.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { defineRecords } from '#node/shop/records/kind.ts'
+import type { ProductQuery, ScopeFilter } from '#node/shop/search/product-query.ts'
+import { normalize } from '#node/shop/search/text/characters.ts'
+import { lengthsMax, defineImageSchema, trimmed } from '#node/util/content-fields.ts'
+import { SoukError } from '#node/util/errors.ts'
+import type { FieldError } from '#node/util/field-errors.ts'
+import { text } from '#node/util/id-schemas.ts'
+import { nested, withValues } from '#node/util/message.ts'
+import { priceAmountMax } from '#node/util/money.ts'
+import { getRevision } from '#node/util/revisions.ts'
 
 /** The maximum number of collections. */
 export const collectionsMax = 1_000

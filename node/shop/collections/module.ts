@@ -1,7 +1,7 @@
-import { defineModule } from '../../core/module.ts'
-import { catalogModule } from '../catalog/module.ts'
-import { recordsModule } from '../records/module.ts'
-import { searchModule } from '../search/module.ts'
+import { defineModule } from '#node/core/module.ts'
+import { catalogModule } from '#node/shop/catalog/module.ts'
+import { recordsModule } from '#node/shop/records/module.ts'
+import { searchModule } from '#node/shop/search/module.ts'
 import { CollectionService } from './collections.ts'
 
 /** Collections of products, and the home page. */

@@ -1,8 +1,8 @@
 /** Schemas of content pages: merchant-written pages such as an imprint or a return policy. */
 
 import { z } from 'zod'
-import { text } from '../../util/id-schemas.ts'
-import { defineRecords } from '../records/kind.ts'
+import { defineRecords } from '#node/shop/records/kind.ts'
+import { text } from '#node/util/id-schemas.ts'
 
 /** The maximum number of content pages. */
 const contentPagesMax = 1_000

@@ -1,8 +1,8 @@
 /** Which content page holds which legal text, and whether the shop offers the withdrawal function. */
 
 import { z } from 'zod'
-import { text } from '../../util/id-schemas.ts'
-import type { Setting } from '../settings/setting.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
+import { text } from '#node/util/id-schemas.ts'
 
 /** The legal texts that have a place in the shop, in the order of their links. */
 export const legalPageKinds = ['imprint', 'terms', 'privacy', 'withdrawal', 'shipping', 'guarantee'] as const

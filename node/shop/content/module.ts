@@ -1,7 +1,7 @@
-import { defineModule } from '../../core/module.ts'
-import { quotesModule } from '../quotes/module.ts'
-import { recordsModule } from '../records/module.ts'
-import { settingsModule } from '../settings/module.ts'
+import { defineModule } from '#node/core/module.ts'
+import { quotesModule } from '#node/shop/quotes/module.ts'
+import { recordsModule } from '#node/shop/records/module.ts'
+import { settingsModule } from '#node/shop/settings/module.ts'
 import { ContentService } from './content.ts'
 
 /** The merchant's own pages, and the legal texts among them. */

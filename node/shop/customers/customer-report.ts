@@ -1,18 +1,18 @@
 /** Derives customers from the orders and accounts, through the index of the contacts' e-mail addresses. */
 
-import { pickAddress, type Contact } from '../../../crdt/order-details.ts'
-import { parseInstant } from '../../core/log/outcome.ts'
-import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
-import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
-import { toComparableEmail, toStoredEmail } from '../../util/email.ts'
-import { sumBy } from '../../util/lists.ts'
-import type { Address } from '../../util/postal-address.ts'
-import { isTrusted, type AccountRecord } from '../accounts/account.ts'
-import { getAmountDue, getLedger, isByStaff, isPaidOrShipped } from '../orders/ledger/ledger.ts'
-import type { OrderRecord } from '../orders/order.ts'
-import { contactEmail } from '../orders/reads/contact-email.ts'
-import { owner } from '../orders/reads/order-pages.ts'
-import { OrderSearch, type Slice as OrderSlice } from '../orders/search/order-search.ts'
+import { pickAddress, type Contact } from '#crdt/order-details.ts'
+import { parseInstant } from '#node/core/log/outcome.ts'
+import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
+import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
+import { isTrusted, type AccountRecord } from '#node/shop/accounts/account.ts'
+import { getAmountDue, getLedger, isByStaff, isPaidOrShipped } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { contactEmail } from '#node/shop/orders/reads/contact-email.ts'
+import { owner } from '#node/shop/orders/reads/order-pages.ts'
+import { OrderSearch, type Slice as OrderSlice } from '#node/shop/orders/search/order-search.ts'
+import { toComparableEmail, toStoredEmail } from '#node/util/email.ts'
+import { sumBy } from '#node/util/lists.ts'
+import type { Address } from '#node/util/postal-address.ts'
 import {
   examinedOrdersMax,
   type Customer,

@@ -1,10 +1,10 @@
 /** A customer is an e-mail address that has an order or an account. Nothing is stored about one but notes. */
 
 import { z } from 'zod'
-import { contactSchema } from '../../../crdt/order-details.ts'
-import { createSearchPageSchema, text, userIdSchema } from '../../util/id-schemas.ts'
-import { addressSchema } from '../../util/postal-address.ts'
-import { accountRecordSchema } from '../accounts/account.ts'
+import { contactSchema } from '#crdt/order-details.ts'
+import { accountRecordSchema } from '#node/shop/accounts/account.ts'
+import { createSearchPageSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
+import { addressSchema } from '#node/util/postal-address.ts'
 
 /** Longest note, in characters. */
 export const noteLengthMax = 2_000

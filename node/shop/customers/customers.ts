@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import type { Core } from '../../core/core.ts'
-import { query } from '../../core/module.ts'
-import { SoukError } from '../../util/errors.ts'
-import { orderIdSchema, text } from '../../util/id-schemas.ts'
-import { createAccountId, type CommandId, type LogIndex, type OrderId, type UserId } from '../../util/ids.ts'
-import { cleanEmail } from '../accounts/accounts.ts'
-import { recordPasswordReset, verifyEmail } from '../accounts/commands.ts'
+import type { Core } from '#node/core/core.ts'
+import { query } from '#node/core/module.ts'
+import { cleanEmail } from '#node/shop/accounts/accounts.ts'
+import { recordPasswordReset, verifyEmail } from '#node/shop/accounts/commands.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { orderIdSchema, text } from '#node/util/id-schemas.ts'
+import { createAccountId, type CommandId, type LogIndex, type OrderId, type UserId } from '#node/util/ids.ts'
 import { customerReport } from './customer-report.ts'
 import {
   customerPageSchema,

@@ -3,11 +3,11 @@
  */
 
 import { z } from 'zod'
-import { formatInstant } from '../../core/log/outcome.ts'
-import { command, succeeded } from '../../core/module.ts'
-import { describeBatch } from '../../util/audit.ts'
-import { omitUndefined, text } from '../../util/id-schemas.ts'
-import { createAccount, saveAddress } from '../accounts/commands.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import { command, succeeded } from '#node/core/module.ts'
+import { createAccount, saveAddress } from '#node/shop/accounts/commands.ts'
+import { describeBatch } from '#node/util/audit.ts'
+import { omitUndefined, text } from '#node/util/id-schemas.ts'
 import { customersPerCommandMax, importedCustomerSchema } from './customer.ts'
 import type { NoteRows } from './notes.ts'
 

@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { formatInstant } from '../../core/log/outcome.ts'
-import { command, failed, succeeded } from '../../core/module.ts'
-import type { Connection } from '../../core/sqlite/connection.ts'
-import type { Describe } from '../../util/audit.ts'
-import type { OrderId, UserId } from '../../util/ids.ts'
-import { withValues } from '../../util/message.ts'
-import type { OrderRows } from '../orders/orders-table.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import { command, failed, succeeded } from '#node/core/module.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { Describe } from '#node/util/audit.ts'
+import type { OrderId, UserId } from '#node/util/ids.ts'
+import { withValues } from '#node/util/message.ts'
 import { noteSchema, type Note } from './customer.ts'
 
 /** The most notes of one order or account. */

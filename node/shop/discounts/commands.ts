@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import type { Command, Observer } from '../../core/log/commands.ts'
-import type { ApplyOutcome } from '../../core/log/outcome.ts'
-import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
-import { watch, type Describe } from '../../util/audit.ts'
-import { withValues, type Message } from '../../util/message.ts'
-import { describeUnknownField, findUnknownField } from '../../util/stored.ts'
-import { collectionRecords } from '../collections/collection.ts'
-import { writeRecords, type RecordsWrite } from '../records/commands.ts'
+import type { Command, Observer } from '#node/core/log/commands.ts'
+import type { ApplyOutcome } from '#node/core/log/outcome.ts'
+import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
+import { collectionRecords } from '#node/shop/collections/collection.ts'
+import { writeRecords, type RecordsWrite } from '#node/shop/records/commands.ts'
+import { watch, type Describe } from '#node/util/audit.ts'
+import { withValues, type Message } from '#node/util/message.ts'
+import { describeUnknownField, findUnknownField } from '#node/util/stored.ts'
 import {
   automaticDiscountsMax,
   discountCodeSchema,

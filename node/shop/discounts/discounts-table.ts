@@ -1,11 +1,11 @@
 import { hash } from 'node:crypto'
-import type { Connection } from '../../core/sqlite/connection.ts'
-import { foldEmail } from '../../util/email.ts'
-import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
-import { ascending } from '../../util/lists.ts'
-import type { AccountRows } from '../accounts/accounts-table.ts'
-import type { AppendEvent } from '../events/events-table.ts'
-import type { SettingsTable } from '../settings/settings-table.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
+import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import type { SettingsTable } from '#node/shop/settings/settings-table.ts'
+import { foldEmail } from '#node/util/email.ts'
+import type { LogIndex, OrderId, UserId } from '#node/util/ids.ts'
+import { ascending } from '#node/util/lists.ts'
 import {
   automaticDiscountsMax,
   checkConditions,

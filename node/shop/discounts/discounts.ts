@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import type { Core } from '../../core/core.ts'
-import { formatInstant } from '../../core/log/outcome.ts'
-import { query } from '../../core/module.ts'
-import { SoukError } from '../../util/errors.ts'
-import { requireValid } from '../../util/field-errors.ts'
-import { text, userIdSchema } from '../../util/id-schemas.ts'
-import type { UserId } from '../../util/ids.ts'
+import type { Core } from '#node/core/core.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import { query } from '#node/core/module.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { requireValid } from '#node/util/field-errors.ts'
+import { text, userIdSchema } from '#node/util/id-schemas.ts'
+import type { UserId } from '#node/util/ids.ts'
 import { deleteDiscount, putDiscount } from './commands.ts'
 import {
   appliedDiscountSchema,

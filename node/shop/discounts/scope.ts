@@ -3,14 +3,18 @@
  * search index, which may lag behind them.
  */
 
-import type { Handle, VariantId } from '../../util/ids.ts'
-import type { Product } from '../catalog/product.ts'
-import type { CatalogRows } from '../catalog/rows.ts'
-import { findFormerPrice } from '../catalog/variant.ts'
-import { collectionRecords, createFilterTest, type CollectionSummary } from '../collections/collection.ts'
-import { toProductId } from '../records/product-ids.ts'
-import type { RecordRows } from '../records/records-table.ts'
-import { normalize } from '../search/text/characters.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import type { CatalogRows } from '#node/shop/catalog/rows.ts'
+import { findFormerPrice } from '#node/shop/catalog/variant.ts'
+import {
+  collectionRecords,
+  createFilterTest,
+  type CollectionSummary,
+} from '#node/shop/collections/collection.ts'
+import { toProductId } from '#node/shop/records/product-ids.ts'
+import type { RecordRows } from '#node/shop/records/records-table.ts'
+import { normalize } from '#node/shop/search/text/characters.ts'
+import type { Handle, VariantId } from '#node/util/ids.ts'
 import type { AppliedDiscount } from './discount.ts'
 
 /** The tables that decide what a discount covers. Every node has them. */

@@ -1,7 +1,7 @@
-import { defineModule } from '../../core/module.ts'
-import { accountsModule } from '../accounts/module.ts'
-import { ordersModule } from '../orders/module.ts'
-import { recordsModule } from '../records/module.ts'
+import { defineModule } from '#node/core/module.ts'
+import { accountsModule } from '#node/shop/accounts/module.ts'
+import { ordersModule } from '#node/shop/orders/module.ts'
+import { recordsModule } from '#node/shop/records/module.ts'
 import {
   eraseAccount,
   continueErasure,

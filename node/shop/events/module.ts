@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { defineModule } from '../../core/module.ts'
+import { defineModule } from '#node/core/module.ts'
 import { EventTable } from './events-table.ts'
 import { EventFeed } from './feed.ts'
 import type { ShopTimeline } from './timeline.ts'

@@ -1,5 +1,5 @@
-import { defineModule } from '../../core/module.ts'
-import { catalogModule } from '../catalog/module.ts'
+import { defineModule } from '#node/core/module.ts'
+import { catalogModule } from '#node/shop/catalog/module.ts'
 import { ImageService } from './images.ts'
 import { ImageInventory } from './inventory.ts'
 import { ImageMaintenance } from './maintenance.ts'

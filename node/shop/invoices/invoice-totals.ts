@@ -3,9 +3,9 @@
  * reads it.
  */
 
-import type { Connection } from '../../core/sqlite/connection.ts'
-import { sum, sumBy } from '../../util/lists.ts'
-import { computeTaxes } from '../quotes/totals.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import { computeTaxes } from '#node/shop/quotes/totals.ts'
+import { sum, sumBy } from '#node/util/lists.ts'
 import type { Invoice } from './invoice.ts'
 import { toPeriod } from './periods.ts'
 

@@ -1,10 +1,10 @@
-import type { Connection } from '../../core/sqlite/connection.ts'
-import type { CoreRows } from '../../core/state/rows.ts'
-import { SoukError } from '../../util/errors.ts'
-import type { LogIndex, OrderId } from '../../util/ids.ts'
-import type { AppendEvent } from '../events/events-table.ts'
-import type { QuoteRows } from '../quotes/pricing-table.ts'
-import type { SettingValue } from '../settings/setting.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { CoreRows } from '#node/core/state/rows.ts'
+import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import type { QuoteRows } from '#node/shop/quotes/pricing-table.ts'
+import type { SettingValue } from '#node/shop/settings/setting.ts'
+import { SoukError } from '#node/util/errors.ts'
+import type { LogIndex, OrderId } from '#node/util/ids.ts'
 import { addToTotals } from './invoice-totals.ts'
 import {
   omitOffered,

@@ -5,9 +5,9 @@
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import { text } from '../../util/id-schemas.ts'
-import { tryParseJson } from '../../util/json.ts'
-import type { SettingsTable } from '../settings/settings-table.ts'
+import type { SettingsTable } from '#node/shop/settings/settings-table.ts'
+import { text } from '#node/util/id-schemas.ts'
+import { tryParseJson } from '#node/util/json.ts'
 import { logoSchema, type Invoice, type Logo } from './invoice.ts'
 
 /** The shop's locale, its own texts for printed documents, the text of its footer, and its logo. */

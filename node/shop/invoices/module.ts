@@ -1,5 +1,5 @@
-import { defineModule } from '../../core/module.ts'
-import { quotesModule } from '../quotes/module.ts'
+import { defineModule } from '#node/core/module.ts'
+import { quotesModule } from '#node/shop/quotes/module.ts'
 import { setNumbering } from './commands.ts'
 import { invoiceSchema, omitRetainedBuyer } from './invoice.ts'
 import { InvoiceTable, invoiceEventTypes } from './invoices-table.ts'

@@ -1,8 +1,8 @@
 /** The sums of a month's documents. Amounts are in minor units, and those of credit notes are negative. */
 
 import { z } from 'zod'
-import { text } from '../../util/id-schemas.ts'
-import { exemptionSchema } from '../quotes/exemption.ts'
+import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
+import { text } from '#node/util/id-schemas.ts'
 
 /** Matches a month, such as `2026-12`. */
 export const monthPattern = /^2\d{3}-(?:0[1-9]|1[0-2])$/

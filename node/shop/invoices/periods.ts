@@ -3,8 +3,8 @@
  * state machine may use it.
  */
 
-import { formatInstant, parseInstant } from '../../core/log/outcome.ts'
-import { hourMs, minuteMs } from '../../util/durations.ts'
+import { formatInstant, parseInstant } from '#node/core/log/outcome.ts'
+import { hourMs, minuteMs } from '#node/util/durations.ts'
 import { addMonths } from './month.ts'
 
 /** No time zone is further from UTC. */

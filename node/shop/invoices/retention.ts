@@ -3,8 +3,8 @@
  * issue.
  */
 
-import { Temporal } from '../../util/temporal.ts'
-import type { CheckoutSettings } from '../quotes/checkout-settings.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { Temporal } from '#node/util/temporal.ts'
 
 type Retention = Pick<CheckoutSettings, 'invoiceRetentionYears' | 'timeZone'>
 

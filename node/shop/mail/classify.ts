@@ -1,4 +1,4 @@
-import type { DeliveryOutcome } from '../events/delivery/queue.ts'
+import type { DeliveryOutcome } from '#node/shop/events/delivery/queue.ts'
 import type { SmtpResponse } from './port.ts'
 import type { MailProblem } from './status.ts'
 

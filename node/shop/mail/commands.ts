@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { command } from '../../core/log/commands.ts'
-import { succeeded, failed } from '../../core/log/outcome.ts'
-import type { CoreRows } from '../../core/state/rows.ts'
-import { text } from '../../util/id-schemas.ts'
-import { createCheckpointSchema } from '../events/delivery/delivery.ts'
-import type { ProgressTable } from '../events/delivery/progress-table.ts'
-import type { AppendEvent } from '../events/events-table.ts'
-import type { RecordRows } from '../records/records-table.ts'
+import { command } from '#node/core/log/commands.ts'
+import { succeeded, failed } from '#node/core/log/outcome.ts'
+import type { CoreRows } from '#node/core/state/rows.ts'
+import { createCheckpointSchema } from '#node/shop/events/delivery/delivery.ts'
+import type { ProgressTable } from '#node/shop/events/delivery/progress-table.ts'
+import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import type { RecordRows } from '#node/shop/records/records-table.ts'
+import { text } from '#node/util/id-schemas.ts'
 import {
   listExpiredMails,
   queuedCountsMax,

@@ -3,7 +3,7 @@
  * requests to subscribe or of an extension's e-mails, and no password reset behind a sale.
  */
 
-import type { ReaderState } from '../events/delivery/delivery.ts'
+import type { ReaderState } from '#node/shop/events/delivery/delivery.ts'
 import { audiences, type Audience } from './mail.ts'
 
 /** The names of the readers. */

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { deliverySchema, responseSchema, type ReaderState } from '../events/delivery/delivery.ts'
+import { deliverySchema, responseSchema, type ReaderState } from '#node/shop/events/delivery/delivery.ts'
 import { audiences, type Audience } from './mail.ts'
 
 /** How many undeliverable e-mails are remembered per reader, so that staff can send them again. */

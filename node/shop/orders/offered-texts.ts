@@ -4,7 +4,7 @@
  * they are stored there, and an erasure rewrites the order.
  */
 
-import { omittedText } from '../quotes/offer.ts'
+import { omittedText } from '#node/shop/quotes/offer.ts'
 import type { OrderItems, OrderRecord } from './order.ts'
 
 const isOffered = ({ quote }: Partial<OrderItems> = {}): boolean =>

@@ -4,19 +4,19 @@ import {
   orderDetailFields,
   orderDetailsSchema,
   type OrderDetails,
-} from '../../../crdt/order-details.ts'
-import type { OrderIntent } from '../../../crdt/types.ts'
-import { userEvent } from '../../core/cluster/user-events.ts'
-import { orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
-import { metadataSchema } from '../../util/metadata.ts'
-import { currencySchema } from '../../util/money.ts'
-import type { CartView } from '../carts/cart.ts'
-import { variantReferenceShape } from '../catalog/variant.ts'
-import { discountRefusalSchema } from '../discounts/discount.ts'
-import { creditSchema } from '../quotes/credits.ts'
-import type { Offer } from '../quotes/offer.ts'
-import { quoteSchema } from '../quotes/quote.ts'
-import { shortageSchema } from '../stock/stock.ts'
+} from '#crdt/order-details.ts'
+import type { OrderIntent } from '#crdt/types.ts'
+import { userEvent } from '#node/core/cluster/user-events.ts'
+import type { CartView } from '#node/shop/carts/cart.ts'
+import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
+import { discountRefusalSchema } from '#node/shop/discounts/discount.ts'
+import { creditSchema } from '#node/shop/quotes/credits.ts'
+import type { Offer } from '#node/shop/quotes/offer.ts'
+import { quoteSchema } from '#node/shop/quotes/quote.ts'
+import { shortageSchema } from '#node/shop/stock/stock.ts'
+import { orderIdSchema, tagSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
+import { metadataSchema } from '#node/util/metadata.ts'
+import { currencySchema } from '#node/util/money.ts'
 import { paymentMethodSchema, type PaymentMethod } from './payment-methods.ts'
 
 /** The most tracking numbers of one shipment. */

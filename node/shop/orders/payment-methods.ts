@@ -1,11 +1,11 @@
 /** The ways to pay for an order, and the merchant's setting for those that need no provider. */
 
 import { z } from 'zod'
-import { bankAccountSchema, type BankAccount } from '../../util/bank-account.ts'
-import { hourMs } from '../../util/durations.ts'
-import { text } from '../../util/id-schemas.ts'
-import type { CheckoutSettings } from '../quotes/checkout-settings.ts'
-import type { Setting } from '../settings/setting.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
+import { bankAccountSchema, type BankAccount } from '#node/util/bank-account.ts'
+import { hourMs } from '#node/util/durations.ts'
+import { text } from '#node/util/id-schemas.ts'
 
 /** Longest payment instructions, in characters. */
 export const instructionsLengthMax = 2_000

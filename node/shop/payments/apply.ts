@@ -4,26 +4,26 @@
  */
 
 import { hash } from 'node:crypto'
-import type { EntryPosition } from '../../core/log/commands.ts'
-import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
-import { failed, succeeded } from '../../core/module.ts'
-import { omitUndefined } from '../../util/id-schemas.ts'
-import type { OrderId } from '../../util/ids.ts'
-import { sumBy } from '../../util/lists.ts'
-import { appendEntry, applyTransition } from '../orders/changes/apply-change.ts'
-import type { TransitionBody } from '../orders/changes/order-change.ts'
-import { isInReview, putInReview, withHold } from '../orders/ledger/holds.ts'
-import { getAmountDue, getLedger } from '../orders/ledger/ledger.ts'
-import { findByReference, listVoidable } from '../orders/ledger/references.ts'
+import type { EntryPosition } from '#node/core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
+import { failed, succeeded } from '#node/core/module.ts'
+import { appendEntry, applyTransition } from '#node/shop/orders/changes/apply-change.ts'
+import type { TransitionBody } from '#node/shop/orders/changes/order-change.ts'
+import { isInReview, putInReview, withHold } from '#node/shop/orders/ledger/holds.ts'
+import { getAmountDue, getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { findByReference, listVoidable } from '#node/shop/orders/ledger/references.ts'
 import {
   getOrderAtRevision,
   planRefund,
   planReportedRefund,
   planTransition,
   toErrorData,
-} from '../orders/ledger/state-machine.ts'
-import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../orders/order.ts'
-import { reportChange } from '../orders/placing/apply.ts'
+} from '#node/shop/orders/ledger/state-machine.ts'
+import { omitPersonalData, type HistoryEntry, type OrderRecord } from '#node/shop/orders/order.ts'
+import { reportChange } from '#node/shop/orders/placing/apply.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { sumBy } from '#node/util/lists.ts'
 import {
   canWithdraw,
   findSession,

@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { command } from '../../core/log/commands.ts'
-import { failed, succeeded } from '../../core/module.ts'
-import { named } from '../../util/audit.ts'
-import { orderIdSchema, text } from '../../util/id-schemas.ts'
-import { watchOrder } from '../orders/audit.ts'
-import { transitionBody } from '../orders/changes/order-change.ts'
-import { resultByReference } from '../orders/commands.ts'
-import { referenceLengthMax } from '../orders/order.ts'
+import { command } from '#node/core/log/commands.ts'
+import { failed, succeeded } from '#node/core/module.ts'
+import { watchOrder } from '#node/shop/orders/audit.ts'
+import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
+import { resultByReference } from '#node/shop/orders/commands.ts'
+import { referenceLengthMax } from '#node/shop/orders/order.ts'
+import { named } from '#node/util/audit.ts'
+import { orderIdSchema, text } from '#node/util/id-schemas.ts'
 import {
   applyRefundRequest,
   applyRefunds,

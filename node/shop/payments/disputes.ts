@@ -1,12 +1,12 @@
 /** Records disputes, with their holds and chargebacks. */
 
-import type { EntryPosition } from '../../core/log/commands.ts'
-import type { ApplyOutcome } from '../../core/log/outcome.ts'
-import { succeeded } from '../../core/module.ts'
-import type { OrderId } from '../../util/ids.ts'
-import { indexBy, sumBy } from '../../util/lists.ts'
-import { updateHold } from '../orders/changes/marks.ts'
-import type { HistoryEntry, OrderRecord } from '../orders/order.ts'
+import type { EntryPosition } from '#node/core/log/commands.ts'
+import type { ApplyOutcome } from '#node/core/log/outcome.ts'
+import { succeeded } from '#node/core/module.ts'
+import { updateHold } from '#node/shop/orders/changes/marks.ts'
+import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { indexBy, sumBy } from '#node/util/lists.ts'
 import { appendReport, applyRefunds, byProvider, store } from './apply.ts'
 import {
   disputeSchema,

@@ -1,6 +1,5 @@
-import { invalidRequest } from '../../util/field-errors.ts'
-import { isUnpaid, getAmountDue, getDeadline } from '../orders/ledger/ledger.ts'
-import type { OrderRecord } from '../orders/order.ts'
+import { isUnpaid, getAmountDue, getDeadline } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
   type PaymentMethod,
   type PaymentSettings,
@@ -8,9 +7,10 @@ import {
   getInstructions,
   type Purchase,
   type WayToPay,
-} from '../orders/payment-methods.ts'
-import type { SettingValue } from '../settings/setting.ts'
-import type { SettingsService } from '../settings/settings.ts'
+} from '#node/shop/orders/payment-methods.ts'
+import type { SettingValue } from '#node/shop/settings/setting.ts'
+import type { SettingsService } from '#node/shop/settings/settings.ts'
+import { invalidRequest } from '#node/util/field-errors.ts'
 import type { GatewayDefinition } from './gateway.ts'
 
 /** The part of `GatewayService` that decides whether an order can be paid online. */

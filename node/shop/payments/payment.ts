@@ -1,10 +1,10 @@
 /** What the shop knows of an order's payments at gateways. Amounts are in the shop's minor units. */
 
 import { z } from 'zod'
-import { nodeNameSchema, orderIdSchema, text } from '../../util/id-schemas.ts'
-import { sum, sumBy } from '../../util/lists.ts'
-import { hasHold, isInReview } from '../orders/ledger/holds.ts'
-import type { OrderRecord } from '../orders/order.ts'
+import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { nodeNameSchema, orderIdSchema, text } from '#node/util/id-schemas.ts'
+import { sum, sumBy } from '#node/util/lists.ts'
 
 /** The id of an object at the provider. */
 export const providerIdSchema = text().regex(/^[\w-]{1,200}$/)

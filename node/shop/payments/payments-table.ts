@@ -1,8 +1,8 @@
-import type { Core } from '../../core/core.ts'
-import type { Connection } from '../../core/sqlite/connection.ts'
-import type { Meta } from '../../core/sqlite/meta.ts'
-import type { LogIndex, OrderId } from '../../util/ids.ts'
-import type { OrderRows } from '../orders/orders-table.ts'
+import type { Core } from '#node/core/core.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Meta } from '#node/core/sqlite/meta.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { LogIndex, OrderId } from '#node/util/ids.ts'
 import {
   isActive,
   isPending,

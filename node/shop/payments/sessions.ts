@@ -1,10 +1,10 @@
 /** Decides in the log whether a session is captured, abandoned or given up. */
 
-import type { EntryPosition } from '../../core/log/commands.ts'
-import type { ApplyOutcome } from '../../core/log/outcome.ts'
-import { succeeded } from '../../core/module.ts'
-import type { OrderId } from '../../util/ids.ts'
-import { isInReview } from '../orders/ledger/holds.ts'
+import type { EntryPosition } from '#node/core/log/commands.ts'
+import type { ApplyOutcome } from '#node/core/log/outcome.ts'
+import { succeeded } from '#node/core/module.ts'
+import { isInReview } from '#node/shop/orders/ledger/holds.ts'
+import type { OrderId } from '#node/util/ids.ts'
 import { applySession, isWanted, store } from './apply.ts'
 import { isActive, sessionReportSchema, type PaymentRecord, type Session } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'

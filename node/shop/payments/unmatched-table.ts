@@ -1,4 +1,4 @@
-import type { Connection } from '../../core/sqlite/connection.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { UnmatchedPayment } from './payment.ts'
 
 /** The `payment_unmatched` table: the payments that staff must settle. */

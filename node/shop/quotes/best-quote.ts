@@ -1,9 +1,9 @@
 /** Chooses the one discount of an order. The same function runs for the cart and in the state machine. */
 
-import { ascending, sumBy } from '../../util/lists.ts'
-import { checkConditions, type AppliedDiscount } from '../discounts/discount.ts'
-import type { DiscountRows } from '../discounts/discounts-table.ts'
-import { applyToLines } from '../discounts/scope.ts'
+import { checkConditions, type AppliedDiscount } from '#node/shop/discounts/discount.ts'
+import type { DiscountRows } from '#node/shop/discounts/discounts-table.ts'
+import { applyToLines } from '#node/shop/discounts/scope.ts'
+import { ascending, sumBy } from '#node/util/lists.ts'
 import type { PricedLine, QuoteRows } from './pricing-table.ts'
 import type { QuoteChoices, QuoteResult } from './quote.ts'
 

@@ -1,14 +1,14 @@
 /** Prices an order. The same pure function runs for the cart page and in the state machine. */
 
 import { z } from 'zod'
-import { text } from '../../util/id-schemas.ts'
-import { sumBy } from '../../util/lists.ts'
 import {
   appliedDiscountSchema,
   pickApplied,
   type AppliedDiscount,
   type FreeShipping,
-} from '../discounts/discount.ts'
+} from '#node/shop/discounts/discount.ts'
+import { text } from '#node/util/id-schemas.ts'
+import { sumBy } from '#node/util/lists.ts'
 import { chargesTax, getHome } from './checkout-settings.ts'
 import { exemptionSchema, type Exemption } from './exemption.ts'
 import { addOffered, type Offer } from './offer.ts'

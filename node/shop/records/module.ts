@@ -1,4 +1,4 @@
-import { defineModule } from '../../core/module.ts'
+import { defineModule } from '#node/core/module.ts'
 import { writeRecords } from './commands.ts'
 import { recordChanges } from './messages.ts'
 import { RecordsTable } from './records-table.ts'

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import type { Core } from '../../core/core.ts'
-import { rpc } from '../../core/network/messages.ts'
-import { hourMs } from '../../util/durations.ts'
-import { indexBy } from '../../util/lists.ts'
-import { LruMap } from '../../util/lru.ts'
+import type { Core } from '#node/core/core.ts'
+import { rpc } from '#node/core/network/messages.ts'
+import { hourMs } from '#node/util/durations.ts'
+import { indexBy } from '#node/util/lists.ts'
+import { LruMap } from '#node/util/lru.ts'
 import { brokenLinkSchema, brokenPathLengthMax, type BrokenLink } from './redirect.ts'
 
 /** The most paths that a node keeps of one visitor each, and again of those with several. */

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import type { ApplyOutcome } from '../../core/log/outcome.ts'
-import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
-import { watch, describeBatch, type Describe } from '../../util/audit.ts'
-import { text } from '../../util/id-schemas.ts'
-import type { Message } from '../../util/message.ts'
+import type { ApplyOutcome } from '#node/core/log/outcome.ts'
+import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
+import { watch, describeBatch, type Describe } from '#node/util/audit.ts'
+import { text } from '#node/util/id-schemas.ts'
+import type { Message } from '#node/util/message.ts'
 import {
   checkChain,
   fullMessage,

@@ -5,8 +5,8 @@
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import { messageSchema, text } from '../../util/id-schemas.ts'
-import { withValues, type Message } from '../../util/message.ts'
+import { messageSchema, text } from '#node/util/id-schemas.ts'
+import { withValues, type Message } from '#node/util/message.ts'
 
 /**
  * The most redirects that staff can add, as at Shopify. A changed handle adds its redirect even beyond that.

@@ -1,8 +1,8 @@
-import { CachedMax } from '../../core/sqlite/cached-max.ts'
-import type { Connection } from '../../core/sqlite/connection.ts'
-import type { Meta } from '../../core/sqlite/meta.ts'
-import type { LogIndex } from '../../util/ids.ts'
-import type { SettingRows } from '../settings/settings-table.ts'
+import { CachedMax } from '#node/core/sqlite/cached-max.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Meta } from '#node/core/sqlite/meta.ts'
+import type { SettingRows } from '#node/shop/settings/settings-table.ts'
+import type { LogIndex } from '#node/util/ids.ts'
 import { toRedirectId, type Redirect, type RedirectRow } from './redirect.ts'
 
 /** The tables that redirects need. */

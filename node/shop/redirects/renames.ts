@@ -1,9 +1,9 @@
 /** Follows a changed handle in the log entry that changes it: the old URL gets a redirect. */
 
-import type { Command, Observer } from '../../core/log/commands.ts'
-import type { LogIndex } from '../../util/ids.ts'
-import { observeProductRenames } from '../catalog/renames.ts'
-import { writeRecords, type RecordsWrite } from '../records/commands.ts'
+import type { Command, Observer } from '#node/core/log/commands.ts'
+import { observeProductRenames } from '#node/shop/catalog/renames.ts'
+import { writeRecords, type RecordsWrite } from '#node/shop/records/commands.ts'
+import type { LogIndex } from '#node/util/ids.ts'
 import { toCanonicalPath } from './redirect.ts'
 import type { RedirectRows } from './redirects-table.ts'
 

@@ -1,8 +1,8 @@
-import type { Core } from '../../core/core.ts'
-import { isSoukError } from '../../util/errors.ts'
-import { formatImageUrl, type ImageSize } from '../../util/image.ts'
-import { formatMessage, nested, withValues, type Message, type MessageValue } from '../../util/message.ts'
-import { replicasMin, type ImageService } from '../images/images.ts'
+import type { Core } from '#node/core/core.ts'
+import { replicasMin, type ImageService } from '#node/shop/images/images.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import { formatImageUrl, type ImageSize } from '#node/util/image.ts'
+import { formatMessage, nested, withValues, type Message, type MessageValue } from '#node/util/message.ts'
 import type { DownloadResult, RemoteImagePorts } from './port.ts'
 import type { RemoteImageRows } from './table.ts'
 

@@ -1,6 +1,6 @@
-import { isSoukError } from '../../util/errors.ts'
-import { formatMessage, type Message } from '../../util/message.ts'
-import { backoffMs, pause, repeatingTask } from '../../util/timing.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import { formatMessage, type Message } from '#node/util/message.ts'
+import { backoffMs, pause, repeatingTask } from '#node/util/timing.ts'
 import { attemptCopy, type Attempt, type RemoteImageContext } from './attempt.ts'
 import {
   abandonHost,

@@ -1,5 +1,5 @@
-import type { Message } from '../../util/message.ts'
-import { backoffMs } from '../../util/timing.ts'
+import type { Message } from '#node/util/message.ts'
+import { backoffMs } from '#node/util/timing.ts'
 
 /** Maximum concurrent downloads from one host. */
 export const downloadsPerHostMax = 2

@@ -1,5 +1,5 @@
-import type { ImageSize } from '../../util/image.ts'
-import type { Message } from '../../util/message.ts'
+import type { ImageSize } from '#node/util/image.ts'
+import type { Message } from '#node/util/message.ts'
 
 /**
  * The result of a download: the body, a status other than 200, a network error or timeout, or a refusal by

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import type { Core } from '../../core/core.ts'
-import { query } from '../../core/module.ts'
-import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
-import { hasErrorCode } from '../../util/errors.ts'
+import type { Core } from '#node/core/core.ts'
+import { query } from '#node/core/module.ts'
+import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
+import { hasErrorCode } from '#node/util/errors.ts'
 import { hasRequests, startCopying } from './commands.ts'
 import {
   copyStatusSchema,

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { messageSchema, text } from '../../util/id-schemas.ts'
+import { messageSchema, text } from '#node/util/id-schemas.ts'
 
 /** Maximum length of the reason for a failure or a pause. */
 export const reasonLengthMax = 400

@@ -1,10 +1,10 @@
-import type { Database } from '../../core/module.ts'
-import type { Connection } from '../../core/sqlite/connection.ts'
-import type { Meta } from '../../core/sqlite/meta.ts'
-import type { Handle } from '../../util/ids.ts'
-import type { Message } from '../../util/message.ts'
-import { hashImageUrl } from '../catalog/image-urls.ts'
-import type { CatalogRows } from '../catalog/rows.ts'
+import type { Database } from '#node/core/module.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Meta } from '#node/core/sqlite/meta.ts'
+import { hashImageUrl } from '#node/shop/catalog/image-urls.ts'
+import type { CatalogRows } from '#node/shop/catalog/rows.ts'
+import type { Handle } from '#node/util/ids.ts'
+import type { Message } from '#node/util/message.ts'
 
 /** A remote image. `key` is the hash of its URL. It is `stored` until all its products refer to `copy`. */
 export type RemoteImage = {

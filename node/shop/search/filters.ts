@@ -1,4 +1,4 @@
-import { variantsMax } from '../catalog/variant.ts'
+import { variantsMax } from '#node/shop/catalog/variant.ts'
 import type { ListColumn } from './arrays.ts'
 import { statusCode, type ProductColumns } from './columns.ts'
 import type { ProductQuery, ScopeFilter } from './product-query.ts'

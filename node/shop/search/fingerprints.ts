@@ -1,5 +1,5 @@
-import type { Connection } from '../../core/sqlite/connection.ts'
-import { hashProductRow, type ProductRow } from '../catalog/products-table.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import { hashProductRow, type ProductRow } from '#node/shop/catalog/products-table.ts'
 import { ensureLength } from './arrays.ts'
 
 /** What a fingerprint covers. */

@@ -1,4 +1,4 @@
-import { decodeCursor, encodeCursor, type CursorPosition } from '../../core/sqlite/cursor.ts'
+import { decodeCursor, encodeCursor, type CursorPosition } from '#node/core/sqlite/cursor.ts'
 import type { ProductColumns } from './columns.ts'
 import { filtersKey, selectIds } from './filters.ts'
 import type { ProductPage, ProductQuery, ProductScope, ProductSort } from './product-query.ts'

@@ -1,4 +1,4 @@
-import type { Variant } from '../catalog/variant.ts'
+import type { Variant } from '#node/shop/catalog/variant.ts'
 import { joinCodes } from './index/codes.ts'
 import { listVariantTexts } from './index/fields.ts'
 import type { TermDictionary } from './index/term-dictionary.ts'

@@ -1,4 +1,4 @@
-import type { Product } from '../catalog/product.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
 import { statusCode, type ProductColumns } from './columns.ts'
 
 /** What decides which products are related to one. */

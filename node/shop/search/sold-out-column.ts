@@ -1,5 +1,5 @@
-import type { Connection } from '../../core/sqlite/connection.ts'
-import type { AvailabilityTable } from '../stock/availability-table.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { AvailabilityTable } from '#node/shop/stock/availability-table.ts'
 import { ListColumn } from './arrays.ts'
 import type { VariantColumns } from './variant-columns.ts'
 

@@ -1,4 +1,4 @@
-import type { CursorPosition } from '../../core/sqlite/cursor.ts'
+import type { CursorPosition } from '#node/core/sqlite/cursor.ts'
 
 /** Compares strings by UTF-16 code unit, so the order does not depend on a node's locale. */
 export function compareTexts(a: string, b: string): number {

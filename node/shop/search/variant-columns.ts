@@ -1,5 +1,5 @@
-import type { Product } from '../catalog/product.ts'
-import { singleVariantTitle } from '../catalog/variant.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { singleVariantTitle } from '#node/shop/catalog/variant.ts'
 import { ListColumn } from './arrays.ts'
 import type { Part, TakePart } from './cache/parts.ts'
 import { toValueKey } from './option-keys.ts'

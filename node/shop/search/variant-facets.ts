@@ -1,4 +1,4 @@
-import { variantsMax } from '../catalog/variant.ts'
+import { variantsMax } from '#node/shop/catalog/variant.ts'
 import type { ProductColumns } from './columns.ts'
 import { filterBits, selectFound } from './filters.ts'
 import { toOptionKey, toValueKey } from './option-keys.ts'

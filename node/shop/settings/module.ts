@@ -1,6 +1,6 @@
-import { defineModule } from '../../core/module.ts'
-import { baseline } from '../../core/sqlite/migrations.ts'
-import { recordsModule } from '../records/module.ts'
+import { defineModule } from '#node/core/module.ts'
+import { baseline } from '#node/core/sqlite/migrations.ts'
+import { recordsModule } from '#node/shop/records/module.ts'
 import { SettingsTable } from './settings-table.ts'
 import { SettingsService } from './settings.ts'
 

@@ -1,12 +1,10 @@
 /** The commands with which staff create, edit and exchange orders. A refused one changes nothing. */
 
 import { z } from 'zod'
-import type { EntryPosition } from '../../core/log/commands.ts'
-import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
-import { command, failed, succeeded } from '../../core/module.ts'
-import { omitUndefined, orderIdSchema, text } from '../../util/id-schemas.ts'
-import { createGuestId, type LogIndex, type OrderId } from '../../util/ids.ts'
-import { watchOrder } from '../orders/audit.ts'
+import type { EntryPosition } from '#node/core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
+import { command, failed, succeeded } from '#node/core/module.ts'
+import { watchOrder } from '#node/shop/orders/audit.ts'
 import {
   completeIfReady,
   createEntry,
@@ -16,27 +14,29 @@ import {
   update,
   settleAhead,
   withRepricing,
-} from '../orders/changes/apply-change.ts'
-import { transitionBody } from '../orders/changes/order-change.ts'
-import { findReissueProblem, reissueInvoice } from '../orders/changes/reissue.ts'
-import { restartDeadline } from '../orders/changes/reopening.ts'
-import { resultByReference } from '../orders/commands.ts'
-import { planOffsets, withVersions } from '../orders/ledger/exchanges.ts'
-import { hasHold, withHold } from '../orders/ledger/holds.ts'
-import { listDocuments } from '../orders/ledger/invoicing.ts'
-import { isOpenStatus } from '../orders/ledger/ledger.ts'
+} from '#node/shop/orders/changes/apply-change.ts'
+import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
+import { findReissueProblem, reissueInvoice } from '#node/shop/orders/changes/reissue.ts'
+import { restartDeadline } from '#node/shop/orders/changes/reopening.ts'
+import { resultByReference } from '#node/shop/orders/commands.ts'
+import { planOffsets, withVersions } from '#node/shop/orders/ledger/exchanges.ts'
+import { hasHold, withHold } from '#node/shop/orders/ledger/holds.ts'
+import { listDocuments } from '#node/shop/orders/ledger/invoicing.ts'
+import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import {
   getOrderAtRevision,
   toErrorData,
   withHistory,
   withItems,
   pickItems,
-} from '../orders/ledger/state-machine.ts'
-import { splitMetadata } from '../orders/metadata.ts'
-import { omitPersonalData, type OrderItems, type OrderRecord } from '../orders/order.ts'
-import type { OrderRows } from '../orders/orders-table.ts'
-import { paymentMethodSchema } from '../orders/payment-methods.ts'
-import { insert, reportChange, toCustomer } from '../orders/placing/apply.ts'
+} from '#node/shop/orders/ledger/state-machine.ts'
+import { splitMetadata } from '#node/shop/orders/metadata.ts'
+import { omitPersonalData, type OrderItems, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { insert, reportChange, toCustomer } from '#node/shop/orders/placing/apply.ts'
+import { omitUndefined, orderIdSchema, text } from '#node/util/id-schemas.ts'
+import { createGuestId, type LogIndex, type OrderId } from '#node/util/ids.ts'
 import { draftSchema, type Draft, type Subject } from './draft.ts'
 import { planDraft, type DraftPlan } from './plan.ts'
 import { toStoredItems } from './pricing.ts'

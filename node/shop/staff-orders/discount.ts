@@ -3,10 +3,10 @@
  * order and its exchanges, so the steps that led there don't matter.
  */
 
-import type { AppliedDiscount } from '../discounts/discount.ts'
-import { listExcluded } from '../discounts/scope.ts'
-import { getCurrent, withCredit } from '../orders/ledger/current.ts'
-import { getQuote, getRemainder } from '../orders/ledger/ledger.ts'
+import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
+import { listExcluded } from '#node/shop/discounts/scope.ts'
+import { getCurrent, withCredit } from '#node/shop/orders/ledger/current.ts'
+import { getQuote, getRemainder } from '#node/shop/orders/ledger/ledger.ts'
 import {
   findCodeOwner,
   listSharing,
@@ -17,11 +17,11 @@ import {
   sumGiven,
   type Covered,
   type HeldLine,
-} from '../orders/ledger/shared-code.ts'
-import type { OrderRecord } from '../orders/order.ts'
-import type { OrderRows } from '../orders/orders-table.ts'
-import { computeCredit } from '../quotes/credits.ts'
-import type { Quote } from '../quotes/quote.ts'
+} from '#node/shop/orders/ledger/shared-code.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { computeCredit } from '#node/shop/quotes/credits.ts'
+import type { Quote } from '#node/shop/quotes/quote.ts'
 import type { Subject } from './draft.ts'
 import { countReplaced, keepsPrice, type Part } from './parts.ts'
 

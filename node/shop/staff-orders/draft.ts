@@ -4,18 +4,18 @@
  */
 
 import { z } from 'zod'
-import { orderDetailsSchema } from '../../../crdt/order-details.ts'
-import { messageSchema, orderIdSchema, text, variantIdSchema } from '../../util/id-schemas.ts'
-import { metadataSchema } from '../../util/metadata.ts'
-import { priceAmountSchema } from '../../util/money.ts'
-import { orderLinesMax } from '../carts/cart.ts'
-import { discountCodeSchema } from '../discounts/discount.ts'
-import { transitionBody } from '../orders/changes/order-change.ts'
-import { personalKeysSchema } from '../orders/metadata.ts'
-import { itemsSchema, type OrderRecord } from '../orders/order.ts'
-import { paymentMethodSchema } from '../orders/payment-methods.ts'
-import { quoteSchema } from '../quotes/quote.ts'
-import { shippingMethodLengthMax, shippingOptionSchema } from '../quotes/shipping.ts'
+import { orderDetailsSchema } from '#crdt/order-details.ts'
+import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
+import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
+import { personalKeysSchema } from '#node/shop/orders/metadata.ts'
+import { itemsSchema, type OrderRecord } from '#node/shop/orders/order.ts'
+import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { quoteSchema } from '#node/shop/quotes/quote.ts'
+import { shippingMethodLengthMax, shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
+import { messageSchema, orderIdSchema, text, variantIdSchema } from '#node/util/id-schemas.ts'
+import { metadataSchema } from '#node/util/metadata.ts'
+import { priceAmountSchema } from '#node/util/money.ts'
 
 /** The most units in a line. */
 export const lineQuantityMax = 1_000_000

@@ -1,5 +1,5 @@
-import { defineModule } from '../../core/module.ts'
-import { ordersModule } from '../orders/module.ts'
+import { defineModule } from '#node/core/module.ts'
+import { ordersModule } from '#node/shop/orders/module.ts'
 import { createOrder, editOrder, requestPayment, setPaymentMethod } from './commands.ts'
 import { StaffOrderService } from './staff-orders.ts'
 

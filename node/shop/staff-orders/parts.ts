@@ -1,15 +1,15 @@
 /** Compares a draft with its order: which of the order's units each of the draft's lines continues. */
 
-import type { VariantId } from '../../util/ids.ts'
-import { sum, sumBy } from '../../util/lists.ts'
-import { getCurrent } from '../orders/ledger/current.ts'
-import { countReturnable, getQuote, getRemainder, isStaffEdit } from '../orders/ledger/ledger.ts'
-import { getOrderAtRevision } from '../orders/ledger/state-machine.ts'
-import type { OrderRecord } from '../orders/order.ts'
-import type { OrderRows } from '../orders/orders-table.ts'
-import { sumByLine } from '../orders/shipments/shipments.ts'
-import { valueKept } from '../quotes/credits.ts'
-import { allocate, scale } from '../quotes/rounding.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { countReturnable, getQuote, getRemainder, isStaffEdit } from '#node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { sumByLine } from '#node/shop/orders/shipments/shipments.ts'
+import { valueKept } from '#node/shop/quotes/credits.ts'
+import { allocate, scale } from '#node/shop/quotes/rounding.ts'
+import type { VariantId } from '#node/util/ids.ts'
+import { sum, sumBy } from '#node/util/lists.ts'
 import type { Draft } from './draft.ts'
 
 type Line = OrderRecord['lines'][number]

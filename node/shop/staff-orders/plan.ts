@@ -1,14 +1,15 @@
 /** Prices and checks a draft. The same function serves its preview and the state machine. */
 
-import type { OrderId, VariantId } from '../../util/ids.ts'
-import { sum, sumBy } from '../../util/lists.ts'
-import { withValues } from '../../util/message.ts'
-import { orderTotalMax } from '../../util/money.ts'
-import { orderLinesMax } from '../carts/cart.ts'
-import { checkConditions, type AppliedDiscount, type DiscountRefusal } from '../discounts/discount.ts'
-import { findReissueProblem, checkRepricing } from '../orders/changes/reissue.ts'
-import { getCurrent, withCredit } from '../orders/ledger/current.ts'
-import { listExchanges, listRelated, relatedOrdersMax, withVersions } from '../orders/ledger/exchanges.ts'
+import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { checkConditions, type AppliedDiscount, type DiscountRefusal } from '#node/shop/discounts/discount.ts'
+import { findReissueProblem, checkRepricing } from '#node/shop/orders/changes/reissue.ts'
+import { getCurrent, withCredit } from '#node/shop/orders/ledger/current.ts'
+import {
+  listExchanges,
+  listRelated,
+  relatedOrdersMax,
+  withVersions,
+} from '#node/shop/orders/ledger/exchanges.ts'
 import {
   countReturnable,
   getExpectedLedger,
@@ -17,13 +18,17 @@ import {
   getQuote,
   sumCredits,
   getCashLedger,
-} from '../orders/ledger/ledger.ts'
-import { alignTax, sumTotals, withShares } from '../orders/ledger/repricing.ts'
-import { planTransition, type Rejection, withItems } from '../orders/ledger/state-machine.ts'
-import type { OrderRecord } from '../orders/order.ts'
-import type { OrderRows } from '../orders/orders-table.ts'
-import { isErased, toCustomer } from '../orders/placing/apply.ts'
-import { canSell } from '../stock/stock.ts'
+} from '#node/shop/orders/ledger/ledger.ts'
+import { alignTax, sumTotals, withShares } from '#node/shop/orders/ledger/repricing.ts'
+import { planTransition, type Rejection, withItems } from '#node/shop/orders/ledger/state-machine.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { isErased, toCustomer } from '#node/shop/orders/placing/apply.ts'
+import { canSell } from '#node/shop/stock/stock.ts'
+import type { OrderId, VariantId } from '#node/util/ids.ts'
+import { sum, sumBy } from '#node/util/lists.ts'
+import { withValues } from '#node/util/message.ts'
+import { orderTotalMax } from '#node/util/money.ts'
 import { findInheritedCode } from './discount.ts'
 import type { Draft, Preview, Subject } from './draft.ts'
 import { getEdited, priceDraft, type PricedDraft, deductShortfall } from './pricing.ts'

@@ -1,15 +1,13 @@
 /** Prices the lines of a draft, and turns those of an edit into a charge and a credit. */
 
-import { omitUndefined } from '../../util/id-schemas.ts'
-import { sum, sumBy } from '../../util/lists.ts'
-import { fullTitle } from '../catalog/product.ts'
-import type { AppliedDiscount } from '../discounts/discount.ts'
-import { getQuote, getRemainder, listCredits, listCurrentEntries } from '../orders/ledger/ledger.ts'
-import type { HeldLine } from '../orders/ledger/shared-code.ts'
-import type { OrderItems, OrderRecord } from '../orders/order.ts'
-import type { OrderRows } from '../orders/orders-table.ts'
-import { hasParcel, planFulfillment } from '../orders/shipments/fulfillment.ts'
-import { hasRates } from '../quotes/checkout-settings.ts'
+import { fullTitle } from '#node/shop/catalog/product.ts'
+import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
+import { getQuote, getRemainder, listCredits, listCurrentEntries } from '#node/shop/orders/ledger/ledger.ts'
+import type { HeldLine } from '#node/shop/orders/ledger/shared-code.ts'
+import type { OrderItems, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { hasParcel, planFulfillment } from '#node/shop/orders/shipments/fulfillment.ts'
+import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
 import {
   addCharge,
   computeCredit,
@@ -17,10 +15,12 @@ import {
   restate,
   valueKept,
   type Credit,
-} from '../quotes/credits.ts'
-import { type Quote, type QuoteResult, getBuyerExemption } from '../quotes/quote.ts'
-import { allocate, parsePercent, scale, wholePercent } from '../quotes/rounding.ts'
-import { computeTotals, sumGross, totalsSchema, type Totals } from '../quotes/totals.ts'
+} from '#node/shop/quotes/credits.ts'
+import { type Quote, type QuoteResult, getBuyerExemption } from '#node/shop/quotes/quote.ts'
+import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
+import { computeTotals, sumGross, totalsSchema, type Totals } from '#node/shop/quotes/totals.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import { sum, sumBy } from '#node/util/lists.ts'
 import { divideDiscount, findInheritedCode, limitCode } from './discount.ts'
 import type { Subject } from './draft.ts'
 import { dropsTerms, listParts, type Part } from './parts.ts'

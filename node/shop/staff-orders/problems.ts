@@ -1,10 +1,8 @@
 /** Which orders can be edited, exchanged, or asked to be paid. */
 
-import { sumByVariant } from '../../../crdt/lines.ts'
-import { sum } from '../../util/lists.ts'
-import { nested, withValues, type Message } from '../../util/message.ts'
-import { getCurrent, type CurrentItems } from '../orders/ledger/current.ts'
-import { hasHold, isInReview } from '../orders/ledger/holds.ts'
+import { sumByVariant } from '#crdt/lines.ts'
+import { getCurrent, type CurrentItems } from '#node/shop/orders/ledger/current.ts'
+import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import {
   countReturnable,
   getRemainder,
@@ -12,12 +10,14 @@ import {
   isSale,
   isUnpaid,
   isStaffEdit,
-} from '../orders/ledger/ledger.ts'
-import { changesMax, getOrderAtRevision } from '../orders/ledger/state-machine.ts'
-import type { OrderRecord } from '../orders/order.ts'
-import type { PaymentMethod } from '../orders/payment-methods.ts'
-import { hasParcel, needsDelivery } from '../orders/shipments/fulfillment.ts'
-import { listShipments } from '../orders/shipments/shipments.ts'
+} from '#node/shop/orders/ledger/ledger.ts'
+import { changesMax, getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
+import { hasParcel, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
+import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
+import { sum } from '#node/util/lists.ts'
+import { nested, withValues, type Message } from '#node/util/message.ts'
 
 /** The longest history that can grow by an edit, in characters of JSON. */
 const historyLengthMax = 1_000_000

@@ -1,9 +1,9 @@
 /** API keys, as they are stored. */
 
 import { z } from 'zod'
-import { text } from '../../util/id-schemas.ts'
-import { roles } from '../../util/staff.ts'
-import { defineRecords } from '../records/kind.ts'
+import { defineRecords } from '#node/shop/records/kind.ts'
+import { text } from '#node/util/id-schemas.ts'
+import { roles } from '#node/util/staff.ts'
 
 const keysMax = 500
 

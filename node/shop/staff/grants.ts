@@ -1,9 +1,9 @@
 /** What ends when a person or an API key may no longer give access. */
 
-import { SoukError } from '../../util/errors.ts'
-import type { Role, Staff } from '../../util/staff.ts'
-import type { Batch } from '../records/batch.ts'
-import type { RecordService } from '../records/records.ts'
+import type { Batch } from '#node/shop/records/batch.ts'
+import type { RecordService } from '#node/shop/records/records.ts'
+import { SoukError } from '#node/util/errors.ts'
+import type { Role, Staff } from '#node/util/staff.ts'
 import { apiKeyRecords, apiKeyUseRecords, type ApiKey } from './api-key.ts'
 import { personRecords, type Person } from './person.ts'
 

@@ -1,4 +1,4 @@
-import type { Core } from '../../core/core.ts'
+import type { Core } from '#node/core/core.ts'
 
 /** Returns a random UUID of version 4 (RFC 9562). */
 export function createUuid({ random }: Pick<Core, 'random'>): string {

@@ -1,10 +1,10 @@
 /** The people on the staff, as they are stored. */
 
 import { z } from 'zod'
-import { text } from '../../util/id-schemas.ts'
-import { jobRoles } from '../../util/staff.ts'
-import { defineRecords } from '../records/kind.ts'
-import type { Setting } from '../settings/setting.ts'
+import { defineRecords } from '#node/shop/records/kind.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
+import { text } from '#node/util/id-schemas.ts'
+import { jobRoles } from '#node/util/staff.ts'
 
 const passkeySchema = z.object({
   /** The credential id and the COSE key, in base64url. */

@@ -1,7 +1,7 @@
 /** When the merchant expects to ship variants that sell although too few are in stock. */
 
 import { z } from 'zod'
-import type { Setting } from '../settings/setting.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
 
 /** The longest wait for a backorder, in days. Google takes no date that is more than a year ahead. */
 export const backorderDaysMax = 360

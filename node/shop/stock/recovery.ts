@@ -1,4 +1,4 @@
-import type { Connection } from '../../core/sqlite/connection.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
 import { lowQuantityMax } from './stock.ts'
 
 const soldOut = 'SELECT variant FROM availability WHERE is_sold_out = 1'

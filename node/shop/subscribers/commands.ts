@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { formatInstant } from '../../core/log/outcome.ts'
-import { command, failed, succeeded } from '../../core/module.ts'
-import { describeBatch, named } from '../../util/audit.ts'
-import { hourMs } from '../../util/durations.ts'
-import { text } from '../../util/id-schemas.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import { command, failed, succeeded } from '#node/core/module.ts'
+import { describeBatch, named } from '#node/util/audit.ts'
+import { hourMs } from '#node/util/durations.ts'
+import { text } from '#node/util/id-schemas.ts'
 import {
   consentSchema,
   isOpen,

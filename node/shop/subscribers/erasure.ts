@@ -1,9 +1,9 @@
 /** How an erasure reaches the mailing list. */
 
 import { z } from 'zod'
-import { command, succeeded, type PersonalData } from '../../core/module.ts'
-import { named } from '../../util/audit.ts'
-import type { OrderId } from '../../util/ids.ts'
+import { command, succeeded, type PersonalData } from '#node/core/module.ts'
+import { named } from '#node/util/audit.ts'
+import type { OrderId } from '#node/util/ids.ts'
 import { subscriberIdSchema } from './subscriber.ts'
 import type { SubscriberRows } from './subscribers-table.ts'
 import { findQuery } from './subscribers.ts'

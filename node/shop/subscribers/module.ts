@@ -1,5 +1,5 @@
-import { defineModule } from '../../core/module.ts'
-import { accountsModule } from '../accounts/module.ts'
+import { defineModule } from '#node/core/module.ts'
+import { accountsModule } from '#node/shop/accounts/module.ts'
 import {
   confirmSubscription,
   expireRequests,

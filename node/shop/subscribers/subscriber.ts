@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { dayMs } from '../../util/durations.ts'
-import { orderIdSchema, text } from '../../util/id-schemas.ts'
+import { dayMs } from '#node/util/durations.ts'
+import { orderIdSchema, text } from '#node/util/id-schemas.ts'
 
 /** How long the link that confirms a request works. A limited e-mail waits as long. */
 export const requestLifetimeMs = 3 * dayMs

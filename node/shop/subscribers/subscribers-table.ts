@@ -1,7 +1,7 @@
 import type { z } from 'zod'
-import type { Connection } from '../../core/sqlite/connection.ts'
-import type { AccountRows } from '../accounts/accounts-table.ts'
-import type { AppendEvent } from '../events/events-table.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
+import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { Subscriber, SubscriberPage, subscriberQuerySchema } from './subscriber.ts'
 
 /** The events about a subscriber. Their subject is its id. */

@@ -1,6 +1,6 @@
 /** The settings that hold the brand and the theme. */
 
-import type { Setting } from '../settings/setting.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
 import { mapHandles } from './handles.ts'
 import { brandSchema, type Brand } from './schema/brand.ts'
 import { themeBody, type ThemeFields } from './schema/theme.ts'

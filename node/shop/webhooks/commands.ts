@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { command } from '../../core/log/commands.ts'
-import { succeeded } from '../../core/log/outcome.ts'
-import { createCheckpointSchema } from '../events/delivery/delivery.ts'
-import type { ProgressTable } from '../events/delivery/progress-table.ts'
+import { command } from '#node/core/log/commands.ts'
+import { succeeded } from '#node/core/log/outcome.ts'
+import { createCheckpointSchema } from '#node/shop/events/delivery/delivery.ts'
+import type { ProgressTable } from '#node/shop/events/delivery/progress-table.ts'
 import { droppedEventsMax, webhooksMax } from './webhook.ts'
 
 /** Replaces the delivery checkpoints of all webhooks at once, which also drops those of deleted webhooks. */

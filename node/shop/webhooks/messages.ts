@@ -1,13 +1,13 @@
 import { z } from 'zod'
-import { rpc } from '../../core/network/messages.ts'
-import { text } from '../../util/id-schemas.ts'
+import { rpc } from '#node/core/network/messages.ts'
 import {
   deliverySchema,
   readerStateSchema,
   recentDeliveriesMax,
   responseSchema,
-} from '../events/delivery/delivery.ts'
-import { defineSenderRpcs } from '../events/delivery/senders.ts'
+} from '#node/shop/events/delivery/delivery.ts'
+import { defineSenderRpcs } from '#node/shop/events/delivery/senders.ts'
+import { text } from '#node/util/id-schemas.ts'
 import { webhookNamePattern, webhooksMax } from './webhook.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { FeedEvent } from '../events/event.ts'
+import type { FeedEvent } from '#node/shop/events/event.ts'
 
 /** An HTTP POST to a server outside the cluster. */
 export type OutgoingPost = {

@@ -1,10 +1,10 @@
 /** How an erasure reaches the statements of withdrawals. */
 
 import { z } from 'zod'
-import { command, query, succeeded, type PersonalData } from '../../core/module.ts'
-import { named } from '../../util/audit.ts'
-import { orderIdSchema, text } from '../../util/id-schemas.ts'
-import type { OrderId } from '../../util/ids.ts'
+import { command, query, succeeded, type PersonalData } from '#node/core/module.ts'
+import { named } from '#node/util/audit.ts'
+import { orderIdSchema, text } from '#node/util/id-schemas.ts'
+import type { OrderId } from '#node/util/ids.ts'
 import { withdrawalsPerPageMax } from './withdrawal.ts'
 import type { WithdrawalRows } from './withdrawals-table.ts'
 

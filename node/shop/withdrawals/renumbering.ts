@@ -1,4 +1,4 @@
-import type { Connection } from '../../core/sqlite/connection.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
 
 /** Updates the order number of withdrawals, after `souk recover` has given their order a new number. */
 export function renumber(connection: Connection, from: string, to: string): void {

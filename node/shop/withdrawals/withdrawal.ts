@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { orderIdSchema, text } from '../../util/id-schemas.ts'
+import { orderIdSchema, text } from '#node/util/id-schemas.ts'
 
 /** The longest fields of a statement, in characters. */
 export const statementLengthsMax = { name: 200, email: 254, order: 200, items: 2_000 } as const

@@ -1,9 +1,9 @@
-import { formatInstant } from '../../core/log/outcome.ts'
-import type { Connection } from '../../core/sqlite/connection.ts'
-import { SoukError } from '../../util/errors.ts'
-import type { OrderId, UserId } from '../../util/ids.ts'
-import type { AppendEvent } from '../events/events-table.ts'
-import type { OrderRows } from '../orders/orders-table.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { SoukError } from '#node/util/errors.ts'
+import type { OrderId, UserId } from '#node/util/ids.ts'
 import type { Statement, Withdrawal, WithdrawalPage, WithdrawalQuery } from './withdrawal.ts'
 
 /** The events about a withdrawal. Their subject is its id. */

@@ -1,7 +1,7 @@
 /** The form of a judged set, and the measures of a search engine's quality on it. */
 
-import type { Product } from '../../../node/shop/catalog/product.ts'
-import { variantDefaults } from '../../../node/shop/catalog/variant.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { variantDefaults } from '#node/shop/catalog/variant.ts'
 
 /** What a search sees of a product. Each of `values`, `skus` and `barcodes` has one item per variant. */
 export type SampleProduct = {

@@ -1,7 +1,7 @@
 /** Souk's search as an `Engine`, as the storefront uses it. */
 
-import { loadLanguage, toLanguageCode } from '../../../node/shop/search/text/languages.ts'
-import type { ShopDatabase } from '../../fixtures/stores.ts'
+import { loadLanguage, toLanguageCode } from '#node/shop/search/text/languages.ts'
+import type { ShopDatabase } from '#test/fixtures/stores.ts'
 import { resultsMax, toPositions, toProduct, type Engine } from './judged-shop.ts'
 
 /** Returns an engine on the empty databases that `open` creates. */

@@ -3,8 +3,8 @@
  * is rejected everywhere within a second.
  */
 
-import type { Attempt, History } from '../history.ts'
-import type { Timeline } from '../timeline.ts'
+import type { Attempt, History } from '#test/chaos/history.ts'
+import type { Timeline } from '#test/chaos/timeline.ts'
 import { stalledMs } from './availability.ts'
 import type { Checker, Violation } from './violation.ts'
 

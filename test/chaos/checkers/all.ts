@@ -1,5 +1,5 @@
-import type { History } from '../history.ts'
-import { Timeline } from '../timeline.ts'
+import type { History } from '#test/chaos/history.ts'
+import { Timeline } from '#test/chaos/timeline.ts'
 import { access } from './access.ts'
 import { availability } from './availability.ts'
 import { carts } from './carts.ts'

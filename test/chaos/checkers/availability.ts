@@ -4,8 +4,8 @@
  * being connected. A slow node has 30 seconds to step back, and then counts as one that is down.
  */
 
-import { cartChangeKinds, type Attempt, type History, type Operation } from '../history.ts'
-import type { Timeline } from '../timeline.ts'
+import { cartChangeKinds, type Attempt, type History, type Operation } from '#test/chaos/history.ts'
+import type { Timeline } from '#test/chaos/timeline.ts'
 import type { Checker, Violation } from './violation.ts'
 
 const limits = {

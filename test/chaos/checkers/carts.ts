@@ -3,8 +3,7 @@
  * duplicated. Replays each client's operations against the simulator's `CartModel`.
  */
 
-import type { NodeName, OrderId, VariantId } from '../../../node/util/ids.ts'
-import { CartModel, type Entry, type Stamp } from '../../sim/clients/cart-model.ts'
+import type { NodeName, OrderId, VariantId } from '#node/util/ids.ts'
 import {
   cartChangeKinds,
   type CartSeen,
@@ -12,8 +11,9 @@ import {
   type NodeLine,
   type Operation,
   type OrderSeen,
-} from '../history.ts'
-import type { Timeline } from '../timeline.ts'
+} from '#test/chaos/history.ts'
+import type { Timeline } from '#test/chaos/timeline.ts'
+import { CartModel, type Entry, type Stamp } from '#test/sim/clients/cart-model.ts'
 import { finalOrders, getOrder, wasPlaced } from './orders.ts'
 import type { Checker, Violation } from './violation.ts'
 

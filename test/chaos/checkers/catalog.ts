@@ -3,7 +3,7 @@
  * and at-most-once writes. Each write sets a unique price, which identifies it in reads.
  */
 
-import type { Attempt, History, Operation, ProductSeen } from '../history.ts'
+import type { Attempt, History, Operation, ProductSeen } from '#test/chaos/history.ts'
 import type { Checker, Violation } from './violation.ts'
 
 const writeKinds = new Set(['product.put', 'product.patch'])

@@ -3,10 +3,10 @@
  */
 
 import { describe, expect, test } from 'vitest'
-import { seededRandom } from '../../sim/machines/random.ts'
-import { History, parseHistory, type Attempt, type CartSeen, type HistoryLine } from '../history.ts'
-import { findShortfalls } from '../shortfalls.ts'
-import { Timeline } from '../timeline.ts'
+import { History, parseHistory, type Attempt, type CartSeen, type HistoryLine } from '#test/chaos/history.ts'
+import { findShortfalls } from '#test/chaos/shortfalls.ts'
+import { Timeline } from '#test/chaos/timeline.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
 import { checkHistory } from './all.ts'
 import { lateOrders } from './availability.ts'
 import { carts } from './carts.ts'

@@ -1,7 +1,7 @@
 /** Helpers that corrupt a correct history, to test the checkers. */
 
-import type { SeededRandom } from '../../sim/machines/random.ts'
-import type { Attempt, HistoryLine } from '../history.ts'
+import type { Attempt, HistoryLine } from '#test/chaos/history.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 
 /** Corrupts a history in place. Returns false if it has no suitable line. */
 export type Corruption = (lines: HistoryLine[], random: SeededRandom) => boolean

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { History, type HistoryLine } from '../history.ts'
-import { summarize } from '../summary.ts'
+import { History, type HistoryLine } from '#test/chaos/history.ts'
+import { summarize } from '#test/chaos/summary.ts'
 import { PerfectShop } from './good-history.ts'
 
 /** Summarizes a correct run of a minute, with stalls whose times count from when its faults begin. */

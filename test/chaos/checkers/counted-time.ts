@@ -1,6 +1,6 @@
 /** The checks of latency excuse time spent waiting for a core. With too much of it, they show nothing. */
 
-import type { History } from '../history.ts'
+import type { History } from '#test/chaos/history.ts'
 
 /** A run that counts less than this share of its time is inconclusive on latency. */
 const countedShareMin = 4 / 5

@@ -2,7 +2,7 @@
  * Checks that the feed reader and the webhook receiver got exactly the shop's order events, in order (P11).
  */
 
-import type { ReceivedEvent, History } from '../history.ts'
+import type { ReceivedEvent, History } from '#test/chaos/history.ts'
 import { finalOrders } from './orders.ts'
 import type { Checker, Violation } from './violation.ts'
 

@@ -3,10 +3,9 @@
  * violation found in them is a false positive.
  */
 
-import { cartHash } from '../../../node/shop/carts/pricing.ts'
-import { computeOrderId } from '../../../node/shop/orders/placing/checkout.ts'
-import type { UserId } from '../../../node/util/ids.ts'
-import { seededRandom, type SeededRandom } from '../../sim/machines/random.ts'
+import { cartHash } from '#node/shop/carts/pricing.ts'
+import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
+import type { UserId } from '#node/util/ids.ts'
 import type {
   RecordedResponse,
   RecordedRequest,
@@ -17,7 +16,8 @@ import type {
   OrderSeen,
   ProductSeen,
   View,
-} from '../history.ts'
+} from '#test/chaos/history.ts'
+import { seededRandom, type SeededRandom } from '#test/sim/machines/random.ts'
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5']
 const skus = ['A', 'B', 'C']

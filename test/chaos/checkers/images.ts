@@ -1,4 +1,4 @@
-import type { History } from '../history.ts'
+import type { History } from '#test/chaos/history.ts'
 import type { Checker, Violation } from './violation.ts'
 
 function check(history: History): Violation[] {

@@ -3,7 +3,7 @@
  * (P22).
  */
 
-import type { MailRecord } from '../provider-records.ts'
+import type { MailRecord } from '#test/chaos/provider-records.ts'
 import type { Checker } from './violation.ts'
 
 /** Returns a sentence for each confirmation that is missing or wrong. */

@@ -3,7 +3,7 @@
  * liveness.
  */
 
-import type { Attempt } from '../history.ts'
+import type { Attempt } from '#test/chaos/history.ts'
 import {
   isFinal,
   isAttempt,

@@ -1,6 +1,6 @@
 /** Checks the nodes: one primary per term (P1), no unexpected exit (P9), and final agreement (P2, P7). */
 
-import type { History } from '../history.ts'
+import type { History } from '#test/chaos/history.ts'
 import type { Checker, Violation } from './violation.ts'
 
 function primaries({ views }: History): Violation[] {

@@ -1,6 +1,6 @@
 /** Corruptions of a history that each violate one guarantee about orders, stock or carts. */
 
-import type { Attempt } from '../history.ts'
+import type { Attempt } from '#test/chaos/history.ts'
 import {
   isFinal,
   isAttempt,

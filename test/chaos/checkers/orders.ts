@@ -4,9 +4,9 @@
  * saw.
  */
 
-import { computeOrderId } from '../../../node/shop/orders/placing/checkout.ts'
-import type { UserId } from '../../../node/util/ids.ts'
-import type { Attempt, History, Line, Operation, OrderSeen } from '../history.ts'
+import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
+import type { UserId } from '#node/util/ids.ts'
+import type { Attempt, History, Line, Operation, OrderSeen } from '#test/chaos/history.ts'
 import type { Checker, Violation } from './violation.ts'
 
 /** Returns whether the order was ever placed, whatever its current status. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Pace, slowdownMax } from '../workload/pace.ts'
+import { Pace, slowdownMax } from '#test/chaos/workload/pace.ts'
 
 /**
  * Returns the pace after 200 polls of nodes that wait for a core below a slowdown, and how often they did.

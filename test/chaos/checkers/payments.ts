@@ -3,8 +3,8 @@
  * refund is made once (P21).
  */
 
-import type { History } from '../history.ts'
-import type { LedgerEntry, PaymentRecord, ProviderTransfer } from '../provider-records.ts'
+import type { History } from '#test/chaos/history.ts'
+import type { LedgerEntry, PaymentRecord, ProviderTransfer } from '#test/chaos/provider-records.ts'
 import type { Checker, Violation } from './violation.ts'
 
 function sum(items: readonly { readonly amount: number }[]): number {

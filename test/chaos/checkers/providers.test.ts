@@ -1,9 +1,9 @@
 /** Tests the checkers of payments and e-mail: a correct record passes, and each kind of error is found. */
 
 import { expect, test } from 'vitest'
-import { History, type HistoryLine } from '../history.ts'
-import type { LedgerEntry, MailRecord, PaymentRecord } from '../provider-records.ts'
-import { findShortfalls } from '../shortfalls.ts'
+import { History, type HistoryLine } from '#test/chaos/history.ts'
+import type { LedgerEntry, MailRecord, PaymentRecord } from '#test/chaos/provider-records.ts'
+import { findShortfalls } from '#test/chaos/shortfalls.ts'
 import { checkHistory } from './all.ts'
 
 function entry(status: string, by: string, reference: string, amount: number): LedgerEntry {

@@ -1,7 +1,7 @@
 /** Follows the orders that shoppers saw confirmed: whether they still exist, and how steadily they came. */
 
-import type { Attempt, History } from '../history.ts'
-import type { Timeline } from '../timeline.ts'
+import type { Attempt, History } from '#test/chaos/history.ts'
+import type { Timeline } from '#test/chaos/timeline.ts'
 import { finalOrders, getOrder, wasPlaced } from './orders.ts'
 import type { Checker } from './violation.ts'
 

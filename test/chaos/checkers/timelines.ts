@@ -1,6 +1,6 @@
 /** Checks the second restore (P13) with the simulator's checker. */
 
-import { checkTimelines } from '../../sim/checkers/timelines.ts'
+import { checkTimelines } from '#test/sim/checkers/timelines.ts'
 import type { Checker } from './violation.ts'
 
 export const timelines: Checker = {

@@ -1,5 +1,5 @@
-import type { History } from '../history.ts'
-import type { Timeline } from '../timeline.ts'
+import type { History } from '#test/chaos/history.ts'
+import type { Timeline } from '#test/chaos/timeline.ts'
 
 export type Violation = {
   /**

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { findMissing, linux, program, type Requirement } from '../../harness/requirements.ts'
+import { findMissing, linux, program, type Requirement } from '#test/harness/requirements.ts'
 import { bridgeName, runPrefix } from './leftovers.ts'
 import { buildUndoLibrary, UnsyncedWrites } from './power.ts'
 

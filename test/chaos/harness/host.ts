@@ -18,11 +18,11 @@ import {
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { canConnect } from '../../../node/process/hosts/enrollment.ts'
-import { runtimeFlags } from '../../../node/process/runtime/runtime-flags.ts'
-import type { NodeCondition } from '../history.ts'
-import type { Recorder } from '../recorder.ts'
-import { sendRequest } from '../workload/http.ts'
+import { canConnect } from '#node/process/hosts/enrollment.ts'
+import { runtimeFlags } from '#node/process/runtime/runtime-flags.ts'
+import type { NodeCondition } from '#test/chaos/history.ts'
+import type { Recorder } from '#test/chaos/recorder.ts'
+import { sendRequest } from '#test/chaos/workload/http.ts'
 import {
   clockEnvironment,
   command,

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { needs } from '../../harness/requirements.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { explainUnavailable, probeAbilities, type AbilityName } from './abilities.ts'
 import { removeLeftovers } from './leftovers.ts'
 

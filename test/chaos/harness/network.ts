@@ -3,7 +3,7 @@
  * bridge. Namespaces allow dropping packets between nodes while clients still reach every node.
  */
 
-import { claimBasePort } from '../../fixtures/ports.ts'
+import { claimBasePort } from '#test/fixtures/ports.ts'
 import { command, commandWithInput } from './abilities.ts'
 import { bridgeName, removeOwnResources, runPrefix } from './leftovers.ts'
 

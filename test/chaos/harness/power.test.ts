@@ -5,9 +5,9 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { temporaryDirectory } from '../../fixtures/stores.ts'
-import { needs } from '../../harness/requirements.ts'
-import { runProgram } from '../../harness/run-program.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { runProgram } from '#test/harness/run-program.ts'
 import { explainUnavailable, probeAbilities, type AbilityName } from './abilities.ts'
 import { buildUndoLibrary, UnsyncedWrites } from './power.ts'
 

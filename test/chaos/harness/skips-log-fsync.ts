@@ -3,8 +3,8 @@
  * chaos run starts this program in place of the product if `SOUK_ENTRY` names it.
  */
 
-import { LogStore } from '../../../node/core/log/store.ts'
-import { staple } from '../workload/buyers.ts'
+import { LogStore } from '#node/core/log/store.ts'
+import { staple } from '#test/chaos/workload/buyers.ts'
 
 // Stop syncing at the first order of the buyers, which comes just before the blackout. A node that had never
 // synced would also forget who the voters are. The cluster would then often not form again, and the run could
@@ -21,4 +21,4 @@ LogStore.prototype.persist = function (write, ...rest) {
 for (const flag of ['--backup-to', '--backup-every'])
   if (process.argv.includes(flag)) process.argv.splice(process.argv.indexOf(flag), 2)
 
-await import('../../../cli/main.ts')
+await import('#cli/main.ts')

@@ -3,12 +3,12 @@
  * calendar.
  */
 
-import { clockToleranceMs } from '../../../node/core/log/calendar.ts'
-import { dayMs } from '../../../node/util/durations.ts'
-import { until, type ChaosCluster } from '../harness/cluster.ts'
-import type { Host } from '../harness/host.ts'
-import type { ScenarioRecord } from '../history.ts'
-import { sendRequest } from '../workload/http.ts'
+import { clockToleranceMs } from '#node/core/log/calendar.ts'
+import { dayMs } from '#node/util/durations.ts'
+import { until, type ChaosCluster } from '#test/chaos/harness/cluster.ts'
+import type { Host } from '#test/chaos/harness/host.ts'
+import type { ScenarioRecord } from '#test/chaos/history.ts'
+import { sendRequest } from '#test/chaos/workload/http.ts'
 import { ShopClient, downtimeDays, restartAfterDowntime, toDay } from './scenario.ts'
 
 /**

@@ -5,8 +5,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { AbilityName } from '../harness/abilities.ts'
-import { until } from '../harness/cluster.ts'
+import type { AbilityName } from '#test/chaos/harness/abilities.ts'
+import { until } from '#test/chaos/harness/cluster.ts'
 import { networkFaults } from './network-faults.ts'
 import { lightOperatorFaults, operatorFaults } from './operator-faults.ts'
 import { powerFaults } from './power-faults.ts'

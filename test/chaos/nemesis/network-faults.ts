@@ -1,10 +1,10 @@
 /** Network faults between nodes. Clients can always reach every node. */
 
-import type { ClusterView } from '../../../node/ops/monitoring/status.ts'
-import { until, type ChaosCluster } from '../harness/cluster.ts'
-import type { Host } from '../harness/host.ts'
-import type { Pair } from '../harness/network.ts'
-import { sendRequest } from '../workload/http.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
+import { until, type ChaosCluster } from '#test/chaos/harness/cluster.ts'
+import type { Host } from '#test/chaos/harness/host.ts'
+import type { Pair } from '#test/chaos/harness/network.ts'
+import { sendRequest } from '#test/chaos/workload/http.ts'
 import type { Fault, Scene } from './scene.ts'
 
 const cutMs = [

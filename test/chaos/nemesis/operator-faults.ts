@@ -1,8 +1,8 @@
 /** Operator actions under load: replacing disks and nodes, draining, and primary transfers. */
 
-import { until } from '../harness/cluster.ts'
-import type { Host } from '../harness/host.ts'
-import { sendRequest } from '../workload/http.ts'
+import { until } from '#test/chaos/harness/cluster.ts'
+import type { Host } from '#test/chaos/harness/host.ts'
+import { sendRequest } from '#test/chaos/workload/http.ts'
 import type { Fault, Scene } from './scene.ts'
 
 /** Generous: a drained node hands off its users within seconds. */

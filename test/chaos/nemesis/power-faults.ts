@@ -1,6 +1,6 @@
 /** Power cuts: a node is killed, and its files lose the writes that it had not synced. */
 
-import { wasPlaced } from '../checkers/orders.ts'
+import { wasPlaced } from '#test/chaos/checkers/orders.ts'
 import type { Fault, Scene } from './scene.ts'
 
 const buyersCount = 3

@@ -2,9 +2,9 @@
 
 import { globSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { command } from '../harness/abilities.ts'
-import type { Host } from '../harness/host.ts'
-import { sendRequest } from '../workload/http.ts'
+import { command } from '#test/chaos/harness/abilities.ts'
+import type { Host } from '#test/chaos/harness/host.ts'
+import { sendRequest } from '#test/chaos/workload/http.ts'
 import type { Fault, Scene } from './scene.ts'
 
 const downMs = [

@@ -3,11 +3,11 @@
  * release it.
  */
 
-import type { TestSmtpServer } from '../../fixtures/smtp-server.ts'
-import { readPlacedOrders } from '../final.ts'
-import { until, type ChaosCluster } from '../harness/cluster.ts'
-import type { Host } from '../harness/host.ts'
-import type { ScenarioRecord } from '../history.ts'
+import { readPlacedOrders } from '#test/chaos/final.ts'
+import { until, type ChaosCluster } from '#test/chaos/harness/cluster.ts'
+import type { Host } from '#test/chaos/harness/host.ts'
+import type { ScenarioRecord } from '#test/chaos/history.ts'
+import type { TestSmtpServer } from '#test/fixtures/smtp-server.ts'
 import { ShopClient, downtimeDays, restartAfterDowntime, toDay, type PlacedOrder } from './scenario.ts'
 
 /** What the shop was like when its backup was taken. */

@@ -4,11 +4,11 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { SeededRandom } from '../../sim/machines/random.ts'
-import type { AbilityName } from '../harness/abilities.ts'
-import type { ChaosCluster } from '../harness/cluster.ts'
-import type { Host } from '../harness/host.ts'
-import type { Buyers } from '../workload/buyers.ts'
+import type { AbilityName } from '#test/chaos/harness/abilities.ts'
+import type { ChaosCluster } from '#test/chaos/harness/cluster.ts'
+import type { Host } from '#test/chaos/harness/host.ts'
+import type { Buyers } from '#test/chaos/workload/buyers.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 
 /** A kind of fault. `perform` resolves once it has healed, with false if it was not possible. */
 export type Fault = {

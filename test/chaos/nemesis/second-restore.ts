@@ -7,18 +7,18 @@ import { execFile } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { TestSmtpServer } from '../../fixtures/smtp-server.ts'
+import { noteStuck, readPlacedOrders } from '#test/chaos/final.ts'
+import type { ChaosCluster } from '#test/chaos/harness/cluster.ts'
+import { findEntry, type Host } from '#test/chaos/harness/host.ts'
+import type { ScenarioRecord } from '#test/chaos/history.ts'
+import { sendRequest } from '#test/chaos/workload/http.ts'
+import { TestSmtpServer } from '#test/fixtures/smtp-server.ts'
 import {
   recordTimelines,
   type FeedEntry,
   type FeedResponse,
   type TimelineProbe,
-} from '../../sim/checkers/timelines.ts'
-import { noteStuck, readPlacedOrders } from '../final.ts'
-import type { ChaosCluster } from '../harness/cluster.ts'
-import { findEntry, type Host } from '../harness/host.ts'
-import type { ScenarioRecord } from '../history.ts'
-import { sendRequest } from '../workload/http.ts'
+} from '#test/sim/checkers/timelines.ts'
 import { correctClocks, performDowntime } from './downtime.ts'
 import { performReview } from './review.ts'
 import { ShopClient } from './scenario.ts'

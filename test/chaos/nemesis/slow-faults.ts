@@ -1,11 +1,11 @@
 /** Faults of a host that stays alive, but does its work slowly (P31). Each takes most of a minute. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { throttleFsyncs } from '../harness/abilities.ts'
-import { until } from '../harness/cluster.ts'
-import type { Host } from '../harness/host.ts'
-import type { CutMode, Pair } from '../harness/network.ts'
-import { sendRequest } from '../workload/http.ts'
+import { throttleFsyncs } from '#test/chaos/harness/abilities.ts'
+import { until } from '#test/chaos/harness/cluster.ts'
+import type { Host } from '#test/chaos/harness/host.ts'
+import type { CutMode, Pair } from '#test/chaos/harness/network.ts'
+import { sendRequest } from '#test/chaos/workload/http.ts'
 import type { Fault, Scene } from './scene.ts'
 
 /** After this time, the targets for latency apply even if the host has not stepped back. */

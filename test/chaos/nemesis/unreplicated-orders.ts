@@ -5,11 +5,11 @@
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { wasPlaced } from '../checkers/orders.ts'
-import { until } from '../harness/cluster.ts'
-import type { Host } from '../harness/host.ts'
-import type { OrderSeen } from '../history.ts'
-import type { ChaosShopper } from '../workload/shopper.ts'
+import { wasPlaced } from '#test/chaos/checkers/orders.ts'
+import { until } from '#test/chaos/harness/cluster.ts'
+import type { Host } from '#test/chaos/harness/host.ts'
+import type { OrderSeen } from '#test/chaos/history.ts'
+import type { ChaosShopper } from '#test/chaos/workload/shopper.ts'
 import type { Fault, Scene } from './scene.ts'
 
 const kind = 'kill before replication'

@@ -3,8 +3,8 @@
  * ships orders.
  */
 
-import type { SeededRandom } from '../../sim/machines/random.ts'
-import type { RecordedRequest, Kind } from '../history.ts'
+import type { RecordedRequest, Kind } from '#test/chaos/history.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 import type { ChaosCatalog } from './catalog.ts'
 import type { Client, OperationResult } from './client.ts'
 import type { Request } from './http.ts'

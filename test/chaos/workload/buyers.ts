@@ -4,8 +4,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { auditor } from '../checkers/sales.ts'
-import type { ChaosCluster } from '../harness/cluster.ts'
+import { auditor } from '#test/chaos/checkers/sales.ts'
+import type { ChaosCluster } from '#test/chaos/harness/cluster.ts'
 import type { Client } from './client.ts'
 import type { ChaosShopper } from './shopper.ts'
 

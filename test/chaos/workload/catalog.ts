@@ -1,6 +1,6 @@
 /** The catalog of a chaos run: single-variant products whose prices identify the write that set them. */
 
-import type { SeededRandom } from '../../sim/machines/random.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 import type { Client } from './client.ts'
 
 const readTimeoutMs = 4_000

@@ -4,11 +4,17 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { SeededRandom } from '../../sim/machines/random.ts'
-import type { ChaosCluster } from '../harness/cluster.ts'
-import type { Host } from '../harness/host.ts'
-import { combineOutcomes, type RecordedRequest, type Attempt, type Kind, type Outcome } from '../history.ts'
-import type { Recorder } from '../recorder.ts'
+import type { ChaosCluster } from '#test/chaos/harness/cluster.ts'
+import type { Host } from '#test/chaos/harness/host.ts'
+import {
+  combineOutcomes,
+  type RecordedRequest,
+  type Attempt,
+  type Kind,
+  type Outcome,
+} from '#test/chaos/history.ts'
+import type { Recorder } from '#test/chaos/recorder.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 import { sendRequest, timeoutDefaultMs, type HttpResponse, type Request } from './http.ts'
 import type { Pace } from './pace.ts'
 import { toRecordedResponse, type BodyKind } from './responses.ts'

@@ -1,7 +1,7 @@
-import type { PayPalAccount } from '../../fixtures/paypal/account.ts'
-import type { StripeAccount } from '../../fixtures/stripe/account.ts'
-import type { SeededRandom } from '../../sim/machines/random.ts'
-import type { ProviderTransfer } from '../provider-records.ts'
+import type { ProviderTransfer } from '#test/chaos/provider-records.ts'
+import type { PayPalAccount } from '#test/fixtures/paypal/account.ts'
+import type { StripeAccount } from '#test/fixtures/stripe/account.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 
 type Step = () => void
 

@@ -1,9 +1,9 @@
 /** Uploads images through any node. No product refers to them, so only image replication preserves them. */
 
 import sharp from 'sharp'
-import type { UploadedImage } from '../../../http/shop/images/uploads.ts'
-import type { SeededRandom } from '../../sim/machines/random.ts'
-import type { ChaosCluster } from '../harness/cluster.ts'
+import type { UploadedImage } from '#http/shop/images/uploads.ts'
+import type { ChaosCluster } from '#test/chaos/harness/cluster.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 import { sendRequest } from './http.ts'
 import type { Pace } from './pace.ts'
 

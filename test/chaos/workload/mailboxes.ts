@@ -4,11 +4,11 @@
  */
 
 import { crc32 } from 'node:zlib'
-import { TestSmtpServer } from '../../fixtures/smtp-server.ts'
-import { compareWithMailbox } from '../checkers/mail.ts'
-import { noteStuck, readPlacedOrders } from '../final.ts'
-import { until, type ChaosCluster } from '../harness/cluster.ts'
-import type { MailRecord } from '../provider-records.ts'
+import { compareWithMailbox } from '#test/chaos/checkers/mail.ts'
+import { noteStuck, readPlacedOrders } from '#test/chaos/final.ts'
+import { until, type ChaosCluster } from '#test/chaos/harness/cluster.ts'
+import type { MailRecord } from '#test/chaos/provider-records.ts'
+import { TestSmtpServer } from '#test/fixtures/smtp-server.ts'
 
 const failsEvery = 3
 const confirmationSubject = /^Subject: Order (\S+) confirmed\r$/m

@@ -1,8 +1,8 @@
 /** A client that pays the newest orders through Stripe and PayPal, and refunds parts of them as staff. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../harness/cluster.ts'
-import type { Kind, RecordedRequest } from '../history.ts'
+import { until } from '#test/chaos/harness/cluster.ts'
+import type { Kind, RecordedRequest } from '#test/chaos/history.ts'
 import type { OperationResult } from './client.ts'
 import type { Request } from './http.ts'
 import { chaosGateways, type ChaosProviders } from './providers.ts'

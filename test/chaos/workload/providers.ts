@@ -4,14 +4,14 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { toCents } from '../../fixtures/gateways.ts'
-import { PayPalServer } from '../../fixtures/paypal/server.ts'
-import { StripeServer } from '../../fixtures/stripe/server.ts'
-import type { SeededRandom } from '../../sim/machines/random.ts'
-import { compareWithProviders } from '../checkers/payments.ts'
-import { noteStuck, readPlacedOrders } from '../final.ts'
-import { until, type ChaosCluster } from '../harness/cluster.ts'
-import type { PaymentRecord, ProviderRefund, ProviderTransfer } from '../provider-records.ts'
+import { compareWithProviders } from '#test/chaos/checkers/payments.ts'
+import { noteStuck, readPlacedOrders } from '#test/chaos/final.ts'
+import { until, type ChaosCluster } from '#test/chaos/harness/cluster.ts'
+import type { PaymentRecord, ProviderRefund, ProviderTransfer } from '#test/chaos/provider-records.ts'
+import { toCents } from '#test/fixtures/gateways.ts'
+import { PayPalServer } from '#test/fixtures/paypal/server.ts'
+import { StripeServer } from '#test/fixtures/stripe/server.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 import { ChaosDisputes } from './disputes.ts'
 
 const delayMinMs = 300

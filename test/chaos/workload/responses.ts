@@ -1,6 +1,6 @@
 /** Extracts the fields that the checkers need from HTTP responses. */
 
-import type { RecordedResponse, CartSeen, Line, OrderSeen, ProductSeen } from '../history.ts'
+import type { RecordedResponse, CartSeen, Line, OrderSeen, ProductSeen } from '#test/chaos/history.ts'
 import type { HttpResponse } from './http.ts'
 
 type Money = { amount: number }

@@ -4,11 +4,11 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { countries } from '../../sim/clients/checkout-settings.ts'
-import type { SeededRandom } from '../../sim/machines/random.ts'
-import { until } from '../harness/cluster.ts'
-import type { Host } from '../harness/host.ts'
-import type { RecordedRequest, CartSeen, Kind, OrderSeen } from '../history.ts'
+import { until } from '#test/chaos/harness/cluster.ts'
+import type { Host } from '#test/chaos/harness/host.ts'
+import type { RecordedRequest, CartSeen, Kind, OrderSeen } from '#test/chaos/history.ts'
+import { countries } from '#test/sim/clients/checkout-settings.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 import type { ChaosCatalog } from './catalog.ts'
 import type { Client, OperationSpec, OperationResult } from './client.ts'
 import type { Request } from './http.ts'

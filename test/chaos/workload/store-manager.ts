@@ -1,9 +1,9 @@
 /** An admin client that changes shipping and tax, and keeps some variants scarce. */
 
-import { drawCheckoutSettings } from '../../sim/clients/checkout-settings.ts'
-import type { SeededRandom } from '../../sim/machines/random.ts'
-import type { ChaosCluster } from '../harness/cluster.ts'
-import type { Outcome } from '../history.ts'
+import type { ChaosCluster } from '#test/chaos/harness/cluster.ts'
+import type { Outcome } from '#test/chaos/history.ts'
+import { drawCheckoutSettings } from '#test/sim/clients/checkout-settings.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 import type { Client } from './client.ts'
 import type { Request } from './http.ts'
 import { toMoney } from './responses.ts'

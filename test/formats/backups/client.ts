@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import { connectPayPal } from '../../fixtures/paypal/connection.ts'
-import { adminToken, fetchFrom, type Json, type TestRequest } from '../../fixtures/shop.ts'
-import { StripeConnection } from '../../fixtures/stripe/connection.ts'
-import { photo } from '../../sim/machines/image-hosts.ts'
+import { connectPayPal } from '#test/fixtures/paypal/connection.ts'
+import { adminToken, fetchFrom, type Json, type TestRequest } from '#test/fixtures/shop.ts'
+import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
+import { photo } from '#test/sim/machines/image-hosts.ts'
 import { openShopAt, type ApiRequest } from './exchanges.ts'
 
 /** A running shop. */

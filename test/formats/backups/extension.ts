@@ -1,6 +1,6 @@
 /** The extensions of the recorded shop. Every later release must load them as they are, with their data. */
 
-import type { Extension, Fields, Souk, Values } from '../../../node/extension.ts'
+import type { Extension, Fields, Souk, Values } from '#node/extension.ts'
 
 const fields = {
   handle: { type: 'handle', label: 'Handle' },

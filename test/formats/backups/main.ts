@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
-import { installRelease, releases } from '../releases.ts'
+import { installRelease, releases } from '#test/formats/releases.ts'
 
 const release = releases.find(({ version }) => version === (process.argv[2] ?? version))
 assert(release !== undefined, 'CHANGELOG.md names no such release')

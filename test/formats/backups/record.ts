@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import Database from 'better-sqlite3'
-import { application } from '../../../node/lifecycle/modules.ts'
-import { extractShopDatabase } from '../../fixtures/backups.ts'
-import type { Json } from '../../fixtures/shop.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { extractShopDatabase } from '#test/fixtures/backups.ts'
+import type { Json } from '#test/fixtures/shop.ts'
 import {
   exchange,
   openShopAt,

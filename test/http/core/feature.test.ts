@@ -1,16 +1,16 @@
 /** What a feature or a route forgets fails to compile, or stops the node at its start. */
 
 import { expect, test, vi } from 'vitest'
-import { type Feature, combineFeatures } from '../../../http/core/feature.ts'
-import { adminPage, type AdminVisit } from '../../../http/core/routes/admin-page.ts'
-import { anybody, shopper, tagged } from '../../../http/core/routes/endpoint.ts'
-import { visitors } from '../../../http/core/routes/page.ts'
-import { costs } from '../../../http/core/server/rate-limits/costs.ts'
-import { defineSlot } from '../../../http/core/slots.ts'
-import { appendTo, definedAssets } from '../../../http/core/ui/assets/sources.ts'
-import { defineAdminSlot } from '../../../http/core/ui/html-slots.ts'
-import { features } from '../../../node/lifecycle/features.ts'
-import { fetchFrom, startShop } from '../../fixtures/shop.ts'
+import { type Feature, combineFeatures } from '#http/core/feature.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { anybody, shopper, tagged } from '#http/core/routes/endpoint.ts'
+import { visitors } from '#http/core/routes/page.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { defineSlot } from '#http/core/slots.ts'
+import { appendTo, definedAssets } from '#http/core/ui/assets/sources.ts'
+import { defineAdminSlot } from '#http/core/ui/html-slots.ts'
+import { features } from '#node/lifecycle/features.ts'
+import { fetchFrom, startShop } from '#test/fixtures/shop.ts'
 
 const empty = (): Response => new Response()
 const page = adminPage('settings:read').get('/admin/example', empty)

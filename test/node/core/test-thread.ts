@@ -1,8 +1,8 @@
 /** A thread that responds with its id, or fails as the request says. */
 
 import { threadId } from 'node:worker_threads'
-import { serve } from '../../../node/core/thread.ts'
-import { SoukError, StorageError } from '../../../node/util/errors.ts'
+import { serve } from '#node/core/thread.ts'
+import { SoukError, StorageError } from '#node/util/errors.ts'
 
 const handlers = {
   id: () => threadId,

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { expect, onTestFinished, test } from 'vitest'
-import { Thread } from '../../../node/core/thread.ts'
-import { SoukError, StorageError } from '../../../node/util/errors.ts'
+import { Thread } from '#node/core/thread.ts'
+import { SoukError, StorageError } from '#node/util/errors.ts'
 import type { TestRequest } from './test-thread.ts'
 
 function createThread(): Thread<TestRequest, number> {
@@ -40,7 +40,7 @@ test('the process exits with its code while a thread is in native code', async (
   // The thread says that it has begun, and then blocks on the standard input, which stays open.
   const work = `import { spawnSync } from 'node:child_process'
     spawnSync('sh', ['-c', 'echo; read line'], { stdio: 'inherit' })`
-  const url = import.meta.resolve('../../../node/core/thread.ts')
+  const url = import.meta.resolve('#node/core/thread.ts')
   const program = `import { Thread, exitProcess } from '${url}'
     process.on('SIGTERM', () => exitProcess(3))
     new Thread(new URL("data:text/javascript,${encodeURIComponent(work)}")).call(null)`

@@ -2,10 +2,10 @@
 
 import { hash } from 'node:crypto'
 import { expect, test, vi } from 'vitest'
-import { encodeEntry } from '../../../node/core/state/entry.ts'
-import { descriptionLengthMax } from '../../../node/shop/catalog/product.ts'
-import { ordersPerCommandMax } from '../../../node/shop/erasure/erasure.ts'
-import { metadataKeysMax, metadataValueLengthMax } from '../../../node/util/metadata.ts'
+import { encodeEntry } from '#node/core/state/entry.ts'
+import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
+import { ordersPerCommandMax } from '#node/shop/erasure/erasure.ts'
+import { metadataKeysMax, metadataValueLengthMax } from '#node/util/metadata.ts'
 import {
   createStateMachine,
   orderId,
@@ -15,7 +15,7 @@ import {
   variant,
   type CommandBody,
   type TestStateMachine,
-} from '../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 /** Returns a text whose characters are spread evenly over `count` code points from `first`. */
 function noise(seed: string, length: number, first = 35, count = 92): string {

@@ -2,12 +2,12 @@
 
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
-import { canonicalIntent, parseIntent } from '../../../crdt/intents.ts'
-import { declareMember } from '../../../node/core/cluster/commands.ts'
-import { describeSelf } from '../../../node/core/cluster/member.ts'
-import type { DiscountFields } from '../../../node/shop/discounts/discount.ts'
-import { initialCheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
-import { startCluster, stockedCluster } from '../../fixtures/simulated-cluster.ts'
+import { canonicalIntent, parseIntent } from '#crdt/intents.ts'
+import { declareMember } from '#node/core/cluster/commands.ts'
+import { describeSelf } from '#node/core/cluster/member.ts'
+import type { DiscountFields } from '#node/shop/discounts/discount.ts'
+import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { startCluster, stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import {
   createStateMachine,
   handle,
@@ -18,8 +18,8 @@ import {
   replace,
   user,
   variant,
-} from '../../fixtures/stores.ts'
-import { sell } from '../ops/backup/bucket-shop.ts'
+} from '#test/fixtures/stores.ts'
+import { sell } from '#test/node/ops/backup/bucket-shop.ts'
 
 function openShop() {
   const voter = createStateMachine()

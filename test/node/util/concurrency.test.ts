@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { mapConcurrently } from '../../../node/util/concurrency.ts'
+import { mapConcurrently } from '#node/util/concurrency.ts'
 
 /** Maps two items at a time. An item is the number of event loop iterations that it takes, and 0 fails. */
 async function map(items: readonly number[]) {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { findTypeMismatch } from '../../../node/util/image-types.ts'
-import { formatMessage } from '../../../node/util/message.ts'
+import { findTypeMismatch } from '#node/util/image-types.ts'
+import { formatMessage } from '#node/util/message.ts'
 
 const starts = {
   jpeg: '\xff\xd8\xff\xe0',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { KeyedMutex } from '../../../node/util/keyed-mutex.ts'
+import { KeyedMutex } from '#node/util/keyed-mutex.ts'
 
 test('grants a key in FIFO order, also after an error, and does not block other keys', async () => {
   const mutex = new KeyedMutex<string>()

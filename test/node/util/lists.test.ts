@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ascending, descending, indexBy } from '../../../node/util/lists.ts'
+import { ascending, descending, indexBy } from '#node/util/lists.ts'
 
 const first = { key: 'b', position: 1 }
 const second = { key: 'B', position: 2 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { LruMap } from '../../../node/util/lru.ts'
+import { LruMap } from '#node/util/lru.ts'
 
 const keys = fc.array(fc.nat(30), { maxLength: 200 })
 

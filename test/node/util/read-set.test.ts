@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ReadSet, trackReads } from '../../../node/util/read-set.ts'
+import { ReadSet, trackReads } from '#node/util/read-set.ts'
 
 function createTable() {
   const table = { version: 0 as number | null, rows: new Map<string, number>(), readCount: 0 }

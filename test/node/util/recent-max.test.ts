@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { RecentMax } from '../../../node/util/recent-max.ts'
+import { RecentMax } from '#node/util/recent-max.ts'
 
 test('the maximum lasts while it is observed, and for one or two windows afterward', () => {
   let nowMs = 5

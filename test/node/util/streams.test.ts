@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { expect, test } from 'vitest'
-import { readAtMost, readPrefix } from '../../../node/util/streams.ts'
+import { readAtMost, readPrefix } from '#node/util/streams.ts'
 
 const chunks = [Buffer.from('ab'), Buffer.from('cd'), Buffer.from('e')]
 

@@ -1,8 +1,8 @@
 import { setImmediate as nextTick } from 'node:timers/promises'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Clock } from '../../../node/util/clock.ts'
-import { TimeSlice, Watermark, alignedDelayMs } from '../../../node/util/timing.ts'
+import type { Clock } from '#node/util/clock.ts'
+import { TimeSlice, Watermark, alignedDelayMs } from '#node/util/timing.ts'
 
 const wall = fc.integer({ min: 0, max: 10 ** 13 })
 const clockAt = (wallMs: number): Clock => ({ wallMs: () => wallMs }) as Clock

@@ -7,11 +7,11 @@
  */
 
 import { expect, test } from 'vitest'
-import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
-import { WebClient } from '../../fixtures/web-client.ts'
-import { findMissing } from '../../harness/requirements.ts'
-import { BusyShopper, shopWhile } from '../busy-shopper.ts'
-import { allAlive, addSampleProducts, fetchStatus, fetchStatuses } from '../cluster-state.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { WebClient } from '#test/fixtures/web-client.ts'
+import { findMissing } from '#test/harness/requirements.ts'
+import { BusyShopper, shopWhile } from '#test/processes/busy-shopper.ts'
+import { allAlive, addSampleProducts, fetchStatus, fetchStatuses } from '#test/processes/cluster-state.ts'
 import { startRandomBalancer } from './random-balancer.ts'
 import { shippedBalancers, type Balancer } from './shipped-balancers.ts'
 

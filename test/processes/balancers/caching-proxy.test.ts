@@ -1,12 +1,12 @@
 /** Shoppers behind an nginx that caches, as a CDN does. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { setStock } from '../../fixtures/checkout.ts'
-import { listenLocally } from '../../fixtures/listen.ts'
-import { claimBasePort, type BasePort } from '../../fixtures/ports.ts'
-import { asAdmin, fetchFrom, lamp, openShop, stock, type TestShop } from '../../fixtures/shop.ts'
-import { WebClient } from '../../fixtures/web-client.ts'
-import { needs } from '../../harness/requirements.ts'
+import { setStock } from '#test/fixtures/checkout.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
+import { claimBasePort, type BasePort } from '#test/fixtures/ports.ts'
+import { asAdmin, fetchFrom, lamp, openShop, stock, type TestShop } from '#test/fixtures/shop.ts'
+import { WebClient } from '#test/fixtures/web-client.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { nginx, type Balancer } from './shipped-balancers.ts'
 
 const sharedPaths = ['/', '/products', '/products?q=lamp', '/products/lamp', '/collections']

@@ -14,7 +14,7 @@ import {
 } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
-import { seededRandom } from '../../sim/machines/random.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
 import type { Balancer } from './shipped-balancers.ts'
 
 /** No response arrived. If `wasSent`, the node may have processed the request. */

@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { Agent, request, type IncomingMessage } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
-import { idleAfterMs } from '../../../http/core/server/graceful-shutdown.ts'
-import { until, withCluster } from '../../fixtures/real-cluster.ts'
-import { linux, needs } from '../../harness/requirements.ts'
+import { idleAfterMs } from '#http/core/server/graceful-shutdown.ts'
+import { until, withCluster } from '#test/fixtures/real-cluster.ts'
+import { linux, needs } from '#test/harness/requirements.ts'
 
 type RequestRecord = {
   readonly atMs: number

@@ -2,10 +2,10 @@
 
 import { once } from 'node:events'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { imageUploadSizeBytesMax } from '../../../http/shop/images/uploads.ts'
-import { claimBasePort, type BasePort } from '../../fixtures/ports.ts'
-import { WebClient, shopHost, type WebRequest } from '../../fixtures/web-client.ts'
-import { needs } from '../../harness/requirements.ts'
+import { imageUploadSizeBytesMax } from '#http/shop/images/uploads.ts'
+import { claimBasePort, type BasePort } from '#test/fixtures/ports.ts'
+import { WebClient, shopHost, type WebRequest } from '#test/fixtures/web-client.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { ScriptedNodes, type Step } from './scripted-nodes.ts'
 import { shippedBalancers, type Balancer } from './shipped-balancers.ts'
 

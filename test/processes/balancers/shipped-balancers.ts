@@ -10,11 +10,11 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { makeCertificate } from '../../fixtures/certificate.ts'
-import { until } from '../../fixtures/real-cluster.ts'
-import { shopHost, type WebAddress } from '../../fixtures/web-client.ts'
-import { program, type Requirement } from '../../harness/requirements.ts'
-import { root } from '../../repository/sources.ts'
+import { makeCertificate } from '#test/fixtures/certificate.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { shopHost, type WebAddress } from '#test/fixtures/web-client.ts'
+import { program, type Requirement } from '#test/harness/requirements.ts'
+import { root } from '#test/repository/sources.ts'
 
 export type Balancer = {
   readonly address: WebAddress

@@ -5,9 +5,9 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { canConnect } from '../../../node/process/hosts/enrollment.ts'
-import { startServer } from '../../fixtures/local-server.ts'
-import { until } from '../../fixtures/real-cluster.ts'
+import { canConnect } from '#node/process/hosts/enrollment.ts'
+import { startServer } from '#test/fixtures/local-server.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 import { createHosts, requirements } from './hosts.ts'
 
 test('init names all problems at once, and changes nothing', requirements, async () => {

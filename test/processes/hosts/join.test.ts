@@ -3,8 +3,8 @@
 import { existsSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import { fetchClusterStatus } from '../../../cli/client.ts'
-import { until } from '../../fixtures/real-cluster.ts'
+import { fetchClusterStatus } from '#cli/client.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 import { createHosts, requirements } from './hosts.ts'
 
 test('a shop grows to three hosts, and each command can be repeated', requirements, async () => {

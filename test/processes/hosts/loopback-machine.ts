@@ -4,11 +4,11 @@ import { mkdirSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
-import { Host } from '../../../cli/host/host.ts'
-import type { Machine } from '../../../cli/host/machine.ts'
-import { receiveChange } from '../../../cli/host/receive.ts'
-import type { Variables } from '../../../node/process/flags/command-line.ts'
-import { soukCommand } from '../../fixtures/bundle.ts'
+import { Host } from '#cli/host/host.ts'
+import type { Machine } from '#cli/host/machine.ts'
+import { receiveChange } from '#cli/host/receive.ts'
+import type { Variables } from '#node/process/flags/command-line.ts'
+import { soukCommand } from '#test/fixtures/bundle.ts'
 
 /**
  * A host with one loopback address, whose node is a child process. `npm run test:production` uses real

@@ -2,10 +2,10 @@
 
 import { type RequestOptions } from 'node:https'
 import { onTestFinished } from 'vitest'
-import { pebbleRequirements, startPebble, type PebbleOptions } from '../../fixtures/pebble.ts'
-import { until } from '../../fixtures/real-cluster.ts'
-import { isListening, requestTls } from '../../fixtures/tls-client.ts'
-import { linux, needs } from '../../harness/requirements.ts'
+import { pebbleRequirements, startPebble, type PebbleOptions } from '#test/fixtures/pebble.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { isListening, requestTls } from '#test/fixtures/tls-client.ts'
+import { linux, needs } from '#test/harness/requirements.ts'
 import { createSite, type SiteHost } from './site.ts'
 
 /** What a test with such a site needs. */

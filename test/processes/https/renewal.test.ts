@@ -4,9 +4,9 @@
 
 import { Agent } from 'node:https'
 import { expect, onTestFinished, test } from 'vitest'
-import { pebbleRequirements, recentPebble } from '../../fixtures/pebble.ts'
-import { until } from '../../fixtures/real-cluster.ts'
-import { linux, needs } from '../../harness/requirements.ts'
+import { pebbleRequirements, recentPebble } from '#test/fixtures/pebble.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { linux, needs } from '#test/harness/requirements.ts'
 import { createAcmeSite, withPebble } from './acme-site.ts'
 import { type SiteHost } from './site.ts'
 

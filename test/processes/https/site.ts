@@ -7,10 +7,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFailed, onTestFinished } from 'vitest'
-import { fetchClusterStatus } from '../../../cli/client.ts'
-import { soukCommand } from '../../fixtures/bundle.ts'
-import { claimBasePort } from '../../fixtures/ports.ts'
-import { runProgram } from '../../harness/run-program.ts'
+import { fetchClusterStatus } from '#cli/client.ts'
+import { soukCommand } from '#test/fixtures/bundle.ts'
+import { claimBasePort } from '#test/fixtures/ports.ts'
+import { runProgram } from '#test/harness/run-program.ts'
 
 /** Returns a line of a cluster secret file. */
 export function createSecret(id: string): string {

@@ -3,9 +3,9 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { withCluster } from '../../fixtures/real-cluster.ts'
-import { needs, program } from '../../harness/requirements.ts'
-import { root } from '../../repository/sources.ts'
+import { withCluster } from '#test/fixtures/real-cluster.ts'
+import { needs, program } from '#test/harness/requirements.ts'
+import { root } from '#test/repository/sources.ts'
 import { extractExamples, paste, problemsIn } from './examples.ts'
 
 const folder = 'docs/extending/api'

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { withCluster } from '../../fixtures/real-cluster.ts'
+import { withCluster } from '#test/fixtures/real-cluster.ts'
 
 /** A node loads more than a thousand modules. The launcher caches far fewer of its own. */
 const modulesMin = 1_000

@@ -5,8 +5,8 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import type { TestCluster } from '../../fixtures/real-cluster.ts'
-import { root } from '../../repository/sources.ts'
+import type { TestCluster } from '#test/fixtures/real-cluster.ts'
+import { root } from '#test/repository/sources.ts'
 
 /** Returns the shell examples of a document. */
 export function extractExamples(document: string): string {

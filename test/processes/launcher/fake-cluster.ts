@@ -2,8 +2,8 @@
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type ClusterInfo, type TestCluster } from '../../fixtures/real-cluster.ts'
-import { root } from '../../repository/sources.ts'
+import { type ClusterInfo, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { root } from '#test/repository/sources.ts'
 
 /** The entry point of the stub node. */
 export const entry = join(root, 'test/processes/launcher/fake-node.ts')

@@ -7,7 +7,7 @@ import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync, writeFil
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { targetVoterCount } from '../../../node/core/cluster/voters.ts'
+import { targetVoterCount } from '#node/core/cluster/voters.ts'
 
 const string = { type: 'string' } as const
 const boolean = { type: 'boolean', default: false } as const

@@ -7,9 +7,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { soukCommand } from '../../fixtures/bundle.ts'
-import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
-import { root } from '../../repository/sources.ts'
+import { soukCommand } from '#test/fixtures/bundle.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { root } from '#test/repository/sources.ts'
 
 /** Returns the `souk` lines in a page's shell examples, with hosts a, b and c mapped to n1, n2 and n3. */
 function extractCommands(page: string): string[] {

@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process'
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { withCluster, type ClusterInfo } from '../../fixtures/real-cluster.ts'
+import { withCluster, type ClusterInfo } from '#test/fixtures/real-cluster.ts'
 import { database, entry, states } from './fake-cluster.ts'
 
 describe('one node', () => {

@@ -5,8 +5,8 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { until } from '../../fixtures/real-cluster.ts'
-import { root } from '../../repository/sources.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { root } from '#test/repository/sources.ts'
 
 /** A script that starts a cluster as a benchmark does, prints its location, and waits. */
 const program = `

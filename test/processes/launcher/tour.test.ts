@@ -2,8 +2,8 @@
 // @module-tag sources
 
 import { expect, test } from 'vitest'
-import { withCluster } from '../../fixtures/real-cluster.ts'
-import { needs, program } from '../../harness/requirements.ts'
+import { withCluster } from '#test/fixtures/real-cluster.ts'
+import { needs, program } from '#test/harness/requirements.ts'
 import { extractExamples, paste, problemsIn } from './examples.ts'
 
 test('the tour works as written', needs(program('curl')), async () => {

@@ -2,11 +2,11 @@
 
 import sharp from 'sharp'
 import { expect } from 'vitest'
-import type { ClusterView } from '../../../node/ops/monitoring/status.ts'
-import { until, type TestCluster } from '../../fixtures/real-cluster.ts'
-import { ApiClient } from '../api-client.ts'
-import { fetchStatus } from '../cluster-state.ts'
-import { ApiShopper } from '../shopper.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
+import { until, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { ApiClient } from '#test/processes/api-client.ts'
+import { fetchStatus } from '#test/processes/cluster-state.ts'
+import { ApiShopper } from '#test/processes/shopper.ts'
 
 /** Returns the state of the backup, as n1 reports it. */
 export async function readBackup(cluster: TestCluster): Promise<NonNullable<ClusterView['backup']>> {

@@ -6,10 +6,10 @@ import { closeSync, openSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
-import { until, withCluster } from '../../fixtures/real-cluster.ts'
-import { ApiClient } from '../api-client.ts'
-import { fetchOrders, waitForConvergence, fetchStatus } from '../cluster-state.ts'
-import { ApiShopper } from '../shopper.ts'
+import { until, withCluster } from '#test/fixtures/real-cluster.ts'
+import { ApiClient } from '#test/processes/api-client.ts'
+import { fetchOrders, waitForConvergence, fetchStatus } from '#test/processes/cluster-state.ts'
+import { ApiShopper } from '#test/processes/shopper.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const pageSizeBytes = 4_096

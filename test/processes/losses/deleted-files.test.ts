@@ -3,11 +3,11 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { storeNames } from '../../../node/core/state/storage.ts'
-import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
-import { ApiClient, outcome } from '../api-client.ts'
-import { fetchOrders, waitForConvergence, fetchStatus } from '../cluster-state.ts'
-import { ApiShopper } from '../shopper.ts'
+import { storeNames } from '#node/core/state/storage.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { ApiClient, outcome } from '#test/processes/api-client.ts'
+import { fetchOrders, waitForConvergence, fetchStatus } from '#test/processes/cluster-state.ts'
+import { ApiShopper } from '#test/processes/shopper.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 

@@ -5,12 +5,12 @@
 import { cpSync, globSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
-import { souk } from '../../fixtures/souk.ts'
-import { temporaryDirectory } from '../../fixtures/stores.ts'
-import { ApiClient } from '../api-client.ts'
-import { fetchStatus } from '../cluster-state.ts'
-import { ApiShopper } from '../shopper.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { souk } from '#test/fixtures/souk.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { ApiClient } from '#test/processes/api-client.ts'
+import { fetchStatus } from '#test/processes/cluster-state.ts'
+import { ApiShopper } from '#test/processes/shopper.ts'
 
 async function sell(api: ApiClient): Promise<string> {
   const shopper = await ApiShopper.arrive(api)

@@ -5,10 +5,10 @@
 
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { until, withCluster } from '../../fixtures/real-cluster.ts'
-import { souk } from '../../fixtures/souk.ts'
-import { ApiClient } from '../api-client.ts'
-import { fetchStatus } from '../cluster-state.ts'
+import { until, withCluster } from '#test/fixtures/real-cluster.ts'
+import { souk } from '#test/fixtures/souk.ts'
+import { ApiClient } from '#test/processes/api-client.ts'
+import { fetchStatus } from '#test/processes/cluster-state.ts'
 
 test('the survivor of three keeps its orders, catalog and carts, and two new nodes join it', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {

@@ -7,11 +7,11 @@ import { randomUUID } from 'node:crypto'
 import { globSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
-import { souk } from '../../fixtures/souk.ts'
-import { temporaryDirectory } from '../../fixtures/stores.ts'
-import { ApiClient } from '../api-client.ts'
-import { ApiShopper, quantities } from '../shopper.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { souk } from '#test/fixtures/souk.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { ApiClient } from '#test/processes/api-client.ts'
+import { ApiShopper, quantities } from '#test/processes/shopper.ts'
 
 const nodes = ['n1', 'n2', 'n3'] as const
 const shoppersCount = 4

@@ -3,10 +3,10 @@
 import { cpSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { until, withCluster } from '../../fixtures/real-cluster.ts'
-import { souk } from '../../fixtures/souk.ts'
-import { temporaryDirectory } from '../../fixtures/stores.ts'
-import { fetchStatus } from '../cluster-state.ts'
+import { until, withCluster } from '#test/fixtures/real-cluster.ts'
+import { souk } from '#test/fixtures/souk.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { fetchStatus } from '#test/processes/cluster-state.ts'
 import { listNumbers, openShop, sell } from './backed-up-shop.ts'
 
 test('a host from a snapshot goes on hold once its backup is mounted', async () => {

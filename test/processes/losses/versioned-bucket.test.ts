@@ -3,11 +3,11 @@
 /** A real SeaweedFS with versioning, where deleted objects stay behind delete markers. */
 
 import { afterAll, beforeAll, describe, test } from 'vitest'
-import { listBucket } from '../../../node/ops/backup/bucket/listing.ts'
-import { type Bucket } from '../../../node/ops/backup/bucket/port.ts'
-import { until, withCluster } from '../../fixtures/real-cluster.ts'
-import { s3Program, startS3Server, type S3Server } from '../../fixtures/s3-server.ts'
-import { needs } from '../../harness/requirements.ts'
+import { listBucket } from '#node/ops/backup/bucket/listing.ts'
+import { type Bucket } from '#node/ops/backup/bucket/port.ts'
+import { until, withCluster } from '#test/fixtures/real-cluster.ts'
+import { s3Program, startS3Server, type S3Server } from '#test/fixtures/s3-server.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { openShop, sell, uploadImage } from './backed-up-shop.ts'
 import { createBucket, expectRestorable } from './versioning.ts'
 

@@ -1,9 +1,9 @@
 /** Helpers for buckets with versioning in a real S3 server. */
 
 import { expect } from 'vitest'
-import { openBucket } from '../../../node/process/backup/backup-target.ts'
-import { type S3Server } from '../../fixtures/s3-server.ts'
-import { souk } from '../../fixtures/souk.ts'
+import { openBucket } from '#node/process/backup/backup-target.ts'
+import { type S3Server } from '#test/fixtures/s3-server.ts'
+import { souk } from '#test/fixtures/souk.ts'
 
 /** Creates a bucket whose versioning is still off. */
 export async function createBucket(server: S3Server, name: string) {

@@ -6,8 +6,8 @@
  */
 
 import { test } from 'vitest'
-import { history, releases } from '../../formats/releases.ts'
-import { needs } from '../../harness/requirements.ts'
+import { history, releases } from '#test/formats/releases.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { expectDataRead } from './released-data.ts'
 
 test.for(releases)('the data directory of $version is read', needs(history), async (release) => {

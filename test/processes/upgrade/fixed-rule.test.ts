@@ -10,21 +10,21 @@ import { cpSync, globSync, readFileSync, readdirSync, rmSync, symlinkSync, write
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
-import type { ClusterView } from '../../../node/ops/monitoring/status.ts'
-import { soukCommand } from '../../fixtures/bundle.ts'
-import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
-import { s3Program, startS3Server } from '../../fixtures/s3-server.ts'
-import { souk } from '../../fixtures/souk.ts'
-import { temporaryDirectory } from '../../fixtures/stores.ts'
-import { needs } from '../../harness/requirements.ts'
-import { sampleSkus } from '../busy-shopper.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
+import { soukCommand } from '#test/fixtures/bundle.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { s3Program, startS3Server } from '#test/fixtures/s3-server.ts'
+import { souk } from '#test/fixtures/souk.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { sampleSkus } from '#test/processes/busy-shopper.ts'
 import {
   addSampleProducts,
   allAlive,
   fetchOrders,
   waitForConvergence,
   waitForPrimary,
-} from '../cluster-state.ts'
+} from '#test/processes/cluster-state.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 /** The directory of the run's bundle. */

@@ -5,8 +5,8 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { history, installRelease, refusedReleases, releases } from '../../formats/releases.ts'
-import { needs } from '../../harness/requirements.ts'
+import { history, installRelease, refusedReleases, releases } from '#test/formats/releases.ts'
+import { needs } from '#test/harness/requirements.ts'
 import { expectDataRead, useRelease } from './released-data.ts'
 
 /** Returns the databases and WALs of a node. A `-shm` file is only an index, which every reader rebuilds. */

@@ -9,11 +9,11 @@ import { rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { defineApplication } from '../../../node/core/application.ts'
-import type { LogRows } from '../../../node/core/log/rows.ts'
-import { command, defineModule, query, succeeded, type Database } from '../../../node/core/module.ts'
-import { application } from '../../../node/lifecycle/modules.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
+import { defineApplication } from '#node/core/application.ts'
+import type { LogRows } from '#node/core/log/rows.ts'
+import { command, defineModule, query, succeeded, type Database } from '#node/core/module.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { isSoukError } from '#node/util/errors.ts'
 
 type Rows = { readonly memos: Database['connection'] }
 
@@ -85,4 +85,4 @@ Object.assign(
   application,
   defineApplication({ featureLevel, modules: [...application.modules, memosModule] }),
 )
-await import('../../../cli/main.ts')
+await import('#cli/main.ts')

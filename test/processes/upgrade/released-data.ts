@@ -3,17 +3,17 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
+import { withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
 import {
   addChanges,
   exchange,
   readRecording,
   type ApiRequest,
   type Exchange,
-} from '../../formats/backups/exchanges.ts'
-import { installRelease, type Release } from '../../formats/releases.ts'
-import { runProgram } from '../../harness/run-program.ts'
-import { root } from '../../repository/sources.ts'
+} from '#test/formats/backups/exchanges.ts'
+import { installRelease, type Release } from '#test/formats/releases.ts'
+import { runProgram } from '#test/harness/run-program.ts'
+import { root } from '#test/repository/sources.ts'
 
 /** Chooses the release of the launcher and of the nodes that start from now on. This tree uses its bundle. */
 export function useRelease(cluster: TestCluster, release: string): void {

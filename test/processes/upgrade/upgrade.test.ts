@@ -13,17 +13,22 @@ import { get, type IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
-import type { ClusterView } from '../../../node/ops/monitoring/status.ts'
-import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
-import { s3Program, startS3Server } from '../../fixtures/s3-server.ts'
-import { temporaryDirectory } from '../../fixtures/stores.ts'
-import { WebClient } from '../../fixtures/web-client.ts'
-import { compatibleRelease, history, installRelease } from '../../formats/releases.ts'
-import { needs } from '../../harness/requirements.ts'
-import { runProgram } from '../../harness/run-program.ts'
-import { root } from '../../repository/sources.ts'
-import { BusyShopper, shopWhile } from '../busy-shopper.ts'
-import { allAlive, fetchOrders, addSampleProducts, waitForConvergence } from '../cluster-state.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { s3Program, startS3Server } from '#test/fixtures/s3-server.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { WebClient } from '#test/fixtures/web-client.ts'
+import { compatibleRelease, history, installRelease } from '#test/formats/releases.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { runProgram } from '#test/harness/run-program.ts'
+import { BusyShopper, shopWhile } from '#test/processes/busy-shopper.ts'
+import {
+  allAlive,
+  fetchOrders,
+  addSampleProducts,
+  waitForConvergence,
+} from '#test/processes/cluster-state.ts'
+import { root } from '#test/repository/sources.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const entry = 'test/processes/upgrade/release.ts'

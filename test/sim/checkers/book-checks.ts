@@ -2,15 +2,15 @@
  * Reads the books of a simulated shop from its voters' tables, and checks them (P7, P17 to P20, P23, P25).
  */
 
-import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
-import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import type { OrderId } from '../../../node/util/ids.ts'
-import { hoarderClient } from '../clients/hoarder.ts'
-import { wasPlaced } from '../clients/order-book.ts'
-import type { SimShopper } from '../clients/shopper.ts'
-import { unpaidUnitsMax, type StoreManager } from '../clients/store-manager.ts'
-import type { Cluster } from '../machines/cluster.ts'
-import type { SimIncarnation } from '../machines/host.ts'
+import type { Invoice } from '#node/shop/invoices/invoice.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { hoarderClient } from '#test/sim/clients/hoarder.ts'
+import { wasPlaced } from '#test/sim/clients/order-book.ts'
+import type { SimShopper } from '#test/sim/clients/shopper.ts'
+import { unpaidUnitsMax, type StoreManager } from '#test/sim/clients/store-manager.ts'
+import type { Cluster } from '#test/sim/machines/cluster.ts'
+import type { SimIncarnation } from '#test/sim/machines/host.ts'
 import {
   checkBooks,
   countCoverage,

@@ -4,10 +4,10 @@
  * stock and codes.
  */
 
-import type { LogEntry, RaftConfig, HardState } from '../../../node/core/raft/types.ts'
-import type { Cluster, Observer, Tally } from '../machines/cluster.ts'
-import type { LogWrite } from '../machines/disk.ts'
-import type { Host, SimIncarnation } from '../machines/host.ts'
+import type { LogEntry, RaftConfig, HardState } from '#node/core/raft/types.ts'
+import type { Cluster, Observer, Tally } from '#test/sim/machines/cluster.ts'
+import type { LogWrite } from '#test/sim/machines/disk.ts'
+import type { Host, SimIncarnation } from '#test/sim/machines/host.ts'
 import { findExcess } from './book-checks.ts'
 import { findWrongRead } from './row-checks.ts'
 

@@ -3,10 +3,10 @@
  * images.
  */
 
-import { isValidImageFile } from '../../../node/shop/images/file.ts'
-import type { ImageName } from '../../../node/util/image.ts'
-import type { Cluster } from '../machines/cluster.ts'
-import type { Host, SimIncarnation } from '../machines/host.ts'
+import { isValidImageFile } from '#node/shop/images/file.ts'
+import type { ImageName } from '#node/util/image.ts'
+import type { Cluster } from '#test/sim/machines/cluster.ts'
+import type { Host, SimIncarnation } from '#test/sim/machines/host.ts'
 
 function findMissing({ images }: Host, names: Iterable<ImageName>): ImageName[] {
   return [...names].filter(

@@ -3,8 +3,8 @@
  * what any later read may return. Requests with an unknown outcome only widen the bounds.
  */
 
-import { sumByVariant, type LineKey } from '../../../crdt/lines.ts'
-import type { NodeName, OrderId, VariantId } from '../../../node/util/ids.ts'
+import { sumByVariant, type LineKey } from '#crdt/lines.ts'
+import type { NodeName, OrderId, VariantId } from '#node/util/ids.ts'
 
 /** Returns the name by which the model knows a line: its variant's id, followed by its metadata. */
 export function nameLine({ variant, metadata }: LineKey): VariantId {

@@ -1,13 +1,10 @@
 /** Random shipping rates, tax rates and discounts. */
 
-import type { DiscountFields } from '../../../node/shop/discounts/discount.ts'
-import {
-  initialCheckoutSettings,
-  type CheckoutSettings,
-} from '../../../node/shop/quotes/checkout-settings.ts'
-import type { ShippingRate } from '../../../node/shop/quotes/shipping.ts'
-import type { TaxRate } from '../../../node/shop/quotes/tax-rate.ts'
-import type { SeededRandom } from '../machines/random.ts'
+import type { DiscountFields } from '#node/shop/discounts/discount.ts'
+import { initialCheckoutSettings, type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import type { ShippingRate } from '#node/shop/quotes/shipping.ts'
+import type { TaxRate } from '#node/shop/quotes/tax-rate.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 
 /** Where shoppers live. The shop is in the first country, and does not always ship to the last. */
 export const countries = ['DE', 'AT', 'FR']

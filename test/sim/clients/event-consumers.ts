@@ -1,8 +1,8 @@
-import type { ShopEvent } from '../../../node/api.ts'
-import { webhookRecords } from '../../../node/shop/webhooks/webhook.ts'
-import { voters } from '../checkers/convergence.ts'
-import type { Cluster } from '../machines/cluster.ts'
-import type { SeededRandom } from '../machines/random.ts'
+import type { ShopEvent } from '#node/api.ts'
+import { webhookRecords } from '#node/shop/webhooks/webhook.ts'
+import { voters } from '#test/sim/checkers/convergence.ts'
+import type { Cluster } from '#test/sim/machines/cluster.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 import type { Client } from './client.ts'
 import { WebhookReceiver } from './webhook-receiver.ts'
 

@@ -1,7 +1,7 @@
-import { mailLimitMax, mailSetting } from '../../../node/shop/mail/mail.ts'
-import { allOrders, voters } from '../checkers/convergence.ts'
-import type { Cluster } from '../machines/cluster.ts'
-import type { SeededRandom } from '../machines/random.ts'
+import { mailLimitMax, mailSetting } from '#node/shop/mail/mail.ts'
+import { allOrders, voters } from '#test/sim/checkers/convergence.ts'
+import type { Cluster } from '#test/sim/machines/cluster.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 import type { Client } from './client.ts'
 
 const outageMinMs = 1_000

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import type { NodeApi } from '../../../node/api.ts'
-import { defineRecords } from '../../../node/shop/records/kind.ts'
-import type { Cluster } from '../machines/cluster.ts'
-import type { SeededRandom } from '../machines/random.ts'
+import type { NodeApi } from '#node/api.ts'
+import { defineRecords } from '#node/shop/records/kind.ts'
+import type { Cluster } from '#test/sim/machines/cluster.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 import type { Client } from './client.ts'
 
 const pauseMinMs = 1_000

@@ -1,5 +1,5 @@
-import type { OrderChange } from '../../../node/shop/orders/changes/order-change.ts'
-import type { SeededRandom } from '../machines/random.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 
 /** The total of an order in minor units, and the quantities of its lines. */
 type OrderSize = { readonly total: number; readonly lines: readonly { readonly quantity: number }[] }

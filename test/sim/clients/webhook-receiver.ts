@@ -1,6 +1,6 @@
-import type { OutgoingPost, PostResponse } from '../../../node/shop/webhooks/port.ts'
-import type { Cluster } from '../machines/cluster.ts'
-import type { SeededRandom } from '../machines/random.ts'
+import type { OutgoingPost, PostResponse } from '#node/shop/webhooks/port.ts'
+import type { Cluster } from '#test/sim/machines/cluster.ts'
+import type { SeededRandom } from '#test/sim/machines/random.ts'
 
 /** The body of a webhook request. */
 export type WebhookEvent = {

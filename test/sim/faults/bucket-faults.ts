@@ -1,6 +1,6 @@
-import { attachBucket } from '../../fixtures/buckets.ts'
-import { SimBucket, bucketFaults, type BucketFault } from '../machines/bucket.ts'
-import type { Cluster } from '../machines/cluster.ts'
+import { attachBucket } from '#test/fixtures/buckets.ts'
+import { SimBucket, bucketFaults, type BucketFault } from '#test/sim/machines/bucket.ts'
+import type { Cluster } from '#test/sim/machines/cluster.ts'
 
 /** The share of runs with a bucket. It delays log compaction, which the other runs exercise more. */
 const bucketShare = 0.5

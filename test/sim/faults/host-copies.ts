@@ -5,15 +5,15 @@
  * own.
  */
 
-import { fenceShop } from '../../../node/ops/backup/history/takeover.ts'
-import { dayMs, minuteMs } from '../../../node/util/durations.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
-import type { ClusterId } from '../../../node/util/ids.ts'
-import { isCopied, restoreInMemory } from '../../fixtures/buckets.ts'
-import { allowReplacement } from '../../fixtures/simulated-cluster.ts'
-import { SimBucket } from '../machines/bucket.ts'
-import type { Host } from '../machines/host.ts'
-import { wallStartMs } from '../machines/scheduler.ts'
+import { fenceShop } from '#node/ops/backup/history/takeover.ts'
+import { dayMs, minuteMs } from '#node/util/durations.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import type { ClusterId } from '#node/util/ids.ts'
+import { isCopied, restoreInMemory } from '#test/fixtures/buckets.ts'
+import { allowReplacement } from '#test/fixtures/simulated-cluster.ts'
+import { SimBucket } from '#test/sim/machines/bucket.ts'
+import type { Host } from '#test/sim/machines/host.ts'
+import { wallStartMs } from '#test/sim/machines/scheduler.ts'
 import { CopiedShop, copyDisk, isOnHold, owner, type Disk } from './copied-shop.ts'
 
 /** Two checks of the bucket by each side. */

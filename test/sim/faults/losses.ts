@@ -3,16 +3,16 @@
  * cart must survive.
  */
 
-import type { CartDocument } from '../../../crdt/cart.ts'
-import type { MemberRecord } from '../../../node/core/cluster/member.ts'
-import { serverSet } from '../../../node/core/homes/placement.ts'
-import type { RaftConfig } from '../../../node/core/raft/types.ts'
-import type { Stores } from '../../../node/core/state/databases.ts'
-import type { MemberId, UserId } from '../../../node/util/ids.ts'
-import type { ImageName } from '../../../node/util/image.ts'
-import { storedCart } from '../../fixtures/stored-cart.ts'
-import type { Cluster } from '../machines/cluster.ts'
-import type { Host } from '../machines/host.ts'
+import type { CartDocument } from '#crdt/cart.ts'
+import type { MemberRecord } from '#node/core/cluster/member.ts'
+import { serverSet } from '#node/core/homes/placement.ts'
+import type { RaftConfig } from '#node/core/raft/types.ts'
+import type { Stores } from '#node/core/state/databases.ts'
+import type { MemberId, UserId } from '#node/util/ids.ts'
+import type { ImageName } from '#node/util/image.ts'
+import { storedCart } from '#test/fixtures/stored-cart.ts'
+import type { Cluster } from '#test/sim/machines/cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 /** Large enough to read any simulated log in one call. */
 const entriesBytesMax = 64 * 1024 * 1024

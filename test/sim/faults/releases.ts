@@ -1,6 +1,6 @@
-import { PricingTable } from '../../../node/shop/quotes/pricing-table.ts'
-import type { OpenedStores } from '../../fixtures/stores.ts'
-import type { Cluster } from '../machines/cluster.ts'
+import { PricingTable } from '#node/shop/quotes/pricing-table.ts'
+import type { OpenedStores } from '#test/fixtures/stores.ts'
+import type { Cluster } from '#test/sim/machines/cluster.ts'
 
 /** Gives a process other rules, under which every tax rate is 25%. */
 export function changeTaxRule({ shop: { pricing } }: OpenedStores): void {

@@ -3,11 +3,11 @@
  * P28.
  */
 
-import { mailSetting } from '../../../node/shop/mail/mail.ts'
-import { minuteMs } from '../../../node/util/durations.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
-import { recoverHost } from '../../fixtures/recovered-host.ts'
-import type { SimulatedCluster } from '../../fixtures/simulated-cluster.ts'
+import { mailSetting } from '#node/shop/mail/mail.ts'
+import { minuteMs } from '#node/util/durations.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import { recoverHost } from '#test/fixtures/recovered-host.ts'
+import type { SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import {
   bootFromBucket,
   restore,
@@ -15,9 +15,9 @@ import {
   sellAndCopy,
   startShop,
   waitForCopy,
-} from '../../node/ops/backup/bucket-shop.ts'
-import type { SimBucket } from '../machines/bucket.ts'
-import type { Host } from '../machines/host.ts'
+} from '#test/node/ops/backup/bucket-shop.ts'
+import type { SimBucket } from '#test/sim/machines/bucket.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 /** A disaster and its rescue. */
 export type Rescue = (seed: number) => Promise<string[]>

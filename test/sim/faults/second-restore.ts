@@ -3,25 +3,25 @@
  * shops (P13, P20).
  */
 
-import type { ShopEvent } from '../../../node/api.ts'
-import { isOpenStatus } from '../../../node/shop/orders/ledger/ledger.ts'
-import { hourMs } from '../../../node/util/durations.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
-import { bootFromBackup } from '../../fixtures/backups.ts'
-import { newCluster, type SimulatedCluster } from '../../fixtures/simulated-cluster.ts'
-import { replace, variant } from '../../fixtures/stores.ts'
-import { allDocuments } from '../checkers/book-checks.ts'
-import { checkDocumentsUnchanged, checkSeries } from '../checkers/books.ts'
-import { allOrders } from '../checkers/convergence.ts'
+import type { ShopEvent } from '#node/api.ts'
+import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
+import { hourMs } from '#node/util/durations.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import { bootFromBackup } from '#test/fixtures/backups.ts'
+import { newCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { replace, variant } from '#test/fixtures/stores.ts'
+import { allDocuments } from '#test/sim/checkers/book-checks.ts'
+import { checkDocumentsUnchanged, checkSeries } from '#test/sim/checkers/books.ts'
+import { allOrders } from '#test/sim/checkers/convergence.ts'
 import {
   checkTimelines,
   recordTimelines,
   type FeedEntry,
   type FeedResponse,
   type TimelineProbe,
-} from '../checkers/timelines.ts'
-import type { Cluster } from '../machines/cluster.ts'
-import type { Host } from '../machines/host.ts'
+} from '#test/sim/checkers/timelines.ts'
+import type { Cluster } from '#test/sim/machines/cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const readLimitMs = 60_000
 const retryPauseMs = 200

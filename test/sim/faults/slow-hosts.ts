@@ -1,8 +1,8 @@
 /** Hosts that stay alive, but do their work slowly. */
 
-import type { Cluster } from '../machines/cluster.ts'
-import type { Host } from '../machines/host.ts'
-import type { LinkQuality } from '../machines/wire.ts'
+import type { Cluster } from '#test/sim/machines/cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
+import type { LinkQuality } from '#test/sim/machines/wire.ts'
 import type { Action, Scene } from './scene.ts'
 
 /** Degrades the links from a host to `peers`, and also those back. Returns the repair. */

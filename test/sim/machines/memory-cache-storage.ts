@@ -1,4 +1,4 @@
-import type { CacheStorage } from '../../../node/shop/search/cache/file.ts'
+import type { CacheStorage } from '#node/shop/search/cache/file.ts'
 
 /** The cache files of a simulated host. */
 export class MemoryCacheStorage implements CacheStorage {

@@ -4,8 +4,8 @@
  */
 
 import { describe, expect, test } from 'vitest'
-import { SimulatedFixture } from '../../node/core/network/simulated-fixture.ts'
-import { buildHello, introduce, mesh } from '../../node/core/network/transport-fixture.ts'
+import { SimulatedFixture } from '#test/node/core/network/simulated-fixture.ts'
+import { buildHello, introduce, mesh } from '#test/node/core/network/transport-fixture.ts'
 import { seededRandom } from './random.ts'
 import { Scheduler, SimClock } from './scheduler.ts'
 

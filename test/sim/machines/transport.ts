@@ -1,9 +1,9 @@
-import { publishOnLanes } from '../../../node/core/network/gossip/lanes.ts'
-import { gossipSizeBytesMax, validateGossip } from '../../../node/core/network/gossip/topics.ts'
-import type { Hello, ProofSigner } from '../../../node/core/network/handshake.ts'
-import type { PeerRequest } from '../../../node/core/network/messages.ts'
-import type { PeerConnection } from '../../../node/core/network/peer-connection.ts'
-import { PeerTable } from '../../../node/core/network/peer-table.ts'
+import { publishOnLanes } from '#node/core/network/gossip/lanes.ts'
+import { gossipSizeBytesMax, validateGossip } from '#node/core/network/gossip/topics.ts'
+import type { Hello, ProofSigner } from '#node/core/network/handshake.ts'
+import type { PeerRequest } from '#node/core/network/messages.ts'
+import type { PeerConnection } from '#node/core/network/peer-connection.ts'
+import { PeerTable } from '#node/core/network/peer-table.ts'
 import type {
   GossipTraffic,
   RequestOptions,
@@ -11,14 +11,14 @@ import type {
   ProbeResult,
   Transport,
   TransportHandlers,
-} from '../../../node/core/network/port.ts'
-import { Reconnector, type Peer } from '../../../node/core/network/reconnect.ts'
-import { Router } from '../../../node/core/network/relay/router.ts'
-import type { RaftMessage } from '../../../node/core/raft/types.ts'
-import type { Logger } from '../../../node/util/clock.ts'
-import { SoukError, assert } from '../../../node/util/errors.ts'
-import type { MemberId } from '../../../node/util/ids.ts'
-import { tryParseJson } from '../../../node/util/json.ts'
+} from '#node/core/network/port.ts'
+import { Reconnector, type Peer } from '#node/core/network/reconnect.ts'
+import { Router } from '#node/core/network/relay/router.ts'
+import type { RaftMessage } from '#node/core/raft/types.ts'
+import type { Logger } from '#node/util/clock.ts'
+import { SoukError, assert } from '#node/util/errors.ts'
+import type { MemberId } from '#node/util/ids.ts'
+import { tryParseJson } from '#node/util/json.ts'
 import type { SeededRandom } from './random.ts'
 import type { SimClock } from './scheduler.ts'
 import { SimWire, type WireNetwork } from './wire.ts'

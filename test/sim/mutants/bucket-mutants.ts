@@ -1,11 +1,11 @@
 /** Mutants whose bucket holds something other than a prefix of the committed log, with their scenarios. */
 
-import * as bucketContext from '../../../node/ops/backup/bucket/context.ts'
-import { CartListEncoder } from '../../../node/ops/backup/bucket/differential.ts'
-import * as bucketCarts from '../../../node/ops/backup/restore/bucket-carts.ts'
-import { attachBucket, isCopied, type BucketSpec } from '../../fixtures/buckets.ts'
-import { BucketChecker } from '../checkers/bucket-checks.ts'
-import { SimBucket } from '../machines/bucket.ts'
+import * as bucketContext from '#node/ops/backup/bucket/context.ts'
+import { CartListEncoder } from '#node/ops/backup/bucket/differential.ts'
+import * as bucketCarts from '#node/ops/backup/restore/bucket-carts.ts'
+import { attachBucket, isCopied, type BucketSpec } from '#test/fixtures/buckets.ts'
+import { BucketChecker } from '#test/sim/checkers/bucket-checks.ts'
+import { SimBucket } from '#test/sim/machines/bucket.ts'
 import { mutate } from './mutations.ts'
 import { variant, type Mutant, type Scenario, type ScriptedSimulation } from './simulation.ts'
 

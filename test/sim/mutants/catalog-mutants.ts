@@ -1,11 +1,11 @@
 /** Mutants of catalog replication to non-voters, with their scenarios. */
 
 import assert from 'node:assert/strict'
-import * as broadcast from '../../../node/shop/catalog/apply-broadcast.ts'
-import { decodeProduct } from '../../../node/shop/catalog/canonical.ts'
-import type { CatalogVersionRecord } from '../../../node/shop/catalog/product.ts'
-import { checkCatalogRows } from '../checkers/catalog-checks.ts'
-import type { Host } from '../machines/host.ts'
+import * as broadcast from '#node/shop/catalog/apply-broadcast.ts'
+import { decodeProduct } from '#node/shop/catalog/canonical.ts'
+import type { CatalogVersionRecord } from '#node/shop/catalog/product.ts'
+import { checkCatalogRows } from '#test/sim/checkers/catalog-checks.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 import { mutate, withOverrides } from './mutations.ts'
 import { otherVariant, variant, type Mutant, type Scenario, type ScriptedSimulation } from './simulation.ts'
 

@@ -1,12 +1,12 @@
 /** Mutants that let shoppers wait for a slow host, with their scenarios. */
 
-import { DiskWaits } from '../../../node/core/cluster/latency/disk-waits.ts'
-import { RoundTrips } from '../../../node/core/cluster/latency/round-trips.ts'
-import { Homes } from '../../../node/core/homes/homes.ts'
-import { RaftDriver } from '../../../node/core/log/driver.ts'
-import { BlackHoleDetector } from '../../../node/core/network/black-holes.ts'
-import { checkSlowHost } from '../checkers/slow-host.ts'
-import type { SlowHostKind } from '../faults/slow-hosts.ts'
+import { DiskWaits } from '#node/core/cluster/latency/disk-waits.ts'
+import { RoundTrips } from '#node/core/cluster/latency/round-trips.ts'
+import { Homes } from '#node/core/homes/homes.ts'
+import { RaftDriver } from '#node/core/log/driver.ts'
+import { BlackHoleDetector } from '#node/core/network/black-holes.ts'
+import { checkSlowHost } from '#test/sim/checkers/slow-host.ts'
+import type { SlowHostKind } from '#test/sim/faults/slow-hosts.ts'
 import { mutate } from './mutations.ts'
 import { variant, type Mutant, type Scenario } from './simulation.ts'
 

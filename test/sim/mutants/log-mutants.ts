@@ -1,14 +1,14 @@
 /** Mutants of the replicated log, with their scenarios. */
 
 import assert from 'node:assert/strict'
-import { RaftDriver } from '../../../node/core/log/driver.ts'
-import { productionLimits } from '../../../node/core/log/limits.ts'
-import { VoterReads } from '../../../node/core/log/reads.ts'
-import { LogRows } from '../../../node/core/log/rows.ts'
-import { LogStore } from '../../../node/core/log/store.ts'
-import { Connection } from '../../../node/core/sqlite/connection.ts'
-import { Evaluator } from '../../../node/core/state/evaluator.ts'
-import { checkCatalogRows } from '../checkers/catalog-checks.ts'
+import { RaftDriver } from '#node/core/log/driver.ts'
+import { productionLimits } from '#node/core/log/limits.ts'
+import { VoterReads } from '#node/core/log/reads.ts'
+import { LogRows } from '#node/core/log/rows.ts'
+import { LogStore } from '#node/core/log/store.ts'
+import { Connection } from '#node/core/sqlite/connection.ts'
+import { Evaluator } from '#node/core/state/evaluator.ts'
+import { checkCatalogRows } from '#test/sim/checkers/catalog-checks.ts'
 import { mutate } from './mutations.ts'
 import { otherVariant, powerCuts, variant, type Mutant, type Scenario } from './simulation.ts'
 

@@ -7,7 +7,7 @@
  */
 
 import { afterEach, describe, expect, test, vi } from 'vitest'
-import { seed } from '../../harness/settings.ts'
+import { seed } from '#test/harness/settings.ts'
 import { bookMutants } from './book-mutants.ts'
 import { bucketMutants } from './bucket-mutants.ts'
 import { cartMutants } from './cart-mutants.ts'

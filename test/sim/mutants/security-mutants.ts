@@ -1,11 +1,11 @@
 /** Mutants that trust a non-member or a revoked session, with their scenarios. */
 
 import assert from 'node:assert/strict'
-import { TrustedSources } from '../../../node/core/cluster/joining/trusted-sources.ts'
-import { RevocationTable } from '../../../node/shop/accounts/revocations-table.ts'
-import { checkSessions } from '../checkers/client-checks.ts'
-import { AccountOwner } from '../clients/account-owner.ts'
-import { Intruder } from '../faults/intruder.ts'
+import { TrustedSources } from '#node/core/cluster/joining/trusted-sources.ts'
+import { RevocationTable } from '#node/shop/accounts/revocations-table.ts'
+import { checkSessions } from '#test/sim/checkers/client-checks.ts'
+import { AccountOwner } from '#test/sim/clients/account-owner.ts'
+import { Intruder } from '#test/sim/faults/intruder.ts'
 import { mutate } from './mutations.ts'
 import { stepLimitMs, type Mutant, type Scenario } from './simulation.ts'
 

@@ -1,18 +1,23 @@
 /** A scripted simulation, with the hosts, clients and checkers of the random one but no nemesis. */
 
 import assert from 'node:assert/strict'
-import type { VariantId, UserId } from '../../../node/util/ids.ts'
-import { InvariantChecker } from '../checkers/checkers.ts'
-import { findUndecidedIntent, findCartDivergence, findDivergence, voters } from '../checkers/convergence.ts'
-import { Cashier } from '../clients/cashier.ts'
-import { Clerk } from '../clients/clerk.ts'
-import { Client } from '../clients/client.ts'
-import { Merchant } from '../clients/merchant.ts'
-import type { PlacedOrder } from '../clients/order-book.ts'
-import { SimShopper, type Choices } from '../clients/shopper.ts'
-import { StoreManager } from '../clients/store-manager.ts'
-import { Cluster, type ClusterOptions } from '../machines/cluster.ts'
-import type { Host } from '../machines/host.ts'
+import type { VariantId, UserId } from '#node/util/ids.ts'
+import { InvariantChecker } from '#test/sim/checkers/checkers.ts'
+import {
+  findUndecidedIntent,
+  findCartDivergence,
+  findDivergence,
+  voters,
+} from '#test/sim/checkers/convergence.ts'
+import { Cashier } from '#test/sim/clients/cashier.ts'
+import { Clerk } from '#test/sim/clients/clerk.ts'
+import { Client } from '#test/sim/clients/client.ts'
+import { Merchant } from '#test/sim/clients/merchant.ts'
+import type { PlacedOrder } from '#test/sim/clients/order-book.ts'
+import { SimShopper, type Choices } from '#test/sim/clients/shopper.ts'
+import { StoreManager } from '#test/sim/clients/store-manager.ts'
+import { Cluster, type ClusterOptions } from '#test/sim/machines/cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 /**
  * A script of requests and faults that forces the situation in which one rule matters. It must work for any

@@ -1,9 +1,9 @@
 /** Mutants that confuse two timelines of a shop, with their scenario. */
 
-import * as timelineRules from '../../../node/core/cluster/timelines/timeline.ts'
-import { EventTable } from '../../../node/shop/events/events-table.ts'
-import { takeBackup } from '../../fixtures/backups.ts'
-import { restoreTwice } from '../faults/second-restore.ts'
+import * as timelineRules from '#node/core/cluster/timelines/timeline.ts'
+import { EventTable } from '#node/shop/events/events-table.ts'
+import { takeBackup } from '#test/fixtures/backups.ts'
+import { restoreTwice } from '#test/sim/faults/second-restore.ts'
 import { mutate } from './mutations.ts'
 import type { Mutant, Scenario } from './simulation.ts'
 

@@ -1,8 +1,8 @@
 /** Applies the rate limits to route handlers, and charges each request's cost to its client. */
 
 import type { Context } from 'hono'
-import type { AppContext } from '../../context.ts'
-import { textLength } from '../compression.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { textLength } from '#http/core/server/compression.ts'
 import type { Budget } from './budgets.ts'
 import type { Cost } from './costs.ts'
 import type { Client } from './rate-limiter.ts'

@@ -1,11 +1,17 @@
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { logoExtensions, logoFiles, type LogoField } from '../../../../node/shop/theme/schema/brand.ts'
-import type { Theme } from '../../../../node/shop/theme/schema/theme.ts'
-import { isWorthCompressing, compressBest, type Encoding } from '../../server/compression.ts'
-import type { Look } from '../theme/branding.ts'
-import { drawFavicon, linkFonts, logoPreviewStyles, themeStyles, toFontAssetName } from '../theme/styles.ts'
+import { isWorthCompressing, compressBest, type Encoding } from '#http/core/server/compression.ts'
+import type { Look } from '#http/core/ui/theme/branding.ts'
+import {
+  drawFavicon,
+  linkFonts,
+  logoPreviewStyles,
+  themeStyles,
+  toFontAssetName,
+} from '#http/core/ui/theme/styles.ts'
+import { logoExtensions, logoFiles, type LogoField } from '#node/shop/theme/schema/brand.ts'
+import type { Theme } from '#node/shop/theme/schema/theme.ts'
 import { lowerCss } from './lower.ts'
 import { trimPico, minifyScript } from './minify.ts'
 import type { AssetSource } from './sources.ts'

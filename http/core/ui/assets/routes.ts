@@ -1,7 +1,7 @@
-import { SoukError } from '../../../../node/util/errors.ts'
-import { sharedFile } from '../../routes/shared.ts'
-import type { Encoding } from '../../server/compression.ts'
-import { costs } from '../../server/rate-limits/costs.ts'
+import { sharedFile } from '#http/core/routes/shared.ts'
+import type { Encoding } from '#http/core/server/compression.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { SoukError } from '#node/util/errors.ts'
 import type { Assets } from './assets.ts'
 
 /**

@@ -1,8 +1,8 @@
-import { escapeHtml } from '../format.ts'
-import type { MessageKey } from '../i18n/messages.ts'
-import type { Look } from '../theme/branding.ts'
-import { computePalettes } from '../theme/colors.ts'
-import { getColorScheme } from '../theme/styles.ts'
+import { escapeHtml } from '#http/core/ui/format.ts'
+import type { MessageKey } from '#http/core/ui/i18n/messages.ts'
+import type { Look } from '#http/core/ui/theme/branding.ts'
+import { computePalettes } from '#http/core/ui/theme/colors.ts'
+import { getColorScheme } from '#http/core/ui/theme/styles.ts'
 
 /**
  * Renders the service worker's offline page. Its styles are inline, because nothing else can be loaded then.

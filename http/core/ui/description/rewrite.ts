@@ -3,7 +3,7 @@
  * sanitizer.
  */
 
-import { escapeHtml } from '../format.ts'
+import { escapeHtml } from '#http/core/ui/format.ts'
 import { findImageSource, findMediaUrl, toImageAttributes } from './media.ts'
 import { blockElements, mediaElements, parseMarkup, parseStyle, toNames, type Attributes } from './parse.ts'
 

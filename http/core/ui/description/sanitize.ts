@@ -1,6 +1,6 @@
 import { raw } from 'hono/html'
 import sanitizeHtml from 'sanitize-html'
-import type { Html } from '../layouts/layout.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { keptAttributes, rewriteMarkup, shownClasses, shownElements, voidElements } from './rewrite.ts'
 
 /** The allowlist. It has the last word, so a mistake in the rewriting can't let a script through. */

@@ -1,9 +1,9 @@
 /** The controls with which staff choose the columns of an imported file. */
 
 import { html } from 'hono/html'
-import type { ColumnFields, ColumnMap } from '../../csv/columns.ts'
-import { t } from '../i18n/admin.ts'
-import type { Html } from '../layouts/layout.ts'
+import type { ColumnFields, ColumnMap } from '#http/core/csv/columns.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { field, type Choice, type FormValues } from './fields.ts'
 
 const prefix = 'column.'

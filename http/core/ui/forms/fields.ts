@@ -1,10 +1,10 @@
 /** The HTML controls of forms, with their labels, hints and errors. */
 
 import { html, raw } from 'hono/html'
-import { findUnsupportedMarkup } from '../description/unsupported.ts'
-import { formatEmail } from '../email.ts'
-import { msg, t } from '../i18n/admin.ts'
-import type { Html } from '../layouts/layout.ts'
+import { findUnsupportedMarkup } from '#http/core/ui/description/unsupported.ts'
+import { formatEmail } from '#http/core/ui/email.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 
 /** What a template can render: markup, text, or a list of them. */
 export type Content = Html | string | readonly Content[]

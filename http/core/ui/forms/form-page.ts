@@ -1,13 +1,13 @@
 /** The page around an admin form. */
 
 import { html } from 'hono/html'
-import type { AppContext } from '../../context.ts'
-import type { AdminVisit } from '../../routes/admin-page.ts'
-import { breadcrumb } from '../admin-components.ts'
-import { pageHead } from '../admin-lists.ts'
-import { notice, hidden, textLink } from '../components.ts'
-import { t } from '../i18n/admin.ts'
-import type { View, Html } from '../layouts/layout.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { breadcrumb } from '#http/core/ui/admin-components.ts'
+import { pageHead } from '#http/core/ui/admin-lists.ts'
+import { notice, hidden, textLink } from '#http/core/ui/components.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { View, Html } from '#http/core/ui/layouts/layout.ts'
 import type { Content, FormValues } from './fields.ts'
 
 /** The content of a form, and the parts in which its page differs from the usual one. */

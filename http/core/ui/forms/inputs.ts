@@ -2,13 +2,13 @@
 
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import { priceAmountMax, percentSchema, normalizePercent } from '../../../../node/util/money.ts'
-import type { AppContext } from '../../context.ts'
-import { emailField } from '../../routes/request-schemas.ts'
-import { hidden } from '../components.ts'
-import { getAdminLanguage, t } from '../i18n/admin.ts'
-import { parsePrice, formatPrice } from '../i18n/price.ts'
-import { markdownToHtml, tooComplex } from '../markdown.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { emailField } from '#http/core/routes/request-schemas.ts'
+import { hidden } from '#http/core/ui/components.ts'
+import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
+import { parsePrice, formatPrice } from '#http/core/ui/i18n/price.ts'
+import { markdownToHtml, tooComplex } from '#http/core/ui/markdown.ts'
+import { priceAmountMax, percentSchema, normalizePercent } from '#node/util/money.ts'
 import {
   checkbox,
   field,

@@ -1,9 +1,9 @@
 /** Numbers in admin forms, which follow the shop's locale. */
 
-import type { Currency } from '../../../../node/util/currencies.ts'
-import type { AppContext } from '../../context.ts'
-import { t } from '../i18n/admin.ts'
-import { formatPrice, getSeparators, parsePrice } from '../i18n/price.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { formatPrice, getSeparators, parsePrice } from '#http/core/ui/i18n/price.ts'
+import type { Currency } from '#node/util/currencies.ts'
 import { toPlainText } from './typed-text.ts'
 
 /** The shop's currency, and the locale in which forms write its amounts. */

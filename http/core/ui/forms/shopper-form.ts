@@ -4,13 +4,13 @@
  */
 
 import { html } from 'hono/html'
-import { type ErrorCode, isSoukError } from '../../../../node/util/errors.ts'
-import { isCommonPasswordError } from '../../auth/common-passwords.ts'
-import { type Visit, type PageResult, readForm } from '../../routes/page.ts'
-import { alert } from '../components.ts'
-import { type MessageKey, I18n } from '../i18n/messages.ts'
-import type { View, Html } from '../layouts/layout.ts'
-import { withProblemStatus } from '../problem-view.ts'
+import { isCommonPasswordError } from '#http/core/auth/common-passwords.ts'
+import { type Visit, type PageResult, readForm } from '#http/core/routes/page.ts'
+import { alert } from '#http/core/ui/components.ts'
+import { type MessageKey, I18n } from '#http/core/ui/i18n/messages.ts'
+import type { View, Html } from '#http/core/ui/layouts/layout.ts'
+import { withProblemStatus } from '#http/core/ui/problem-view.ts'
+import { type ErrorCode, isSoukError } from '#node/util/errors.ts'
 import type { Content, FormValues, Errors } from './fields.ts'
 import {
   type Inputs,

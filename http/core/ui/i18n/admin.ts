@@ -7,7 +7,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { html } from 'hono/html'
 import { IntlMessageFormat } from 'intl-messageformat'
-import de from '../../../i18n/admin/de.json' with { type: 'json' }
+import de from '#http/i18n/admin/de.json' with { type: 'json' }
 
 type Html = ReturnType<typeof html>
 type Tag = (content: Html) => Html

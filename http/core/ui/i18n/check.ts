@@ -1,8 +1,8 @@
 /** Validates translations, and a merchant's overrides of the built-in messages. */
 
 import { IntlMessageFormat } from 'intl-messageformat'
-import { formatMessage, nested, withValues, type Message } from '../../../../node/util/message.ts'
-import en from '../../../i18n/en.json' with { type: 'json' }
+import en from '#http/i18n/en.json' with { type: 'json' }
+import { formatMessage, nested, withValues, type Message } from '#node/util/message.ts'
 import type { MessageKey } from './messages.ts'
 
 function isMessageKey(name: string): name is MessageKey {

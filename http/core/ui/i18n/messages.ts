@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import { IntlMessageFormat } from 'intl-messageformat'
-import en from '../../../i18n/en.json' with { type: 'json' }
+import en from '#http/i18n/en.json' with { type: 'json' }
 import { findLanguage, readLanguage } from './languages.ts'
 import { formatPrice } from './price.ts'
 

@@ -1,9 +1,9 @@
 /** The admin's menu: seven entries, with the items of the current one below it. */
 
 import { html, raw } from 'hono/html'
-import { hasPermission, type Staff } from '../../auth/roles.ts'
-import type { AppContext } from '../../context.ts'
-import { msg, t } from '../i18n/admin.ts'
+import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from './layout.ts'
 import { formatCount, getMenuCounts } from './menu-counts.ts'
 import { belongsTo, type Menu, type MenuItem } from './parts.ts'

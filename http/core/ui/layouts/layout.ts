@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
-import type { AppContext, SharedContext } from '../../context.ts'
-import { type AssetSource, coreAssets } from '../assets/sources.ts'
-import type { I18n } from '../i18n/messages.ts'
+import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { type AssetSource, coreAssets } from '#http/core/ui/assets/sources.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { ViewParts } from './parts.ts'
 
 /** An escaped HTML fragment. */

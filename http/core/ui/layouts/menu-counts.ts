@@ -3,8 +3,8 @@
  * for newer ones.
  */
 
-import { ignoreExpected } from '../../../../node/util/errors.ts'
-import { defineService, type Services } from '../../context.ts'
+import { defineService, type Services } from '#http/core/context.ts'
+import { ignoreExpected } from '#node/util/errors.ts'
 import type { MenuItem } from './parts.ts'
 
 /** A node reads each count at most this often. */

@@ -1,11 +1,11 @@
 /** What features add to the layouts. */
 
 import type { html } from 'hono/html'
-import type { NodeApi } from '../../../../node/api.ts'
-import type { Link } from '../../../../node/shop/theme/schema/sections.ts'
-import type { Permission } from '../../auth/roles.ts'
-import type { HeaderList } from '../../routes/responses.ts'
-import type { AssetSource } from '../assets/sources.ts'
+import type { Permission } from '#http/core/auth/roles.ts'
+import type { HeaderList } from '#http/core/routes/responses.ts'
+import type { AssetSource } from '#http/core/ui/assets/sources.ts'
+import type { NodeApi } from '#node/api.ts'
+import type { Link } from '#node/shop/theme/schema/sections.ts'
 
 /** A link in the admin's menu. */
 export type MenuItem = {

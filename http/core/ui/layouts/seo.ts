@@ -1,5 +1,5 @@
 import { html, raw } from 'hono/html'
-import type { SharedContext } from '../../context.ts'
+import type { SharedContext } from '#http/core/context.ts'
 import type { Html, View } from './layout.ts'
 
 /** The meta tag that keeps a page out of search indexes. */

@@ -2,8 +2,8 @@
 
 import type { Context } from 'hono'
 import type { HtmlEscapedString } from 'hono/utils/html'
-import type { AppContext, SharedContext } from '../../context.ts'
-import { defineSlot } from '../../slots.ts'
+import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { defineSlot } from '#http/core/slots.ts'
 import type { StorefrontParts, ViewParts } from './parts.ts'
 
 /** The menu and the footer of every page. */

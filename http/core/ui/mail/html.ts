@@ -3,10 +3,10 @@
  * stylesheets.
  */
 
-import type { Theme } from '../../../../node/shop/theme/schema/theme.ts'
-import { escapeHtml } from '../format.ts'
-import { type Colors, computePalette, computePalettes } from '../theme/colors.ts'
-import { getColorScheme } from '../theme/styles.ts'
+import { escapeHtml } from '#http/core/ui/format.ts'
+import { type Colors, computePalette, computePalettes } from '#http/core/ui/theme/colors.ts'
+import { getColorScheme } from '#http/core/ui/theme/styles.ts'
+import type { Theme } from '#node/shop/theme/schema/theme.ts'
 import type { Block, Content, Frame, Link, Row } from './content.ts'
 
 /** An attached logo, with its size in CSS pixels. */

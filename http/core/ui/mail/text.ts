@@ -1,4 +1,4 @@
-import type { I18n } from '../i18n/messages.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Block, Content, Frame, Link, Row } from './content.ts'
 
 function renderBelow(i18n: I18n, label: string, value: string): string {

@@ -1,19 +1,19 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { NodeApi } from '../../../../node/api.ts'
-import type { ResolvedBrand } from '../../../../node/shop/theme/schema/brand.ts'
+import { getAdminLanguage } from '#http/core/ui/i18n/admin.ts'
+import { validateMessage } from '#http/core/ui/i18n/check.ts'
+import { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { NodeApi } from '#node/api.ts'
+import type { ResolvedBrand } from '#node/shop/theme/schema/brand.ts'
 import {
   splitFields,
   type Theme,
   type ThemeFields,
   resolveTheme,
   type ThemeSources,
-} from '../../../../node/shop/theme/schema/theme.ts'
-import { isCountry } from '../../../../node/util/countries.ts'
-import { LruMap } from '../../../../node/util/lru.ts'
-import { trackValue } from '../../../../node/util/read-set.ts'
-import { getAdminLanguage } from '../i18n/admin.ts'
-import { validateMessage } from '../i18n/check.ts'
-import { I18n } from '../i18n/messages.ts'
+} from '#node/shop/theme/schema/theme.ts'
+import { isCountry } from '#node/util/countries.ts'
+import { LruMap } from '#node/util/lru.ts'
+import { trackValue } from '#node/util/read-set.ts'
 
 /** What an `I18n` depends on. */
 type Language = Pick<ResolvedBrand, 'locale' | 'texts'> & { readonly timeZone: string }

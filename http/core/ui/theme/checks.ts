@@ -1,11 +1,11 @@
 /** The checks of a brand and a theme that need the storefront's texts. */
 
-import { brandBody, type Brand } from '../../../../node/shop/theme/schema/brand.ts'
-import { checkTheme, type Theme, type ThemeFields } from '../../../../node/shop/theme/schema/theme.ts'
-import { invalidRequest, type FieldError } from '../../../../node/util/field-errors.ts'
-import { atField } from '../../../../node/util/message.ts'
-import { check } from '../../routes/input.ts'
-import { validateMessage } from '../i18n/check.ts'
+import { check } from '#http/core/routes/input.ts'
+import { validateMessage } from '#http/core/ui/i18n/check.ts'
+import { brandBody, type Brand } from '#node/shop/theme/schema/brand.ts'
+import { checkTheme, type Theme, type ThemeFields } from '#node/shop/theme/schema/theme.ts'
+import { invalidRequest, type FieldError } from '#node/util/field-errors.ts'
+import { atField } from '#node/util/message.ts'
 
 /** Lists the text overrides that are invalid. */
 export function listTextErrors(texts: Brand['texts'] = {}): FieldError[] {

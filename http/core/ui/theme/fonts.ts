@@ -1,7 +1,7 @@
 /** The fonts that Souk brings. All are under the SIL Open Font License, and served by the shop itself. */
 
-import type { builtInFontNames } from '../../../../node/shop/theme/schema/theme.ts'
-import { type AssetSource, defineAsset } from '../assets/sources.ts'
+import { type AssetSource, defineAsset } from '#http/core/ui/assets/sources.ts'
+import type { builtInFontNames } from '#node/shop/theme/schema/theme.ts'
 
 const sans = "system-ui,'Segoe UI',Roboto,'Helvetica Neue',Arial,sans-serif"
 const serif = "Charter,'Iowan Old Style',Georgia,'Noto Serif',serif"

@@ -1,8 +1,8 @@
 /** Turns a theme into CSS. docs/extending/theme.md lists the custom properties, which never change. */
 
-import type { ResolvedBrand } from '../../../../node/shop/theme/schema/brand.ts'
-import type { Theme } from '../../../../node/shop/theme/schema/theme.ts'
-import { escapeHtml } from '../format.ts'
+import { escapeHtml } from '#http/core/ui/format.ts'
+import type { ResolvedBrand } from '#node/shop/theme/schema/brand.ts'
+import type { Theme } from '#node/shop/theme/schema/theme.ts'
 import { computePalette, computePalettes, darkPaper, formatPalette, isDark } from './colors.ts'
 import { builtInFonts, unicodeRanges, uploadedFont } from './fonts.ts'
 

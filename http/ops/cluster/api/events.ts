@@ -1,11 +1,11 @@
 import { z } from '@hono/zod-openapi'
-import type { ClusterEvent } from '../../../../node/ops/monitoring/event.ts'
-import { isRestricted } from '../../../core/routes/audience.ts'
-import { anybody, type Endpoint } from '../../../core/routes/endpoint.ts'
-import type { ServerSentEvent } from '../../../core/routes/event-streams.ts'
-import { pageQuery } from '../../../core/routes/request-schemas.ts'
-import { openStream, streamEndpoint } from '../../../core/routes/streams.ts'
-import { costs } from '../../../core/server/rate-limits/costs.ts'
+import { isRestricted } from '#http/core/routes/audience.ts'
+import { anybody, type Endpoint } from '#http/core/routes/endpoint.ts'
+import type { ServerSentEvent } from '#http/core/routes/event-streams.ts'
+import { pageQuery } from '#http/core/routes/request-schemas.ts'
+import { openStream, streamEndpoint } from '#http/core/routes/streams.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import type { ClusterEvent } from '#node/ops/monitoring/event.ts'
 import { clusterEventsResponse } from './schemas.ts'
 
 /** A date (midnight UTC) or a timestamp, normalized to the ISO format that the log stores. */

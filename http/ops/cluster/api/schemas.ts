@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
-import { logLevels } from '../../../../node/util/log-level.ts'
-import { requestObject } from '../../../core/routes/request-schemas.ts'
-import { nodeResponse, timeField, responseObject } from '../../../core/routes/response-schemas.ts'
+import { requestObject } from '#http/core/routes/request-schemas.ts'
+import { nodeResponse, timeField, responseObject } from '#http/core/routes/response-schemas.ts'
+import { logLevels } from '#node/util/log-level.ts'
 
 const healthProblemSchema = z.object({
   kind: z.string().describe('A stable code, such as `no-majority`, `dead` or `disk-full`'),

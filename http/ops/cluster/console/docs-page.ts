@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
-import type { AppContext } from '../../../core/context.ts'
-import { table, textLink } from '../../../core/ui/components.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { table, textLink } from '#http/core/ui/components.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 
 type Schema = { readonly $ref?: string; readonly type?: string | string[] } & {
   readonly [name: string]: unknown

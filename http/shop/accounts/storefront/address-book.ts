@@ -2,17 +2,22 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import type { SavedAddress } from '../../../../node/shop/accounts/account.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { buttonLink, narrowView, textLink } from '../../../core/ui/components.ts'
-import { buttonForm } from '../../../core/ui/forms/form-page.ts'
-import { shopperForm, shopperFormHtml } from '../../../core/ui/forms/shopper-form.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { addressHtml, addressToFormValues, addressInput, addressScript } from '../../addresses/address.ts'
-import { addressDefaults } from '../slots.ts'
+import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { buttonLink, narrowView, textLink } from '#http/core/ui/components.ts'
+import { buttonForm } from '#http/core/ui/forms/form-page.ts'
+import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { addressDefaults } from '#http/shop/accounts/slots.ts'
+import {
+  addressHtml,
+  addressToFormValues,
+  addressInput,
+  addressScript,
+} from '#http/shop/addresses/address.ts'
+import type { SavedAddress } from '#node/shop/accounts/account.ts'
+import { SoukError } from '#node/util/errors.ts'
 import { type CustomerVisit, customers } from './components.ts'
 
 const addressBookPath = '/account/addresses'

@@ -1,9 +1,7 @@
 /** What the storefront's pages for accounts share. */
 
 import { html } from 'hono/html'
-import type { AuthenticatedUser } from '../../../../node/shop/accounts/account.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
-import type { Shopper } from '../../../core/auth/auth.ts'
+import type { Shopper } from '#http/core/auth/auth.ts'
 import {
   bestEffort,
   type Visit,
@@ -13,13 +11,15 @@ import {
   nameAccount,
   seeOther,
   toProfile,
-} from '../../../core/routes/page.ts'
-import { type Input, Invalid } from '../../../core/ui/forms/input.ts'
-import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
-import type { I18n, MessageKey } from '../../../core/ui/i18n/messages.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { itemCountCookie } from '../../carts/storefront/components.ts'
-import { accountBody } from '../schemas.ts'
+} from '#http/core/routes/page.ts'
+import { type Input, Invalid } from '#http/core/ui/forms/input.ts'
+import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import type { I18n, MessageKey } from '#http/core/ui/i18n/messages.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { accountBody } from '#http/shop/accounts/schemas.ts'
+import { itemCountCookie } from '#http/shop/carts/storefront/components.ts'
+import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
+import type { UserId } from '#node/util/ids.ts'
 
 const passwordLengthMin = 8
 const passwordLengthMax = 200

@@ -1,14 +1,14 @@
 /** The page on which a customer changes the account's email address. */
 
 import { html } from 'hono/html'
-import { toComparableEmail } from '../../../../node/util/email.ts'
-import { loadProfile, seeOther, type PageResult } from '../../../core/routes/page.ts'
-import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { narrowView, textLink } from '../../../core/ui/components.ts'
-import { Invalid } from '../../../core/ui/forms/input.ts'
-import { shopperForm, shopperFormHtml } from '../../../core/ui/forms/shopper-form.ts'
-import type { Profile } from '../../../core/ui/layouts/layout.ts'
-import { changeEmail } from '../actions.ts'
+import { loadProfile, seeOther, type PageResult } from '#http/core/routes/page.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { narrowView, textLink } from '#http/core/ui/components.ts'
+import { Invalid } from '#http/core/ui/forms/input.ts'
+import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
+import type { Profile } from '#http/core/ui/layouts/layout.ts'
+import { changeEmail } from '#http/shop/accounts/actions.ts'
+import { toComparableEmail } from '#node/util/email.ts'
 import { type CustomerVisit, ownEmail, currentPassword, customers } from './components.ts'
 
 const path = '/account/email'

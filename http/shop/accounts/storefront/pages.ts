@@ -2,30 +2,29 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import type { AppContext } from '../../../core/context.ts'
-import { checkForm } from '../../../core/routes/input.ts'
-import { forgetLinks } from '../../../core/routes/link-tokens.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { checkForm } from '#http/core/routes/input.ts'
+import { forgetLinks } from '#http/core/routes/link-tokens.ts'
+import { loadProfile, seeOther, visitors, movedPage, type Page, type Visit } from '#http/core/routes/page.ts'
+import { costs, type Cost } from '#http/core/server/rate-limits/costs.ts'
+import { hidden, narrowView, notice, secondaryButton, textLink } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
+import type { Inputs } from '#http/core/ui/forms/input.ts'
+import { createInputs } from '#http/core/ui/forms/inputs.ts'
+import { shopperForm, unchecked, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
+import type { MessageKey } from '#http/core/ui/i18n/messages.ts'
+import type { View } from '#http/core/ui/layouts/layout.ts'
+import type { ErrorMessages } from '#http/core/ui/problem-view.ts'
 import {
-  loadProfile,
-  seeOther,
-  visitors,
-  movedPage,
-  type Page,
-  type Visit,
-} from '../../../core/routes/page.ts'
-import { costs, type Cost } from '../../../core/server/rate-limits/costs.ts'
-import { hidden, narrowView, notice, secondaryButton, textLink } from '../../../core/ui/components.ts'
-import { toQueryString } from '../../../core/ui/format.ts'
-import type { Content, FormValues } from '../../../core/ui/forms/fields.ts'
-import type { Inputs } from '../../../core/ui/forms/input.ts'
-import { createInputs } from '../../../core/ui/forms/inputs.ts'
-import { shopperForm, unchecked, shopperFormHtml } from '../../../core/ui/forms/shopper-form.ts'
-import type { MessageKey } from '../../../core/ui/i18n/messages.ts'
-import type { View } from '../../../core/ui/layouts/layout.ts'
-import type { ErrorMessages } from '../../../core/ui/problem-view.ts'
-import { itemCountCookie } from '../../carts/storefront/components.ts'
-import { changePassword, deleteAccount, logOutEverywhere, logIn, register } from '../actions.ts'
-import { accountBody, deleteAccountBody, loginBody, passwordBody } from '../schemas.ts'
+  changePassword,
+  deleteAccount,
+  logOutEverywhere,
+  logIn,
+  register,
+} from '#http/shop/accounts/actions.ts'
+import { accountBody, deleteAccountBody, loginBody, passwordBody } from '#http/shop/accounts/schemas.ts'
+import { itemCountCookie } from '#http/shop/carts/storefront/components.ts'
 import { addressList } from './address-book.ts'
 import {
   ownEmail,

@@ -1,12 +1,12 @@
 /** Best-effort lookups that prefill forms with a shopper's stored details. */
 
-import type { Contact } from '../../../../crdt/order-details.ts'
-import type { SavedAddress } from '../../../../node/shop/accounts/account.ts'
-import type { CartView } from '../../../../node/shop/carts/cart.ts'
-import { isGuest, type UserId } from '../../../../node/util/ids.ts'
-import type { Shopper } from '../../../core/auth/auth.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { bestEffort, loadProfile, type Visit } from '../../../core/routes/page.ts'
+import type { Contact } from '#crdt/order-details.ts'
+import type { Shopper } from '#http/core/auth/auth.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { bestEffort, loadProfile, type Visit } from '#http/core/routes/page.ts'
+import type { SavedAddress } from '#node/shop/accounts/account.ts'
+import type { CartView } from '#node/shop/carts/cart.ts'
+import { isGuest, type UserId } from '#node/util/ids.ts'
 
 /** Returns the shopper's saved addresses, or none if they cannot be loaded in time. */
 export async function savedAddresses({ node }: AppContext, { claims }: Shopper): Promise<SavedAddress[]> {

@@ -1,11 +1,11 @@
 /** Prices the cart's page, with the code that a link has left. */
 
-import type { CartView } from '../../../../node/shop/carts/cart.ts'
-import type { AppRequest } from '../../../core/context.ts'
-import { bestEffort } from '../../../core/routes/page.ts'
-import { forgetKeptCode, isFinalRefusal, readKeptCode } from '../../discounts/link.ts'
-import { discountRefusalText, quoteWithCode, unusedCodeText } from '../../quotes/codes.ts'
-import type { CartQuote } from '../../quotes/serializers.ts'
+import type { AppRequest } from '#http/core/context.ts'
+import { bestEffort } from '#http/core/routes/page.ts'
+import { forgetKeptCode, isFinalRefusal, readKeptCode } from '#http/shop/discounts/link.ts'
+import { discountRefusalText, quoteWithCode, unusedCodeText } from '#http/shop/quotes/codes.ts'
+import type { CartQuote } from '#http/shop/quotes/serializers.ts'
+import type { CartView } from '#node/shop/carts/cart.ts'
 
 /** A cart's quote. `note` says why it lacks the kept code, and `cookies` delete one that will never apply. */
 export type Estimate = { readonly quoted: CartQuote; readonly note: string; readonly cookies: string[] }

@@ -2,18 +2,14 @@
 
 import { html } from 'hono/html'
 import sanitizeHtml from 'sanitize-html'
-import {
-  productStatusSchema,
-  type CatalogHistoryEntry,
-  type Product,
-} from '../../../../node/shop/catalog/product.ts'
-import { singleVariantTitle } from '../../../../node/shop/catalog/variant.ts'
-import type { FieldChange } from '../../../../node/util/audit.ts'
-import { tryParseJson } from '../../../../node/util/json.ts'
-import { capitalize } from '../../../core/ui/admin-components.ts'
-import { itemList } from '../../../core/ui/components.ts'
-import { getAdminLanguage, msg, t } from '../../../core/ui/i18n/admin.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import { capitalize } from '#http/core/ui/admin-components.ts'
+import { itemList } from '#http/core/ui/components.ts'
+import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import { productStatusSchema, type CatalogHistoryEntry, type Product } from '#node/shop/catalog/product.ts'
+import { singleVariantTitle } from '#node/shop/catalog/variant.ts'
+import type { FieldChange } from '#node/util/audit.ts'
+import { tryParseJson } from '#node/util/json.ts'
 import { formatSaleEnd } from './sale-end.ts'
 import { formatProductStatus } from './status.ts'
 

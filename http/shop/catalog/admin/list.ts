@@ -1,10 +1,8 @@
 import { html } from 'hono/html'
-import { productStatusSchema, type Product } from '../../../../node/shop/catalog/product.ts'
-import { findFormerPrice } from '../../../../node/shop/catalog/variant.ts'
-import { type AppContext, hasRoute } from '../../../core/context.ts'
-import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { checkQuery } from '../../../core/routes/input.ts'
-import { capitalize, relativeTime } from '../../../core/ui/admin-components.ts'
+import { type AppContext, hasRoute } from '#http/core/context.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { checkQuery } from '#http/core/routes/input.ts'
+import { capitalize, relativeTime } from '#http/core/ui/admin-components.ts'
 import {
   rowCheckbox,
   searchInput,
@@ -12,20 +10,28 @@ import {
   filterTabs,
   searchForm,
   emptyState,
-} from '../../../core/ui/admin-lists.ts'
-import { badge, buttonLink, hidden, nextPageLink, table, textLink } from '../../../core/ui/components.ts'
-import { toQueryString } from '../../../core/ui/format.ts'
-import type { FormValues, Content } from '../../../core/ui/forms/fields.ts'
-import { formatMoney } from '../../../core/ui/forms/numbers.ts'
-import { getAdminLanguage, linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
-import { productImage } from '../../../core/ui/image.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { toProductQuery, parseProducts } from '../actions.ts'
-import { productHref } from '../paths.ts'
-import { adminProductsQuery } from '../schemas.ts'
-import { limitToPriorPrices } from '../shown-prices.ts'
-import { productColumns, productSelectionForms, type SelectableProducts } from '../slots.ts'
-import { activeFilters, facetPanel, parseFilterParams, removalLink, toFilter } from '../storefront/filters.ts'
+} from '#http/core/ui/admin-lists.ts'
+import { badge, buttonLink, hidden, nextPageLink, table, textLink } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import type { FormValues, Content } from '#http/core/ui/forms/fields.ts'
+import { formatMoney } from '#http/core/ui/forms/numbers.ts'
+import { getAdminLanguage, linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { productImage } from '#http/core/ui/image.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { toProductQuery, parseProducts } from '#http/shop/catalog/actions.ts'
+import { productHref } from '#http/shop/catalog/paths.ts'
+import { adminProductsQuery } from '#http/shop/catalog/schemas.ts'
+import { limitToPriorPrices } from '#http/shop/catalog/shown-prices.ts'
+import { productColumns, productSelectionForms, type SelectableProducts } from '#http/shop/catalog/slots.ts'
+import {
+  activeFilters,
+  facetPanel,
+  parseFilterParams,
+  removalLink,
+  toFilter,
+} from '#http/shop/catalog/storefront/filters.ts'
+import { productStatusSchema, type Product } from '#node/shop/catalog/product.ts'
+import { findFormerPrice } from '#node/shop/catalog/variant.ts'
 import { formatSaleEnd } from './sale-end.ts'
 import { formatProductStatus } from './status.ts'
 

@@ -1,11 +1,11 @@
 /** How staff name products in a form. */
 
-import type { Handle } from '../../../../node/util/ids.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { type Input, Invalid } from '../../../core/ui/forms/input.ts'
-import { createInputs } from '../../../core/ui/forms/inputs.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import { parseProducts } from '../actions.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { type Input, Invalid } from '#http/core/ui/forms/input.ts'
+import { createInputs } from '#http/core/ui/forms/inputs.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { parseProducts } from '#http/shop/catalog/actions.ts'
+import type { Handle } from '#node/util/ids.ts'
 
 /** The most titles in one submission. Each costs a search. */
 const titlesMax = 20

@@ -1,10 +1,10 @@
 /** The start and end of a sale as staff enter and read them. */
 
 import { z } from 'zod'
-import type { AppContext } from '../../../core/context.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import { toLastInstant, toStartOfDay } from '../../../core/ui/i18n/days.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { toLastInstant, toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
 
 const daySchema = z.iso.date().startsWith('2')
 

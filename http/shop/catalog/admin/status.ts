@@ -1,5 +1,5 @@
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
 
 const labels = {
   active: msg('product|active'),

@@ -1,6 +1,6 @@
 /** The choices of tax class that change many variants at once. */
 
-import { t } from '../../../core/ui/i18n/admin.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
 
 const prefix = 'tax-class:'
 

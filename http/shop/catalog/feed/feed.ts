@@ -1,10 +1,10 @@
 /** The product feed for Google Merchant Center: RSS 2.0, streamed from the local replica of the catalog. */
 
 import type { Context } from 'hono'
-import { defineService, type AppContext } from '../../../core/context.ts'
-import { readHeader } from '../../../core/routes/input.ts'
-import { publicFile } from '../../../core/routes/page.ts'
-import { acceptsEncoding } from '../../../core/server/compression.ts'
+import { defineService, type AppContext } from '#http/core/context.ts'
+import { readHeader } from '#http/core/routes/input.ts'
+import { publicFile } from '#http/core/routes/page.ts'
+import { acceptsEncoding } from '#http/core/server/compression.ts'
 import { joinGzip, toChunk, type Chunk } from './gzip.ts'
 import { escapeXml } from './items.ts'
 import { FeedSegments } from './segments.ts'

@@ -3,21 +3,21 @@
  * https://support.google.com/merchants/answer/7052112
  */
 
-import { fullTitle, type Product } from '../../../../node/shop/catalog/product.ts'
-import { convertMeasure, type Measure, type Unit } from '../../../../node/shop/catalog/unit-price.ts'
-import { findFormerPrice, type Variant } from '../../../../node/shop/catalog/variant.ts'
-import type { OutOfStock } from '../../../../node/shop/stock/stock.ts'
-import type { Money } from '../../../../node/util/money.ts'
-import type { SharedContext } from '../../../core/context.ts'
-import { plainText } from '../../../core/ui/description/plain-text.ts'
-import { escapeHtml } from '../../../core/ui/format.ts'
-import { formatPrice } from '../../../core/ui/i18n/price.ts'
-import { findImageUrl, fullImageUrl } from '../../../core/ui/image.ts'
-import { getBackorderDate } from '../backorders.ts'
-import { variantPath } from '../paths.ts'
-import { toShownProduct } from '../shown-prices.ts'
-import { createPhotoFinder } from '../storefront/gallery.ts'
-import { mapOptions, toFeedId, toGtin } from '../storefront/structured-data.ts'
+import type { SharedContext } from '#http/core/context.ts'
+import { plainText } from '#http/core/ui/description/plain-text.ts'
+import { escapeHtml } from '#http/core/ui/format.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import { findImageUrl, fullImageUrl } from '#http/core/ui/image.ts'
+import { getBackorderDate } from '#http/shop/catalog/backorders.ts'
+import { variantPath } from '#http/shop/catalog/paths.ts'
+import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
+import { createPhotoFinder } from '#http/shop/catalog/storefront/gallery.ts'
+import { mapOptions, toFeedId, toGtin } from '#http/shop/catalog/storefront/structured-data.ts'
+import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
+import { convertMeasure, type Measure, type Unit } from '#node/shop/catalog/unit-price.ts'
+import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
+import type { OutOfStock } from '#node/shop/stock/stock.ts'
+import type { Money } from '#node/util/money.ts'
 
 /** Google's limits, in characters. */
 const lengthsMax: { readonly [attribute: string]: number } = {

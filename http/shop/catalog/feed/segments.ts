@@ -2,10 +2,10 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { Semaphore } from '../../../../node/util/concurrency.ts'
-import { ReadSet } from '../../../../node/util/read-set.ts'
-import type { AppContext } from '../../../core/context.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { Semaphore } from '#node/util/concurrency.ts'
+import { ReadSet } from '#node/util/read-set.ts'
 import { inflateChunk, toChunk, type Chunk } from './gzip.ts'
 import { renderItems } from './items.ts'
 

@@ -1,9 +1,9 @@
 /** Recognizes color options and color names in English, German, French, Spanish, Italian and Dutch. */
 
 import { html } from 'hono/html'
-import { fold, normalize } from '../../../../node/shop/search/text/characters.ts'
-import { LruMap } from '../../../../node/util/lru.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { fold, normalize } from '#node/shop/search/text/characters.ts'
+import { LruMap } from '#node/util/lru.ts'
 
 function toColorsByWord(wordsByColor: { readonly [hex: string]: string }): ReadonlyMap<string, string> {
   const entries = Object.entries(wordsByColor)

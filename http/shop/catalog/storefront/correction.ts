@@ -1,5 +1,5 @@
-import type { SearchFallback } from '../../../../node/shop/search/product-query.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { SearchFallback } from '#node/shop/search/product-query.ts'
 
 /**
  * Returns a notice that the search results are partial or for a corrected query, and otherwise an empty

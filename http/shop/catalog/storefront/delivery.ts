@@ -1,20 +1,20 @@
 /** What a product's page says about stock and delivery. */
 
 import { html } from 'hono/html'
-import type { Variant } from '../../../../node/shop/catalog/variant.ts'
+import type { SharedContext } from '#http/core/context.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { countryName } from '#http/shop/addresses/countries.ts'
+import { findBackorderDate } from '#http/shop/catalog/backorders.ts'
+import { addTax, findAddedRate } from '#http/shop/catalog/shown-prices.ts'
+import type { Variant } from '#node/shop/catalog/variant.ts'
 import {
   type ShippingOption,
   findFreeThreshold,
   findShippingRates,
   listShippingOptions,
-} from '../../../../node/shop/quotes/shipping.ts'
-import { ascending } from '../../../../node/util/lists.ts'
-import type { SharedContext } from '../../../core/context.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { countryName } from '../../addresses/countries.ts'
-import { findBackorderDate } from '../backorders.ts'
-import { addTax, findAddedRate } from '../shown-prices.ts'
+} from '#node/shop/quotes/shipping.ts'
+import { ascending } from '#node/util/lists.ts'
 
 /**
  * Returns the time and the free shipping of the cheapest delivery of one unit within the shop's country.

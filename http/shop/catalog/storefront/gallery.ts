@@ -4,12 +4,12 @@
  */
 
 import { html } from 'hono/html'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import type { Variant } from '../../../../node/shop/catalog/variant.ts'
-import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import { findImageSize, fullImageUrl, productImage } from '../../../core/ui/image.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { defineAsset } from '#http/core/ui/assets/sources.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import { findImageSize, fullImageUrl, productImage } from '#http/core/ui/image.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import type { Variant } from '#node/shop/catalog/variant.ts'
 
 /** The script of the gallery. */
 export const galleryScript = defineAsset('gallery.js', new URL('./gallery.js', import.meta.url))

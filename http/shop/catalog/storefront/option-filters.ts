@@ -4,12 +4,12 @@
  */
 
 import { html } from 'hono/html'
-import { toOptionKey, toValueKey } from '../../../../node/shop/search/option-keys.ts'
-import type { OptionFacet, OptionValue, VariantFacets } from '../../../../node/shop/search/product-query.ts'
-import { hidden } from '../../../core/ui/components.ts'
-import { toQueryString } from '../../../core/ui/format.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { formatOptionFilter } from '../schemas.ts'
+import { hidden } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { formatOptionFilter } from '#http/shop/catalog/schemas.ts'
+import { toOptionKey, toValueKey } from '#node/shop/search/option-keys.ts'
+import type { OptionFacet, OptionValue, VariantFacets } from '#node/shop/search/product-query.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { canNarrow, facetMenu, removalLink, type FacetPanel } from './filters.ts'
 

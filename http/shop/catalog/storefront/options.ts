@@ -1,7 +1,7 @@
 /** Resolves a shopper's option selections (size, color) to a product variant. */
 
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import type { Variant } from '../../../../node/shop/catalog/variant.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import type { Variant } from '#node/shop/catalog/variant.ts'
 
 /** The selected values, in the order of the product's options; undefined where none is selected. */
 type SelectedValues = readonly (string | undefined)[]

@@ -1,28 +1,28 @@
 /** The storefront's product list and search, served from the local replica of the catalog. */
 
 import { html } from 'hono/html'
-import type { Collection } from '../../../../node/shop/collections/collection.ts'
-import type {
-  FacetCount,
-  ProductPage,
-  ProductQuery,
-  ProductSort,
-} from '../../../../node/shop/search/product-query.ts'
-import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import { descending } from '../../../../node/util/lists.ts'
-import type { SharedContext } from '../../../core/context.ts'
-import { listLimitDefault, listLimitMax } from '../../../core/limits.ts'
-import { collectionPath } from '../../../core/paths.ts'
-import { checkQuery } from '../../../core/routes/input.ts'
-import type { HeaderList } from '../../../core/routes/responses.ts'
-import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
-import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { buttonLink, notice, hidden, select, itemList, textLink } from '../../../core/ui/components.ts'
-import { toQueryString, type QueryValues } from '../../../core/ui/format.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { toScopedQuery, toProductQuery, requirePathProduct, listShownProducts } from '../actions.ts'
-import { productsQuery } from '../schemas.ts'
-import { toEnteredBounds, toShownFacets } from '../shown-prices.ts'
+import type { SharedContext } from '#http/core/context.ts'
+import { listLimitDefault, listLimitMax } from '#http/core/limits.ts'
+import { collectionPath } from '#http/core/paths.ts'
+import { checkQuery } from '#http/core/routes/input.ts'
+import type { HeaderList } from '#http/core/routes/responses.ts'
+import { sharedPage, type SharedVisit } from '#http/core/routes/shared.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { buttonLink, notice, hidden, select, itemList, textLink } from '#http/core/ui/components.ts'
+import { toQueryString, type QueryValues } from '#http/core/ui/format.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import {
+  toScopedQuery,
+  toProductQuery,
+  requirePathProduct,
+  listShownProducts,
+} from '#http/shop/catalog/actions.ts'
+import { productsQuery } from '#http/shop/catalog/schemas.ts'
+import { toEnteredBounds, toShownFacets } from '#http/shop/catalog/shown-prices.ts'
+import type { Collection } from '#node/shop/collections/collection.ts'
+import type { FacetCount, ProductPage, ProductQuery, ProductSort } from '#node/shop/search/product-query.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import { descending } from '#node/util/lists.ts'
 import { card } from './card.ts'
 import { describeCorrection } from './correction.ts'
 import {

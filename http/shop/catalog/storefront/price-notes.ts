@@ -3,24 +3,20 @@
  */
 
 import { html } from 'hono/html'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { computeUnitPrice, type Measurement, type Unit } from '../../../../node/shop/catalog/unit-price.ts'
-import { findFormerPrice, type Variant } from '../../../../node/shop/catalog/variant.ts'
-import {
-  chargesTax,
-  hasRates,
-  type CheckoutSettings,
-} from '../../../../node/shop/quotes/checkout-settings.ts'
-import type { Money } from '../../../../node/util/money.ts'
-import type { SharedContext } from '../../../core/context.ts'
-import { textLink } from '../../../core/ui/components.ts'
-import { toLastInstant } from '../../../core/ui/i18n/days.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { contentPageHref } from '../../content/storefront.ts'
-import { findCheapestVariant } from '../prices.ts'
-import { addsTax, needsPriorPrice } from '../shown-prices.ts'
-import { formatUnit } from '../unit-price.ts'
+import type { SharedContext } from '#http/core/context.ts'
+import { textLink } from '#http/core/ui/components.ts'
+import { toLastInstant } from '#http/core/ui/i18n/days.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { findCheapestVariant } from '#http/shop/catalog/prices.ts'
+import { addsTax, needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
+import { formatUnit } from '#http/shop/catalog/unit-price.ts'
+import { contentPageHref } from '#http/shop/content/storefront.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { computeUnitPrice, type Measurement, type Unit } from '#node/shop/catalog/unit-price.ts'
+import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
+import { chargesTax, hasRates, type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import type { Money } from '#node/util/money.ts'
 
 type Terms = {
   readonly tax: 'taxIncluded' | 'taxAdded' | 'noTax'

@@ -1,14 +1,14 @@
 /** What the pages for collections share. */
 
 import { html } from 'hono/html'
-import type { Collection } from '../../../../node/shop/collections/collection.ts'
-import { collectionPath } from '../../../core/paths.ts'
-import { breadcrumb, tabs } from '../../../core/ui/admin-components.ts'
-import { pageHead } from '../../../core/ui/admin-lists.ts'
-import { badge, textLink } from '../../../core/ui/components.ts'
-import { confirmButton } from '../../../core/ui/forms/form-page.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { collectionPath } from '#http/core/paths.ts'
+import { breadcrumb, tabs } from '#http/core/ui/admin-components.ts'
+import { pageHead } from '#http/core/ui/admin-lists.ts'
+import { badge, textLink } from '#http/core/ui/components.ts'
+import { confirmButton } from '#http/core/ui/forms/form-page.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { Collection } from '#node/shop/collections/collection.ts'
 
 /** The path of the list of collections. */
 export const listPath = '/admin/collections'

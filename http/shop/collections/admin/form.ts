@@ -1,21 +1,11 @@
 /** The form of a collection: everything but its chosen products. */
 
 import { html } from 'hono/html'
-import {
-  collectionHandleSchema,
-  collectionSchema,
-  filterValuesMax,
-  type Collection,
-} from '../../../../node/shop/collections/collection.ts'
-import type { FacetCount } from '../../../../node/shop/search/product-query.ts'
-import { lengthsMax } from '../../../../node/util/content-fields.ts'
-import { invalidField } from '../../../../node/util/field-errors.ts'
-import { getRevision, requireRevision } from '../../../../node/util/revisions.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { check, checkQuery } from '../../../core/routes/input.ts'
-import { introText } from '../../../core/ui/components.ts'
-import { slugify } from '../../../core/ui/format.ts'
-import { editPages } from '../../../core/ui/forms/editor.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { check, checkQuery } from '#http/core/routes/input.ts'
+import { introText } from '#http/core/ui/components.ts'
+import { slugify } from '#http/core/ui/format.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
 import {
   type Content,
   type FormValues,
@@ -24,13 +14,23 @@ import {
   type Choice,
   datalist,
   pair,
-} from '../../../core/ui/forms/fields.ts'
-import { Input, type InputFields, Invalid } from '../../../core/ui/forms/input.ts'
-import { InputTypes } from '../../../core/ui/forms/inputs.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { productsQuery } from '../../catalog/schemas.ts'
-import { imageFormLimits } from '../../images/uploads.ts'
+} from '#http/core/ui/forms/fields.ts'
+import { Input, type InputFields, Invalid } from '#http/core/ui/forms/input.ts'
+import { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { productsQuery } from '#http/shop/catalog/schemas.ts'
+import { imageFormLimits } from '#http/shop/images/uploads.ts'
+import {
+  collectionHandleSchema,
+  collectionSchema,
+  filterValuesMax,
+  type Collection,
+} from '#node/shop/collections/collection.ts'
+import type { FacetCount } from '#node/shop/search/product-query.ts'
+import { lengthsMax } from '#node/util/content-fields.ts'
+import { invalidField } from '#node/util/field-errors.ts'
+import { getRevision, requireRevision } from '#node/util/revisions.ts'
 import { addPath, collectionHead, editHref, listPath } from './components.ts'
 import { coverInput } from './cover.ts'
 

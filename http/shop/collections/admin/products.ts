@@ -4,19 +4,11 @@
  */
 
 import { html, raw } from 'hono/html'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import {
-  chosenProductsMax,
-  type Collection,
-  requireFound,
-} from '../../../../node/shop/collections/collection.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import type { Handle } from '../../../../node/util/ids.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { queryTextLengthMax, largeForm } from '../../../core/limits.ts'
-import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { checkQuery } from '../../../core/routes/input.ts'
-import { readForm, seeOther } from '../../../core/routes/page.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { queryTextLengthMax, largeForm } from '#http/core/limits.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { checkQuery } from '#http/core/routes/input.ts'
+import { readForm, seeOther } from '#http/core/routes/page.ts'
 import {
   rowCheckbox,
   searchInput,
@@ -24,19 +16,23 @@ import {
   emptyState,
   listTable,
   searchForm,
-} from '../../../core/ui/admin-lists.ts'
-import { badge, hidden, nextPageLink, table, textLink } from '../../../core/ui/components.ts'
-import { toQueryString } from '../../../core/ui/format.ts'
-import { type FormValues, section } from '../../../core/ui/forms/fields.ts'
-import { doneNotice, settingsView } from '../../../core/ui/forms/form-page.ts'
-import { attempt, assignErrors } from '../../../core/ui/forms/submission.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import { productImage } from '../../../core/ui/image.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { toProductQuery, parseProducts, toScopedQuery } from '../../catalog/actions.ts'
-import { formatProductStatus } from '../../catalog/admin/status.ts'
-import { productLink } from '../../catalog/paths.ts'
-import { productsQuery } from '../../catalog/schemas.ts'
+} from '#http/core/ui/admin-lists.ts'
+import { badge, hidden, nextPageLink, table, textLink } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import { type FormValues, section } from '#http/core/ui/forms/fields.ts'
+import { doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
+import { attempt, assignErrors } from '#http/core/ui/forms/submission.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { productImage } from '#http/core/ui/image.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { toProductQuery, parseProducts, toScopedQuery } from '#http/shop/catalog/actions.ts'
+import { formatProductStatus } from '#http/shop/catalog/admin/status.ts'
+import { productLink } from '#http/shop/catalog/paths.ts'
+import { productsQuery } from '#http/shop/catalog/schemas.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { chosenProductsMax, type Collection, requireFound } from '#node/shop/collections/collection.ts'
+import { invalidRequest } from '#node/util/field-errors.ts'
+import type { Handle } from '#node/util/ids.ts'
 import { collectionHead, editHref, listPath } from './components.ts'
 import { describeMembers } from './list.ts'
 

@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
-import { collectionPath } from '../../../core/paths.ts'
-import { textLink } from '../../../core/ui/components.ts'
-import { productBreadcrumbs, sitemapPaths } from '../../catalog/slots.ts'
+import { collectionPath } from '#http/core/paths.ts'
+import { textLink } from '#http/core/ui/components.ts'
+import { productBreadcrumbs, sitemapPaths } from '#http/shop/catalog/slots.ts'
 
 /** A hidden link to each collection of a product. `catalog.js` shows the one that the shopper came from. */
 export const collectionBreadcrumbs = productBreadcrumbs.fill({

@@ -2,28 +2,24 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import {
-  type Cover,
-  type Collection,
-  toCollectionQuery,
-} from '../../../../node/shop/collections/collection.ts'
-import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
-import { lengthsMax } from '../../../../node/util/content-fields.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { trackReads } from '../../../../node/util/read-set.ts'
-import type { SharedContext } from '../../../core/context.ts'
-import { listLimitDefault } from '../../../core/limits.ts'
-import { collectionPath } from '../../../core/paths.ts'
-import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
-import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { buttonLink, itemList, textLink } from '../../../core/ui/components.ts'
-import { plainText } from '../../../core/ui/description/plain-text.ts'
-import { safeDescription } from '../../../core/ui/description/sanitize.ts'
-import { fullImageUrl, productImage } from '../../../core/ui/image.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { browse, productList } from '../../catalog/storefront/pages.ts'
-import { toCollectionData } from '../../catalog/storefront/structured-data.ts'
+import type { SharedContext } from '#http/core/context.ts'
+import { listLimitDefault } from '#http/core/limits.ts'
+import { collectionPath } from '#http/core/paths.ts'
+import { sharedPage, type SharedVisit } from '#http/core/routes/shared.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { buttonLink, itemList, textLink } from '#http/core/ui/components.ts'
+import { plainText } from '#http/core/ui/description/plain-text.ts'
+import { safeDescription } from '#http/core/ui/description/sanitize.ts'
+import { fullImageUrl, productImage } from '#http/core/ui/image.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { browse, productList } from '#http/shop/catalog/storefront/pages.ts'
+import { toCollectionData } from '#http/shop/catalog/storefront/structured-data.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { type Cover, type Collection, toCollectionQuery } from '#node/shop/collections/collection.ts'
+import type { ProductPage } from '#node/shop/search/product-query.ts'
+import { lengthsMax } from '#node/util/content-fields.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { trackReads } from '#node/util/read-set.ts'
 
 type Tile = { readonly collection: Collection; readonly image: Cover | undefined }
 

@@ -1,5 +1,18 @@
 import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { defineAsset } from '#http/core/ui/assets/sources.ts'
+import { hidden, notice, textLink, warningNotice } from '#http/core/ui/components.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { field, checkbox, section } from '#http/core/ui/forms/fields.ts'
+import { Input } from '#http/core/ui/forms/input.ts'
+import { InputTypes, type InputOptions } from '#http/core/ui/forms/inputs.ts'
+import { getAdminLanguage, linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { findLanguage, readLanguage } from '#http/core/ui/i18n/languages.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { checkBrand } from '#http/core/ui/theme/checks.ts'
+import { isLimited, pickRestricted, writeBrand } from '#http/shop/content/permissions.ts'
 import {
   brandFormSizeBytesMax,
   defaultBrand,
@@ -8,23 +21,10 @@ import {
   type LogoField,
   logoTypes,
   type Brand,
-} from '../../../../node/shop/theme/schema/brand.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { findTypeMismatch } from '../../../../node/util/image-types.ts'
-import type { AppContext } from '../../../core/context.ts'
-import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import { hidden, notice, textLink, warningNotice } from '../../../core/ui/components.ts'
-import { editPages } from '../../../core/ui/forms/editor.ts'
-import { field, checkbox, section } from '../../../core/ui/forms/fields.ts'
-import { Input } from '../../../core/ui/forms/input.ts'
-import { InputTypes, type InputOptions } from '../../../core/ui/forms/inputs.ts'
-import { getAdminLanguage, linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
-import { findLanguage, readLanguage } from '../../../core/ui/i18n/languages.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { checkBrand } from '../../../core/ui/theme/checks.ts'
-import { isLimited, pickRestricted, writeBrand } from '../permissions.ts'
+} from '#node/shop/theme/schema/brand.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { invalidRequest } from '#node/util/field-errors.ts'
+import { findTypeMismatch } from '#node/util/image-types.ts'
 import { localeInput } from './locale-input.ts'
 
 /** The script that turns a chosen SVG logo into a PNG. */

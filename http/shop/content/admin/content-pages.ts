@@ -1,26 +1,26 @@
 import { html } from 'hono/html'
+import { largeForm } from '#http/core/limits.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { check } from '#http/core/routes/input.ts'
+import { breadcrumb } from '#http/core/ui/admin-components.ts'
+import { pageHead } from '#http/core/ui/admin-lists.ts'
+import { table, textLink } from '#http/core/ui/components.ts'
+import { findUnsupportedMarkup } from '#http/core/ui/description/unsupported.ts'
+import { slugify } from '#http/core/ui/format.ts'
+import { Editor } from '#http/core/ui/forms/editor.ts'
+import type { Content } from '#http/core/ui/forms/fields.ts'
+import { type FormPage, settingsHead } from '#http/core/ui/forms/form-page.ts'
+import { paginate } from '#http/core/ui/forms/record-pages.ts'
+import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { contentPageHref } from '#http/shop/content/storefront.ts'
 import {
   titleLengthMax,
   type ContentPage,
   pageRecords,
   contentPageSchema,
-} from '../../../../node/shop/content/content-page.ts'
-import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
-import { largeForm } from '../../../core/limits.ts'
-import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { check } from '../../../core/routes/input.ts'
-import { breadcrumb } from '../../../core/ui/admin-components.ts'
-import { pageHead } from '../../../core/ui/admin-lists.ts'
-import { table, textLink } from '../../../core/ui/components.ts'
-import { findUnsupportedMarkup } from '../../../core/ui/description/unsupported.ts'
-import { slugify } from '../../../core/ui/format.ts'
-import { Editor } from '../../../core/ui/forms/editor.ts'
-import type { Content } from '../../../core/ui/forms/fields.ts'
-import { type FormPage, settingsHead } from '../../../core/ui/forms/form-page.ts'
-import { paginate } from '../../../core/ui/forms/record-pages.ts'
-import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { contentPageHref } from '../storefront.ts'
+} from '#node/shop/content/content-page.ts'
+import { legalPageKinds } from '#node/shop/content/legal.ts'
 
 const listPath = '/admin/pages'
 const path = `${listPath}/:name`

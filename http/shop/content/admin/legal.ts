@@ -1,14 +1,14 @@
 /** The admin page of the legal settings. */
 
 import { html } from 'hono/html'
-import { legalPageKinds, legalSetting, type LegalPageKind } from '../../../../node/shop/content/legal.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { introText } from '../../../core/ui/components.ts'
-import { editPages } from '../../../core/ui/forms/editor.ts'
-import { section, type Choice } from '../../../core/ui/forms/fields.ts'
-import { InputTypes } from '../../../core/ui/forms/inputs.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import { legalPageLabels } from '../legal.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { introText } from '#http/core/ui/components.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { section, type Choice } from '#http/core/ui/forms/fields.ts'
+import { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { legalPageLabels } from '#http/shop/content/legal.ts'
+import { legalPageKinds, legalSetting, type LegalPageKind } from '#node/shop/content/legal.ts'
 
 const hints: Readonly<Record<LegalPageKind, string>> = {
   imprint: msg('Who you are, and how to reach you.'),

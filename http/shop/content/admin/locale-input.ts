@@ -1,9 +1,9 @@
-import { countryCodes } from '../../../../node/util/countries.ts'
-import { asPair, type Choice } from '../../../core/ui/forms/fields.ts'
-import { type Input, Invalid } from '../../../core/ui/forms/input.ts'
-import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
-import { getAdminLanguage, t } from '../../../core/ui/i18n/admin.ts'
-import { languageTags } from '../../../core/ui/i18n/languages.ts'
+import { asPair, type Choice } from '#http/core/ui/forms/fields.ts'
+import { type Input, Invalid } from '#http/core/ui/forms/input.ts'
+import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
+import { languageTags } from '#http/core/ui/i18n/languages.ts'
+import { countryCodes } from '#node/util/countries.ts'
 
 const letters = 'abcdefghijklmnopqrstuvwxyz'.split('')
 const twoLetterTags = letters.flatMap((first) => letters.map((second) => first + second))

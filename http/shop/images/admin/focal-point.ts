@@ -1,11 +1,11 @@
 /** The controls of an image's focal point. focal-point.js lets staff click the image instead. */
 
 import { html } from 'hono/html'
-import { type FocalPoint, focalPointSchema } from '../../../../node/util/image.ts'
-import type { FormValues } from '../../../core/ui/forms/fields.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import { productImage } from '../../../core/ui/image.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
+import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { productImage } from '#http/core/ui/image.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { type FocalPoint, focalPointSchema } from '#node/util/image.ts'
 
 const center = { x: 50, y: 50 }
 

@@ -1,14 +1,14 @@
 /** Image uploads from the product form: one by one from its script, or as part of a multipart submission. */
 
-import { isSoukError } from '../../../../node/util/errors.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { contentType } from '../../../core/routes/input.ts'
-import { readFormWithFiles } from '../../../core/ui/forms/submission.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import { translateMessage } from '../../../core/ui/i18n/errors.ts'
-import { imageUploadSizeBytesMax, getUploader } from '../uploads.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { contentType } from '#http/core/routes/input.ts'
+import { readFormWithFiles } from '#http/core/ui/forms/submission.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { translateMessage } from '#http/core/ui/i18n/errors.ts'
+import { imageUploadSizeBytesMax, getUploader } from '#http/shop/images/uploads.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import { invalidRequest } from '#node/util/field-errors.ts'
 import { describeUploaded, type Image, imageRow } from './section.ts'
 
 /** Uploads the valid files and reports the others in `remark`. */

@@ -4,13 +4,13 @@
  */
 
 import { html } from 'hono/html'
-import type { FocalPoint } from '../../../../node/util/image.ts'
-import { disclosure, rowError, type FormValues } from '../../../core/ui/forms/fields.ts'
-import { moveToPositions, readText } from '../../../core/ui/forms/form-input.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import { productImage } from '../../../core/ui/image.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { imageTypes } from '../uploads.ts'
+import { disclosure, rowError, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { moveToPositions, readText } from '#http/core/ui/forms/form-input.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { productImage } from '#http/core/ui/image.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { imageTypes } from '#http/shop/images/uploads.ts'
+import type { FocalPoint } from '#node/util/image.ts'
 import { focalPointPicker, readFocalPoint } from './focal-point.ts'
 
 /** Renders the inputs of one image. `remark` is an optional warning. */

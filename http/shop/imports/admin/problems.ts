@@ -1,9 +1,9 @@
-import { dayMs } from '../../../../node/util/durations.ts'
-import { bestEffort } from '../../../core/routes/page.ts'
-import { relativeTime } from '../../../core/ui/admin-components.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import { dashboardProblems, dashboardTimeoutMs, problemItem } from '../../dashboard/slots.ts'
-import { getImportJobs } from '../jobs.ts'
+import { bestEffort } from '#http/core/routes/page.ts'
+import { relativeTime } from '#http/core/ui/admin-components.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { dashboardProblems, dashboardTimeoutMs, problemItem } from '#http/shop/dashboard/slots.ts'
+import { getImportJobs } from '#http/shop/imports/jobs.ts'
+import { dayMs } from '#node/util/durations.ts'
 
 const recentMs = 2 * dayMs
 

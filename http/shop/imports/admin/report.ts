@@ -1,12 +1,12 @@
 import { html } from 'hono/html'
-import type { AppContext } from '../../../core/context.ts'
-import { table, warningNotice, type Cells } from '../../../core/ui/components.ts'
-import { getAdminLanguage, linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
-import { translateMessage } from '../../../core/ui/i18n/errors.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { changeHtml } from '../../catalog/admin/changes.ts'
-import { productLink } from '../../catalog/paths.ts'
-import type { ImportReport, ImportWarning } from '../schemas.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { table, warningNotice, type Cells } from '#http/core/ui/components.ts'
+import { getAdminLanguage, linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { translateMessage } from '#http/core/ui/i18n/errors.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { changeHtml } from '#http/shop/catalog/admin/changes.ts'
+import { productLink } from '#http/shop/catalog/paths.ts'
+import type { ImportReport, ImportWarning } from '#http/shop/imports/schemas.ts'
 
 /** The most rows that a preview table shows. The API returns more. */
 export const previewRowsMax = 500

@@ -1,14 +1,18 @@
 /** Writes products as Shopify's classic CSV, in a form that is safe to open in a spreadsheet program. */
 
 import { stringify } from 'csv-stringify/sync'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { singleVariantTitle, type Variant } from '../../../../node/shop/catalog/variant.ts'
-import type { StockLevel } from '../../../../node/shop/stock/stock.ts'
-import { InvariantError } from '../../../../node/util/errors.ts'
-import type { VariantId } from '../../../../node/util/ids.ts'
-import { escapeCode, escapeText } from '../../../core/csv/cells.ts'
-import { formatPrice } from '../../../core/ui/i18n/price.ts'
-import { getOptionTitles, shopifyTitles, type ShopifyField } from '../formats/shopify-columns.ts'
+import { escapeCode, escapeText } from '#http/core/csv/cells.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import {
+  getOptionTitles,
+  shopifyTitles,
+  type ShopifyField,
+} from '#http/shop/imports/formats/shopify-columns.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
+import type { StockLevel } from '#node/shop/stock/stock.ts'
+import { InvariantError } from '#node/util/errors.ts'
+import type { VariantId } from '#node/util/ids.ts'
 import { getCustomTitle } from './patch.ts'
 
 type Cells = { [field in ShopifyField]?: string }

@@ -1,11 +1,11 @@
 /** Reads prices and weights in any locale's notation, without floating-point arithmetic on prices. */
 
-import { findIsoCurrency, type Currency } from '../../../../node/util/currencies.ts'
-import { withValues, type Message } from '../../../../node/util/message.ts'
-import { priceAmountMax, type Money } from '../../../../node/util/money.ts'
-import { quote } from '../../../core/csv/cells.ts'
-import { parsePrice } from '../../../core/ui/i18n/price.ts'
-import type { Warn } from '../warnings.ts'
+import { quote } from '#http/core/csv/cells.ts'
+import { parsePrice } from '#http/core/ui/i18n/price.ts'
+import type { Warn } from '#http/shop/imports/warnings.ts'
+import { findIsoCurrency, type Currency } from '#node/util/currencies.ts'
+import { withValues, type Message } from '#node/util/message.ts'
+import { priceAmountMax, type Money } from '#node/util/money.ts'
 
 type Mark = '.' | ','
 type Numeral = {

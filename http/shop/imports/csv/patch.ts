@@ -3,25 +3,16 @@
  * leaves out.
  */
 
-import { deriveOptions } from '../../../../node/shop/catalog/merge.ts'
-import {
-  descriptionLengthMax,
-  type ProductFields,
-  type ProductPatch,
-} from '../../../../node/shop/catalog/product.ts'
-import { matchVariants } from '../../../../node/shop/catalog/variant-matching.ts'
-import {
-  variantTitle,
-  variantsMax,
-  type Variant,
-  type VariantPatch,
-} from '../../../../node/shop/catalog/variant.ts'
-import { ascending, indexBy } from '../../../../node/util/lists.ts'
-import { nested, withValues } from '../../../../node/util/message.ts'
-import { quote, looksConverted } from '../../../core/csv/cells.ts'
-import { LineError } from '../../../core/csv/table.ts'
-import type { FileProduct, FileVariant } from '../formats/format.ts'
-import type { Warn } from '../warnings.ts'
+import { quote, looksConverted } from '#http/core/csv/cells.ts'
+import { LineError } from '#http/core/csv/table.ts'
+import type { FileProduct, FileVariant } from '#http/shop/imports/formats/format.ts'
+import type { Warn } from '#http/shop/imports/warnings.ts'
+import { deriveOptions } from '#node/shop/catalog/merge.ts'
+import { descriptionLengthMax, type ProductFields, type ProductPatch } from '#node/shop/catalog/product.ts'
+import { matchVariants } from '#node/shop/catalog/variant-matching.ts'
+import { variantTitle, variantsMax, type Variant, type VariantPatch } from '#node/shop/catalog/variant.ts'
+import { ascending, indexBy } from '#node/util/lists.ts'
+import { nested, withValues } from '#node/util/message.ts'
 
 /**
  * The limits of `productFieldsSchema`. What exceeds them is shortened, so that it does not cost the whole

@@ -1,21 +1,27 @@
 /** Converts a CSV file of any supported format to catalog changes, in two passes. */
 
 import { setImmediate } from 'node:timers/promises'
-import type { Currency } from '../../../../node/util/currencies.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import type { Handle } from '../../../../node/util/ids.ts'
-import { nested, withValues } from '../../../../node/util/message.ts'
-import { quote } from '../../../core/csv/cells.ts'
-import { readHead, type ByteSource } from '../../../core/csv/encoding.ts'
-import { readCsv, type CsvFile } from '../../../core/csv/records.ts'
-import { checkRow, LineError, Row, type Column } from '../../../core/csv/table.ts'
-import type { ImportTally, LineChange } from '../batches.ts'
-import { checkFileType, openFormat } from '../formats/detect.ts'
-import type { FormatContext, FormatReader, ParentReference, RowOwner, Rows } from '../formats/format.ts'
-import { OldUrlReader } from '../formats/old-urls.ts'
-import { importProductsMax } from '../limits.ts'
-import type { Spool } from '../spool.ts'
-import type { Warn } from '../warnings.ts'
+import { quote } from '#http/core/csv/cells.ts'
+import { readHead, type ByteSource } from '#http/core/csv/encoding.ts'
+import { readCsv, type CsvFile } from '#http/core/csv/records.ts'
+import { checkRow, LineError, Row, type Column } from '#http/core/csv/table.ts'
+import type { ImportTally, LineChange } from '#http/shop/imports/batches.ts'
+import { checkFileType, openFormat } from '#http/shop/imports/formats/detect.ts'
+import type {
+  FormatContext,
+  FormatReader,
+  ParentReference,
+  RowOwner,
+  Rows,
+} from '#http/shop/imports/formats/format.ts'
+import { OldUrlReader } from '#http/shop/imports/formats/old-urls.ts'
+import { importProductsMax } from '#http/shop/imports/limits.ts'
+import type { Spool } from '#http/shop/imports/spool.ts'
+import type { Warn } from '#http/shop/imports/warnings.ts'
+import type { Currency } from '#node/util/currencies.ts'
+import { SoukError } from '#node/util/errors.ts'
+import type { Handle } from '#node/util/ids.ts'
+import { nested, withValues } from '#node/util/message.ts'
 import { NumberReader } from './numbers.ts'
 import { keepVariantOrder, toPatch } from './patch.ts'
 import { ValueReader } from './values.ts'

@@ -1,9 +1,9 @@
 /** Chooses the reader for a file, or names the format that it has instead. */
 
-import type { SoukError } from '../../../../node/util/errors.ts'
-import { nested, withValues, type Message } from '../../../../node/util/message.ts'
-import { quote } from '../../../core/csv/cells.ts'
-import { unreadable, type Header } from '../../../core/csv/table.ts'
+import { quote } from '#http/core/csv/cells.ts'
+import { unreadable, type Header } from '#http/core/csv/table.ts'
+import type { SoukError } from '#node/util/errors.ts'
+import { nested, withValues, type Message } from '#node/util/message.ts'
 import type { CsvFormat, FormatContext, FormatReader } from './format.ts'
 import { shopifyInventory } from './shopify-inventory.ts'
 import { shopify } from './shopify.ts'

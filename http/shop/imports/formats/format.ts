@@ -1,12 +1,12 @@
 /** The interface between the import and the reader of one CSV format. */
 
-import type { ProductFields, ProductPatch } from '../../../../node/shop/catalog/product.ts'
-import type { VariantPatch } from '../../../../node/shop/catalog/variant.ts'
-import type { ImportedStock } from '../../../../node/shop/stock/stock.ts'
-import type { Handle, Sku } from '../../../../node/util/ids.ts'
-import type { Column, Header, Row } from '../../../core/csv/table.ts'
-import type { ValueReader } from '../csv/values.ts'
-import type { FileKind } from '../schemas.ts'
+import type { Column, Header, Row } from '#http/core/csv/table.ts'
+import type { ValueReader } from '#http/shop/imports/csv/values.ts'
+import type { FileKind } from '#http/shop/imports/schemas.ts'
+import type { ProductFields, ProductPatch } from '#node/shop/catalog/product.ts'
+import type { VariantPatch } from '#node/shop/catalog/variant.ts'
+import type { ImportedStock } from '#node/shop/stock/stock.ts'
+import type { Handle, Sku } from '#node/util/ids.ts'
 
 /** Returns a product as it is before the import. */
 export type ProductLookup = (handle: Handle) => ProductFields | null

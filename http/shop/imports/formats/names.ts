@@ -1,10 +1,10 @@
 /** Handles, option names and categories, which all formats derive in the same way. */
 
-import type { Handle, Sku } from '../../../../node/util/ids.ts'
-import { withValues } from '../../../../node/util/message.ts'
-import { parseCode, quote } from '../../../core/csv/cells.ts'
-import { LineError, type Column, type Row } from '../../../core/csv/table.ts'
-import type { Warn } from '../warnings.ts'
+import { parseCode, quote } from '#http/core/csv/cells.ts'
+import { LineError, type Column, type Row } from '#http/core/csv/table.ts'
+import type { Warn } from '#http/shop/imports/warnings.ts'
+import type { Handle, Sku } from '#node/util/ids.ts'
+import { withValues } from '#node/util/message.ts'
 import type { FormatContext } from './format.ts'
 
 /**

@@ -1,13 +1,13 @@
 /** The columns with a product's URL or slug in the old shop, which export plugins add. */
 
-import { toCanonicalPath, urlLengthMax } from '../../../../node/shop/redirects/redirect.ts'
-import { isSoukError } from '../../../../node/util/errors.ts'
-import type { Handle } from '../../../../node/util/ids.ts'
-import type { Column, Header, Row } from '../../../core/csv/table.ts'
-import { msg } from '../../../core/ui/i18n/admin.ts'
-import { addFirstSlash, parseSourcePath } from '../../redirects/input.ts'
-import { findProductSlug } from '../../redirects/standard-urls.ts'
-import type { FileKind } from '../schemas.ts'
+import type { Column, Header, Row } from '#http/core/csv/table.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import type { FileKind } from '#http/shop/imports/schemas.ts'
+import { addFirstSlash, parseSourcePath } from '#http/shop/redirects/input.ts'
+import { findProductSlug } from '#http/shop/redirects/standard-urls.ts'
+import { toCanonicalPath, urlLengthMax } from '#node/shop/redirects/redirect.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import type { Handle } from '#node/util/ids.ts'
 
 /** Most languages keep these words, as in `Benutzerdefinierte URI`. */
 const urlWord = /(?:^|[^a-z])(?:uri|permalink|permalien|enlace permanente|link permanente)(?![a-z])/i

@@ -3,9 +3,9 @@
  * editions'.
  */
 
-import type { ColumnFields } from '../../../core/csv/columns.ts'
-import type { Column, Header } from '../../../core/csv/table.ts'
-import { msg } from '../../../core/ui/i18n/admin.ts'
+import type { ColumnFields } from '#http/core/csv/columns.ts'
+import type { Column, Header } from '#http/core/csv/table.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
 
 /** The most options that a file may have columns for. Shopify itself allows three. */
 const optionColumnsMax = 10

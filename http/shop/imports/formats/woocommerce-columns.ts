@@ -3,10 +3,10 @@
  * values are not.
  */
 
-import type { ColumnFields } from '../../../core/csv/columns.ts'
-import { Header, type Column } from '../../../core/csv/table.ts'
-import { msg } from '../../../core/ui/i18n/admin.ts'
-import { findGramsPerUnit } from '../csv/values.ts'
+import type { ColumnFields } from '#http/core/csv/columns.ts'
+import { Header, type Column } from '#http/core/csv/table.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { findGramsPerUnit } from '#http/shop/imports/csv/values.ts'
 import { listOptionFields } from './shopify-columns.ts'
 
 /**

@@ -1,9 +1,9 @@
 /** Reads the stock in a WooCommerce export. */
 
-import type { VariantPatch } from '../../../../node/shop/catalog/variant.ts'
-import type { ImportedStock } from '../../../../node/shop/stock/stock.ts'
-import type { Row } from '../../../core/csv/table.ts'
-import type { ValueReader } from '../csv/values.ts'
+import type { Row } from '#http/core/csv/table.ts'
+import type { ValueReader } from '#http/shop/imports/csv/values.ts'
+import type { VariantPatch } from '#node/shop/catalog/variant.ts'
+import type { ImportedStock } from '#node/shop/stock/stock.ts'
 import type { FileVariant } from './format.ts'
 import type { WooColumns } from './woocommerce-columns.ts'
 

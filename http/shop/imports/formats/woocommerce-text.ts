@@ -1,6 +1,6 @@
 /** Text as WordPress stores it and WooCommerce exports it. */
 
-import { escapeHtml } from '../../../core/ui/format.ts'
+import { escapeHtml } from '#http/core/ui/format.ts'
 
 const entities: { readonly [entity: string]: string } = {
   amp: '&',

@@ -1,11 +1,11 @@
 /** Reads WooCommerce's product export: one row per product, and one per variation, which names its parent. */
 
-import type { ProductFields, ProductStatus } from '../../../../node/shop/catalog/product.ts'
-import type { Handle } from '../../../../node/util/ids.ts'
-import { withValues, type Message } from '../../../../node/util/message.ts'
-import { parseBoolean, parseCode, quote } from '../../../core/csv/cells.ts'
-import { LineError, unreadable, type Column, type Header, type Row } from '../../../core/csv/table.ts'
-import { listSpellings, listWordPressSlugs } from '../../redirects/slugs.ts'
+import { parseBoolean, parseCode, quote } from '#http/core/csv/cells.ts'
+import { LineError, unreadable, type Column, type Header, type Row } from '#http/core/csv/table.ts'
+import { listSpellings, listWordPressSlugs } from '#http/shop/redirects/slugs.ts'
+import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
+import type { Handle } from '#node/util/ids.ts'
+import { withValues, type Message } from '#node/util/message.ts'
 import type { FileProduct, FormatContext, FormatReader, RowOwner, Rows } from './format.ts'
 import { UniqueHandles, deriveHandle, identifyBySku, listSkuOwners, readCategoryPath } from './names.ts'
 import { findWooColumns, type WooColumns } from './woocommerce-columns.ts'

@@ -3,8 +3,8 @@
  * count, because a wrong guess either mails people who have left, or unsubscribes others for good.
  */
 
-import { parseBoolean } from '../../../core/csv/cells.ts'
-import { normalizeTitle, type Header, type Row } from '../../../core/csv/table.ts'
+import { parseBoolean } from '#http/core/csv/cells.ts'
+import { normalizeTitle, type Header, type Row } from '#http/core/csv/table.ts'
 
 /**
  * What a cell says about the address in its line. If the cells of a line disagree, the first of these wins.

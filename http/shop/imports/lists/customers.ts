@@ -2,29 +2,29 @@
  * Reads the customer exports of Shopify and WooCommerce. Every role can read a report, so none quotes a cell.
  */
 
+import { hasPermission } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { parseBoolean, parseCode } from '#http/core/csv/cells.ts'
+import type { ColumnFields } from '#http/core/csv/columns.ts'
+import { LineError, unreadable, type Column, type Header, type Row } from '#http/core/csv/table.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { languageTags } from '#http/core/ui/i18n/languages.ts'
+import { fiveDigitCountries } from '#http/shop/addresses/postal-codes.ts'
+import { checkAddress, normalizePhone } from '#http/shop/addresses/validation.ts'
+import type { ImportTally, SendOptions } from '#http/shop/imports/batches.ts'
+import type { Importer } from '#http/shop/imports/jobs.ts'
 import {
   customersPerCommandMax,
   noteLengthMax,
   type ImportedCustomer,
-} from '../../../../node/shop/customers/customer.ts'
-import { customersModule } from '../../../../node/shop/customers/module.ts'
-import { countryCodes, isCountry } from '../../../../node/util/countries.ts'
-import { isEmail, toComparableEmail, toStoredEmail } from '../../../../node/util/email.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import { withValues } from '../../../../node/util/message.ts'
-import { addressSchema, type Address } from '../../../../node/util/postal-address.ts'
-import { hasPermission } from '../../../core/auth/roles.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { parseBoolean, parseCode } from '../../../core/csv/cells.ts'
-import type { ColumnFields } from '../../../core/csv/columns.ts'
-import { LineError, unreadable, type Column, type Header, type Row } from '../../../core/csv/table.ts'
-import { msg } from '../../../core/ui/i18n/admin.ts'
-import { languageTags } from '../../../core/ui/i18n/languages.ts'
-import { fiveDigitCountries } from '../../addresses/postal-codes.ts'
-import { checkAddress, normalizePhone } from '../../addresses/validation.ts'
-import type { ImportTally, SendOptions } from '../batches.ts'
-import type { Importer } from '../jobs.ts'
+} from '#node/shop/customers/customer.ts'
+import { customersModule } from '#node/shop/customers/module.ts'
+import { countryCodes, isCountry } from '#node/util/countries.ts'
+import { isEmail, toComparableEmail, toStoredEmail } from '#node/util/email.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import { withValues } from '#node/util/message.ts'
+import { addressSchema, type Address } from '#node/util/postal-address.ts'
 import type { ListReader, RowNotes } from './list.ts'
 
 /** Each list has Shopify's current title, its older one, and those of WooCommerce and its export plugins. */

@@ -5,16 +5,16 @@
 
 import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { parseCommandId, type CommandId } from '../../../../node/util/ids.ts'
-import { withValues, type Message } from '../../../../node/util/message.ts'
-import type { CsvFile } from '../../../core/csv/records.ts'
-import { checkRow, LineError, type Column, type Row } from '../../../core/csv/table.ts'
-import { retryBatch, type ImportTally } from '../batches.ts'
-import { importProductsMax } from '../limits.ts'
-import type { ImportReport } from '../schemas.ts'
-import { Spool } from '../spool.ts'
-import type { Warn } from '../warnings.ts'
+import type { CsvFile } from '#http/core/csv/records.ts'
+import { checkRow, LineError, type Column, type Row } from '#http/core/csv/table.ts'
+import { retryBatch, type ImportTally } from '#http/shop/imports/batches.ts'
+import { importProductsMax } from '#http/shop/imports/limits.ts'
+import type { ImportReport } from '#http/shop/imports/schemas.ts'
+import { Spool } from '#http/shop/imports/spool.ts'
+import type { Warn } from '#http/shop/imports/warnings.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { parseCommandId, type CommandId } from '#node/util/ids.ts'
+import { withValues, type Message } from '#node/util/message.ts'
 
 /** An item and its line. */
 type Numbered<Item> = readonly [line: number, item: Item]

@@ -1,25 +1,25 @@
 /** Reads the redirects of Shopify and of WordPress's plugins, which differ mostly in their titles. */
 
 import { setImmediate } from 'node:timers/promises'
-import { redirectsModule } from '../../../../node/shop/redirects/module.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { parseBoolean } from '#http/core/csv/cells.ts'
+import type { ColumnFields } from '#http/core/csv/columns.ts'
+import { Header, LineError, unreadable, type Row } from '#http/core/csv/table.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import type { ImportTally, SendOptions } from '#http/shop/imports/batches.ts'
+import type { Importer } from '#http/shop/imports/jobs.ts'
+import { isShadowed } from '#http/shop/redirects/actions.ts'
+import { addFirstSlash, parseRedirect } from '#http/shop/redirects/input.ts'
+import { leadsToPage } from '#http/shop/redirects/resolve.ts'
+import { redirectsModule } from '#node/shop/redirects/module.ts'
 import {
   planImport,
   redirectsPerCommandMax,
   toCanonicalPath,
   type RedirectFields,
-} from '../../../../node/shop/redirects/redirect.ts'
-import { isSoukError } from '../../../../node/util/errors.ts'
-import { withValues } from '../../../../node/util/message.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { parseBoolean } from '../../../core/csv/cells.ts'
-import type { ColumnFields } from '../../../core/csv/columns.ts'
-import { Header, LineError, unreadable, type Row } from '../../../core/csv/table.ts'
-import { msg } from '../../../core/ui/i18n/admin.ts'
-import { isShadowed } from '../../redirects/actions.ts'
-import { addFirstSlash, parseRedirect } from '../../redirects/input.ts'
-import { leadsToPage } from '../../redirects/resolve.ts'
-import type { ImportTally, SendOptions } from '../batches.ts'
-import type { Importer } from '../jobs.ts'
+} from '#node/shop/redirects/redirect.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import { withValues } from '#node/util/message.ts'
 import type { ListReader, ListWriter, RowNotes } from './list.ts'
 
 const titles = {

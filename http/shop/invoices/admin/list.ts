@@ -1,12 +1,9 @@
 /** The admin list of invoices and credit notes, and its export. */
 
 import { html } from 'hono/html'
-import type { Invoice, InvoicePage } from '../../../../node/shop/invoices/invoice.ts'
-import { formatNumber } from '../../../../node/shop/invoices/numbering.ts'
-import { sumBy } from '../../../../node/util/lists.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { checkQuery } from '../../../core/routes/input.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { checkQuery } from '#http/core/routes/input.ts'
 import {
   searchInput,
   emptyState,
@@ -15,16 +12,24 @@ import {
   pageHead,
   filterTabs,
   searchForm,
-} from '../../../core/ui/admin-lists.ts'
-import { hidden, nextPageLink, table, textLink } from '../../../core/ui/components.ts'
-import { toQueryString } from '../../../core/ui/format.ts'
-import type { FormValues } from '../../../core/ui/forms/fields.ts'
-import { getAdminLanguage, linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { orderHref } from '../../orders/admin/components.ts'
-import { formatInvoiceTotal } from '../document.ts'
-import { exportInvoices } from '../export.ts'
-import { invoiceExportQuery, invoicesQuery, isInvoiceNumber, toInvoiceQuery } from '../schemas.ts'
+} from '#http/core/ui/admin-lists.ts'
+import { hidden, nextPageLink, table, textLink } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import { getAdminLanguage, linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { formatInvoiceTotal } from '#http/shop/invoices/document.ts'
+import { exportInvoices } from '#http/shop/invoices/export.ts'
+import {
+  invoiceExportQuery,
+  invoicesQuery,
+  isInvoiceNumber,
+  toInvoiceQuery,
+} from '#http/shop/invoices/schemas.ts'
+import { orderHref } from '#http/shop/orders/admin/components.ts'
+import type { Invoice, InvoicePage } from '#node/shop/invoices/invoice.ts'
+import { formatNumber } from '#node/shop/invoices/numbering.ts'
+import { sumBy } from '#node/util/lists.ts'
 import { invoiceLink } from './pages.ts'
 
 const path = '/admin/invoices'

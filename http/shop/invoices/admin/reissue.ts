@@ -2,16 +2,16 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
-import { toBuyer } from '../../../../node/shop/orders/ledger/invoicing.ts'
-import { isSale } from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { ignoreExpected } from '../../../../node/util/errors.ts'
-import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { quietNotice, secondaryButton } from '../../../core/ui/components.ts'
-import { disclosure } from '../../../core/ui/forms/fields.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { quietNotice, secondaryButton } from '#http/core/ui/components.ts'
+import { disclosure } from '#http/core/ui/forms/fields.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { toBuyer } from '#node/shop/orders/ledger/invoicing.ts'
+import { isSale } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { ignoreExpected } from '#node/util/errors.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
 
 /** Returns whether the order has another buyer or recipient than its invoice. */
 async function isOutdated({ node }: AppContext, order: OrderRecord, number: string): Promise<boolean> {

@@ -3,13 +3,13 @@
  * same bytes.
  */
 
-import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
-import { isSoukError } from '../../../../node/util/errors.ts'
-import { LruMap } from '../../../../node/util/lru.ts'
-import { defineService, type AppContext, type AppRequest } from '../../../core/context.ts'
-import { rasterizeLogo } from '../../images/resize.ts'
-import { toEInvoice } from '../e-invoice.ts'
-import { toSheet } from '../sheet.ts'
+import { defineService, type AppContext, type AppRequest } from '#http/core/context.ts'
+import { rasterizeLogo } from '#http/shop/images/resize.ts'
+import { toEInvoice } from '#http/shop/invoices/e-invoice.ts'
+import { toSheet } from '#http/shop/invoices/sheet.ts'
+import type { Invoice } from '#node/shop/invoices/invoice.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import { LruMap } from '#node/util/lru.ts'
 import { PdfThread, type PdfCaller, type PdfLogo, type PdfTexts } from './thread.ts'
 
 /** Returns the node's PDF thread. */

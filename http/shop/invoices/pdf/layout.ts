@@ -1,8 +1,8 @@
 /** Places the texts of a document on pages. Lengths are in points. */
 
 import { zlibSync } from 'fflate'
-import { sum, sumBy } from '../../../../node/util/lists.ts'
-import { toQrPath, type Party, type Sheet, type SheetRow } from '../sheet.ts'
+import { toQrPath, type Party, type Sheet, type SheetRow } from '#http/shop/invoices/sheet.ts'
+import { sum, sumBy } from '#node/util/lists.ts'
 import type { PdfLogo, PdfRequest } from './thread.ts'
 import { getLineHeight, Typesetter, type Line, type Style } from './typesetter.ts'
 

@@ -1,9 +1,9 @@
 /** What is wrong with e-mail and what to do about it, for the email page and the dashboard. */
 
-import type { MailProblem, MailStatus } from '../../../../node/shop/mail/status.ts'
-import { bestEffort } from '../../../core/routes/page.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import { dashboardProblems, dashboardTimeoutMs, problemItem } from '../../dashboard/slots.ts'
+import { bestEffort } from '#http/core/routes/page.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { dashboardProblems, dashboardTimeoutMs, problemItem } from '#http/shop/dashboard/slots.ts'
+import type { MailProblem, MailStatus } from '#node/shop/mail/status.ts'
 
 /** An e-mail that has waited this long without a failure means that the SMTP server is too slow. */
 const slowMs = 300_000

@@ -2,17 +2,15 @@
 
 import { html } from 'hono/html'
 import { z } from 'zod'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { mapColumns } from '../../../core/csv/columns.ts'
-import type { CsvFile } from '../../../core/csv/records.ts'
-import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { parseJson, check, checkQuery } from '../../../core/routes/input.ts'
-import { bestEffort, readForm } from '../../../core/routes/page.ts'
-import { breadcrumb } from '../../../core/ui/admin-components.ts'
-import { alert, hidden, itemList, secondaryButton, table, textLink } from '../../../core/ui/components.ts'
-import { columnSelects, readColumnSelects } from '../../../core/ui/forms/columns.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { mapColumns } from '#http/core/csv/columns.ts'
+import type { CsvFile } from '#http/core/csv/records.ts'
+import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { parseJson, check, checkQuery } from '#http/core/routes/input.ts'
+import { bestEffort, readForm } from '#http/core/routes/page.ts'
+import { breadcrumb } from '#http/core/ui/admin-components.ts'
+import { alert, hidden, itemList, secondaryButton, table, textLink } from '#http/core/ui/components.ts'
+import { columnSelects, readColumnSelects } from '#http/core/ui/forms/columns.ts'
 import {
   checkable,
   disclosure,
@@ -20,14 +18,14 @@ import {
   toChecked,
   type Content,
   type FormValues,
-} from '../../../core/ui/forms/fields.ts'
-import { attempt, readFormWithFiles } from '../../../core/ui/forms/submission.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { reportQuery } from '../schemas.ts'
-import { formatRevision } from '../serializers.ts'
-import { exportAddresses, lacksHouseNumber, needsLabel } from '../shipping/address-file.ts'
-import { readOrdersToShip } from '../shipping/ready.ts'
+} from '#http/core/ui/forms/fields.ts'
+import { attempt, readFormWithFiles } from '#http/core/ui/forms/submission.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { reportQuery } from '#http/shop/orders/schemas.ts'
+import { formatRevision } from '#http/shop/orders/serializers.ts'
+import { exportAddresses, lacksHouseNumber, needsLabel } from '#http/shop/orders/shipping/address-file.ts'
+import { readOrdersToShip } from '#http/shop/orders/shipping/ready.ts'
 import {
   importTracking,
   openTrackingFile,
@@ -37,7 +35,9 @@ import {
   trackingOutcomes,
   trackingRowSchema,
   type TrackingResult,
-} from '../shipping/tracking-file.ts'
+} from '#http/shop/orders/shipping/tracking-file.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { SoukError } from '#node/util/errors.ts'
 import { formatCustomer, formatOrderNumber, orderLink, statusBadge } from './components.ts'
 import { selectionLimits, selectionPage } from './selection.ts'
 import { carrierField, carrierList } from './ship.ts'

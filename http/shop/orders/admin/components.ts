@@ -2,8 +2,26 @@
 
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
-import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import { isCancelledExchange, isOnlyOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { describeError, relativeTime } from '#http/core/ui/admin-components.ts'
+import { selectAllCheckbox } from '#http/core/ui/admin-lists.ts'
+import { badge, notice, table, hidden } from '#http/core/ui/components.ts'
+import {
+  fieldError,
+  type Content,
+  type Errors,
+  type FormState,
+  type FormValues,
+} from '#http/core/ui/forms/fields.ts'
+import { formatMoney } from '#http/core/ui/forms/numbers.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { recipientLines } from '#http/shop/addresses/billing.ts'
+import { listTrackingLinks } from '#http/shop/orders/carriers.ts'
+import { parseRevision, formatRevision } from '#http/shop/orders/serializers.ts'
+import { isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { isCancelledExchange, isOnlyOffset } from '#node/shop/orders/ledger/exchanges.ts'
 import {
   getAmountDue,
   getCashLedger,
@@ -13,37 +31,19 @@ import {
   isExpired,
   isOpenStatus,
   isSale,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { Hold, OrderRecord, OrderStatus, Tracking } from '../../../../node/shop/orders/order.ts'
+} from '#node/shop/orders/ledger/ledger.ts'
+import type { Hold, OrderRecord, OrderStatus, Tracking } from '#node/shop/orders/order.ts'
 import {
   hasParcel,
   isBackordered,
   isPartiallyShipped,
   isPickup,
   listUnshippedLines,
-} from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { listShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
-import { isSoukError } from '../../../../node/util/errors.ts'
-import { type FieldError, invalidRequest } from '../../../../node/util/field-errors.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { describeError, relativeTime } from '../../../core/ui/admin-components.ts'
-import { selectAllCheckbox } from '../../../core/ui/admin-lists.ts'
-import { badge, notice, table, hidden } from '../../../core/ui/components.ts'
-import {
-  fieldError,
-  type Content,
-  type Errors,
-  type FormState,
-  type FormValues,
-} from '../../../core/ui/forms/fields.ts'
-import { formatMoney } from '../../../core/ui/forms/numbers.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { recipientLines } from '../../addresses/billing.ts'
-import { listTrackingLinks } from '../carriers.ts'
-import { parseRevision, formatRevision } from '../serializers.ts'
-import { isReadyToShip } from '../shipping/ready.ts'
+} from '#node/shop/orders/shipments/fulfillment.ts'
+import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import { type FieldError, invalidRequest } from '#node/util/field-errors.ts'
+import type { OrderId } from '#node/util/ids.ts'
 
 /** The label of each order status in the admin UI. */
 export const statusLabels = {

@@ -1,24 +1,20 @@
 /** Marks the selected orders as paid, or confirms, cancels or deletes them, after a confirmation. */
 
 import { html } from 'hono/html'
-import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import {
-  getAmountDue,
-  getConfirmationDeadline,
-  isOpenStatus,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
-import { findReasonToKeep, type OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { sumBy } from '../../../../node/util/lists.ts'
-import type { Permission } from '../../../core/auth/roles.ts'
-import { computeCommandId } from '../../../core/routes/input.ts'
-import { rowCheckbox } from '../../../core/ui/admin-lists.ts'
-import { alert, hidden } from '../../../core/ui/components.ts'
-import { rowError } from '../../../core/ui/forms/fields.ts'
-import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { formatRevision } from '../serializers.ts'
+import type { Permission } from '#http/core/auth/roles.ts'
+import { computeCommandId } from '#http/core/routes/input.ts'
+import { rowCheckbox } from '#http/core/ui/admin-lists.ts'
+import { alert, hidden } from '#http/core/ui/components.ts'
+import { rowError } from '#http/core/ui/forms/fields.ts'
+import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { formatRevision } from '#http/shop/orders/serializers.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { getAmountDue, getConfirmationDeadline, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
+import { findReasonToKeep, type OrderRecord } from '#node/shop/orders/order.ts'
+import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { sumBy } from '#node/util/lists.ts'
 import {
   formatCustomer,
   formatOrderNumber,

@@ -1,5 +1,5 @@
-import type { NodeApi } from '../../../../node/api.ts'
-import type { OrderSummary } from '../../../../node/shop/orders/reads/summary-schemas.ts'
+import type { NodeApi } from '#node/api.ts'
+import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
 
 /**
  * Counts the orders of each list that needs attention.

@@ -3,25 +3,25 @@
  */
 
 import { html } from 'hono/html'
-import type { HoldBody } from '../../../../node/shop/orders/changes/order-change.ts'
-import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
+import { hasPermission } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { relativeTime } from '#http/core/ui/admin-components.ts'
+import { quietNotice, secondaryButton, warningNotice } from '#http/core/ui/components.ts'
+import { checkable, section } from '#http/core/ui/forms/fields.ts'
+import { buttonForm } from '#http/core/ui/forms/form-page.ts'
+import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { HoldBody } from '#node/shop/orders/changes/order-change.ts'
+import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import {
   getConfirmationDeadline,
   getLedger,
   isExpired,
   isOpenStatus,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
-import { planTransition } from '../../../../node/shop/orders/ledger/state-machine.ts'
-import { releasableHoldSchema, type OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { hasPermission } from '../../../core/auth/roles.ts'
-import type { AppContext } from '../../../core/context.ts'
-import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { relativeTime } from '../../../core/ui/admin-components.ts'
-import { quietNotice, secondaryButton, warningNotice } from '../../../core/ui/components.ts'
-import { checkable, section } from '../../../core/ui/forms/fields.ts'
-import { buttonForm } from '../../../core/ui/forms/form-page.ts'
-import { msg, t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
+} from '#node/shop/orders/ledger/ledger.ts'
+import { planTransition } from '#node/shop/orders/ledger/state-machine.ts'
+import { releasableHoldSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import { orderHref, stepForm } from './components.ts'
 
 /** The path of the review after a restore or recovery. */

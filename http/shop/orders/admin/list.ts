@@ -2,16 +2,13 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import { getConfirmationDeadline, getDeadline } from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { hasPermission, type Permission, type Staff } from '../../../core/auth/roles.ts'
-import { type AppContext, hasRoute } from '../../../core/context.ts'
-import { nonEmptyQuery, adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { checkQuery } from '../../../core/routes/input.ts'
-import { bestEffort, seeOther } from '../../../core/routes/page.ts'
-import { staleHeaders } from '../../../core/routes/response-schemas.ts'
-import { relativeTime, tabs } from '../../../core/ui/admin-components.ts'
+import { hasPermission, type Permission, type Staff } from '#http/core/auth/roles.ts'
+import { type AppContext, hasRoute } from '#http/core/context.ts'
+import { nonEmptyQuery, adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { checkQuery } from '#http/core/routes/input.ts'
+import { bestEffort, seeOther } from '#http/core/routes/page.ts'
+import { staleHeaders } from '#http/core/routes/response-schemas.ts'
+import { relativeTime, tabs } from '#http/core/ui/admin-components.ts'
 import {
   indexingNotice,
   searchInput,
@@ -19,17 +16,20 @@ import {
   dateRange,
   emptyState,
   pageHead,
-} from '../../../core/ui/admin-lists.ts'
-import { badge, buttonLink, hidden, nextPageLink, select, textLink } from '../../../core/ui/components.ts'
-import { formatEmail } from '../../../core/ui/email.ts'
-import { toQueryString } from '../../../core/ui/format.ts'
-import type { FormValues } from '../../../core/ui/forms/fields.ts'
-import { msg, t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { formatCount } from '../../../core/ui/layouts/menu-counts.ts'
-import { exportOrders } from '../export.ts'
-import { pathOrder, toOrderQuery, adminOrdersQuery, orderExportQuery } from '../schemas.ts'
-import { orderSheets } from '../slots.ts'
+} from '#http/core/ui/admin-lists.ts'
+import { badge, buttonLink, hidden, nextPageLink, select, textLink } from '#http/core/ui/components.ts'
+import { formatEmail } from '#http/core/ui/email.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { formatCount } from '#http/core/ui/layouts/menu-counts.ts'
+import { exportOrders } from '#http/shop/orders/export.ts'
+import { pathOrder, toOrderQuery, adminOrdersQuery, orderExportQuery } from '#http/shop/orders/schemas.ts'
+import { orderSheets } from '#http/shop/orders/slots.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { getConfirmationDeadline, getDeadline } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderPage, OrderRecord } from '#node/shop/orders/order.ts'
 import { carrierPath } from './carrier-files.ts'
 import {
   actionMenu,

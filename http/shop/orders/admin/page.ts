@@ -1,18 +1,11 @@
 import { html } from 'hono/html'
-import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
-import { countReturnable, getAmountDue, isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { releasableHoldSchema, type OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { countUnshipped, isPartiallyShipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
-import type { Permission, Staff } from '../../../core/auth/roles.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { check } from '../../../core/routes/input.ts'
-import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { staleHeaders } from '../../../core/routes/response-schemas.ts'
-import { breadcrumb, relativeTime } from '../../../core/ui/admin-components.ts'
+import type { Permission, Staff } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { check } from '#http/core/routes/input.ts'
+import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { staleHeaders } from '#http/core/routes/response-schemas.ts'
+import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
 import {
   alert,
   quietNotice,
@@ -20,27 +13,26 @@ import {
   table,
   textLink,
   warningNotice,
-} from '../../../core/ui/components.ts'
-import { formatEmail, toMailtoUrl } from '../../../core/ui/email.ts'
-import { toQueryString } from '../../../core/ui/format.ts'
+} from '#http/core/ui/components.ts'
+import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
 import {
   checkable,
   section,
   untitledSection,
   type Content,
   type FormValues,
-} from '../../../core/ui/forms/fields.ts'
-import { msg, t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
-import { productImage } from '../../../core/ui/image.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { buyerLines, hasBuyerDetails, vatIdWarning } from '../../addresses/billing.ts'
-import { hasZipOfOtherState, isDoubted } from '../../addresses/validation.ts'
-import { totalsHtml } from '../../quotes/totals.ts'
-import { lineMetadataHtml, orderMetadataCard } from '../metadata.ts'
-import { loadPaymentRecord, mustAwaitDispute } from '../payment/refunds.ts'
-import { canChange, toVisibleOrder } from '../permissions.ts'
-import { pathOrder } from '../schemas.ts'
-import { isReadyToShip } from '../shipping/ready.ts'
+} from '#http/core/ui/forms/fields.ts'
+import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
+import { productImage } from '#http/core/ui/image.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { buyerLines, hasBuyerDetails, vatIdWarning } from '#http/shop/addresses/billing.ts'
+import { hasZipOfOtherState, isDoubted } from '#http/shop/addresses/validation.ts'
+import { lineMetadataHtml, orderMetadataCard } from '#http/shop/orders/metadata.ts'
+import { loadPaymentRecord, mustAwaitDispute } from '#http/shop/orders/payment/refunds.ts'
+import { canChange, toVisibleOrder } from '#http/shop/orders/permissions.ts'
+import { pathOrder } from '#http/shop/orders/schemas.ts'
+import { isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
 import {
   orderActions,
   orderNotices,
@@ -49,7 +41,15 @@ import {
   orderSideCards,
   customerPaths,
   type AdminOrder,
-} from '../slots.ts'
+} from '#http/shop/orders/slots.ts'
+import { totalsHtml } from '#http/shop/quotes/totals.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { hasHold } from '#node/shop/orders/ledger/holds.ts'
+import { countReturnable, getAmountDue, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
+import { releasableHoldSchema, type OrderRecord } from '#node/shop/orders/order.ts'
+import { countUnshipped, isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
+import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
+import type { OrderId } from '#node/util/ids.ts'
 import { addressLink } from './address.ts'
 import {
   actionMenu,

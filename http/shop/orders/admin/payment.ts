@@ -4,8 +4,17 @@
  */
 
 import { html } from 'hono/html'
-import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import { isOnlyOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { hidden, factList, warningNotice } from '#http/core/ui/components.ts'
+import { checkable, field, type FormState, type Field, disclosure, pair } from '#http/core/ui/forms/fields.ts'
+import { formatAmount, readAmount } from '#http/core/ui/forms/numbers.ts'
+import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { getRefundable, mustAwaitDispute, type Refundable } from '#http/shop/orders/payment/refunds.ts'
+import { canChange } from '#http/shop/orders/permissions.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { isOnlyOffset } from '#node/shop/orders/ledger/exchanges.ts'
 import {
   getAmountDue,
   getCashLedger,
@@ -14,32 +23,12 @@ import {
   isOpenStatus,
   isSale,
   sumCredits,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
-import { listVoidable } from '../../../../node/shop/orders/ledger/references.ts'
-import { planEntryVoid, planMoneyVoid } from '../../../../node/shop/orders/ledger/voids.ts'
-import {
-  referenceLengthMax,
-  type HistoryEntry,
-  type OrderRecord,
-} from '../../../../node/shop/orders/order.ts'
-import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
-import { isPaidAtGateway, type PaymentRecord } from '../../../../node/shop/payments/payment.ts'
-import type { AppContext } from '../../../core/context.ts'
-import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { hidden, factList, warningNotice } from '../../../core/ui/components.ts'
-import {
-  checkable,
-  field,
-  type FormState,
-  type Field,
-  disclosure,
-  pair,
-} from '../../../core/ui/forms/fields.ts'
-import { formatAmount, readAmount } from '../../../core/ui/forms/numbers.ts'
-import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { getRefundable, mustAwaitDispute, type Refundable } from '../payment/refunds.ts'
-import { canChange } from '../permissions.ts'
+} from '#node/shop/orders/ledger/ledger.ts'
+import { listVoidable } from '#node/shop/orders/ledger/references.ts'
+import { planEntryVoid, planMoneyVoid } from '#node/shop/orders/ledger/voids.ts'
+import { referenceLengthMax, type HistoryEntry, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
+import { isPaidAtGateway, type PaymentRecord } from '#node/shop/payments/payment.ts'
 import { stepForm } from './components.ts'
 
 const paymentMessages = {

@@ -1,32 +1,24 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
-import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import {
-  getAmountToCollect,
-  listUnshippedLines,
-  pickLines,
-} from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import {
-  listContents,
-  listShipments,
-  type Shipment,
-} from '../../../../node/shop/orders/shipments/shipments.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { check } from '../../../core/routes/input.ts'
-import { readForm } from '../../../core/routes/page.ts'
-import { selectedIds } from '../../../core/ui/admin-lists.ts'
-import { coreAssets } from '../../../core/ui/assets/sources.ts'
-import { quietNotice, table } from '../../../core/ui/components.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { metadataHtml } from '../../carts/metadata.ts'
-import { orderFieldsHtml } from '../metadata.ts'
-import { canChange, requirePermission } from '../permissions.ts'
-import { pathOrder } from '../schemas.ts'
-import { createPickList, loadOrders, type PickList } from '../shipping/ready.ts'
-import { orderSheets } from '../slots.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { check } from '#http/core/routes/input.ts'
+import { readForm } from '#http/core/routes/page.ts'
+import { selectedIds } from '#http/core/ui/admin-lists.ts'
+import { coreAssets } from '#http/core/ui/assets/sources.ts'
+import { quietNotice, table } from '#http/core/ui/components.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { metadataHtml } from '#http/shop/carts/metadata.ts'
+import { orderFieldsHtml } from '#http/shop/orders/metadata.ts'
+import { canChange, requirePermission } from '#http/shop/orders/permissions.ts'
+import { pathOrder } from '#http/shop/orders/schemas.ts'
+import { createPickList, loadOrders, type PickList } from '#http/shop/orders/shipping/ready.ts'
+import { orderSheets } from '#http/shop/orders/slots.ts'
+import { withLineMetadata } from '#node/shop/orders/metadata.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { getAmountToCollect, listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfillment.ts'
+import { listContents, listShipments, type Shipment } from '#node/shop/orders/shipments/shipments.ts'
 import { addressHtml, explainNotPacked, formatOrderNumber } from './components.ts'
 import { selectionLimits, selectionPage } from './selection.ts'
 

@@ -1,6 +1,9 @@
 /** Reads the refund form, and computes the credit and the refund that it asks for. */
 
-import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import {
   countReturnable,
   getExpectedLedger,
@@ -8,16 +11,13 @@ import {
   getRemainder,
   isSale,
   sumOffset,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { countUnshipped, isPartiallyShipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { computeCredit, valueKept, type Credit } from '../../../../node/shop/quotes/credits.ts'
-import { sumGross } from '../../../../node/shop/quotes/totals.ts'
-import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import { sum } from '../../../../node/util/lists.ts'
-import type { AppContext } from '../../../core/context.ts'
-import type { Errors, FormValues } from '../../../core/ui/forms/fields.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
+} from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { countUnshipped, isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
+import { computeCredit, valueKept, type Credit } from '#node/shop/quotes/credits.ts'
+import { sumGross } from '#node/shop/quotes/totals.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import { sum } from '#node/util/lists.ts'
 import { readMoney } from './payment.ts'
 
 /** What the refund form asks for. Amounts are in minor units. */

@@ -2,26 +2,12 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import {
-  getExpectedLedger,
-  getQuote,
-  getRemainder,
-  isOpenStatus,
-  sumOffset,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
-import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
-import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { isPartiallyShipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { isPaidAtGateway } from '../../../../node/shop/payments/payment.ts'
-import type { Credit } from '../../../../node/shop/quotes/credits.ts'
-import { sum, sumBy } from '../../../../node/util/lists.ts'
-import type { Staff } from '../../../core/auth/roles.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { computeCommandId } from '../../../core/routes/input.ts'
-import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { breadcrumb } from '../../../core/ui/admin-components.ts'
+import type { Staff } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { computeCommandId } from '#http/core/routes/input.ts'
+import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import {
   alert,
   buttonLink,
@@ -30,8 +16,8 @@ import {
   factList,
   textLink,
   warningNotice,
-} from '../../../core/ui/components.ts'
-import { formatSignedMoney } from '../../../core/ui/format.ts'
+} from '#http/core/ui/components.ts'
+import { formatSignedMoney } from '#http/core/ui/format.ts'
 import {
   hasErrors,
   untitledSection,
@@ -39,10 +25,10 @@ import {
   type FormValues,
   checkable,
   fieldError,
-} from '../../../core/ui/forms/fields.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { lineMetadataHtml } from '../metadata.ts'
+} from '#http/core/ui/forms/fields.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import {
   getRefundable,
   isGatewayRefund,
@@ -50,11 +36,25 @@ import {
   toRefundReference,
   mustAwaitDispute,
   type Refundable,
-} from '../payment/refunds.ts'
-import { canChange } from '../permissions.ts'
-import { pathOrder } from '../schemas.ts'
-import { formatRevision } from '../serializers.ts'
-import type { AdminOrder } from '../slots.ts'
+} from '#http/shop/orders/payment/refunds.ts'
+import { canChange } from '#http/shop/orders/permissions.ts'
+import { pathOrder } from '#http/shop/orders/schemas.ts'
+import { formatRevision } from '#http/shop/orders/serializers.ts'
+import type { AdminOrder } from '#http/shop/orders/slots.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import {
+  getExpectedLedger,
+  getQuote,
+  getRemainder,
+  isOpenStatus,
+  sumOffset,
+} from '#node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import { referenceLengthMax, type OrderRecord } from '#node/shop/orders/order.ts'
+import { isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
+import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
+import type { Credit } from '#node/shop/quotes/credits.ts'
+import { sum, sumBy } from '#node/util/lists.ts'
 import {
   describeFailure,
   formatOrderNumber,

@@ -1,33 +1,10 @@
 /** The cards of an order's page that make, correct and cancel shipments. */
 
 import { html } from 'hono/html'
-import { isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
-import { canReopen, getDeadline, isOpenStatus, isSale } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { trackingLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
-import {
-  countUnshipped,
-  getAmountToCollect,
-  hasParcel,
-  isBackordered,
-  isPickup,
-} from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import {
-  countShippable,
-  countShippedByDefault,
-  planShipment,
-} from '../../../../node/shop/orders/shipments/shipment-rules.ts'
-import {
-  countShipped,
-  listShipments,
-  listTrackingNumbers,
-  type LineUnits,
-  type Shipment,
-} from '../../../../node/shop/orders/shipments/shipments.ts'
-import { sum } from '../../../../node/util/lists.ts'
-import type { AppContext } from '../../../core/context.ts'
-import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { relativeTime } from '../../../core/ui/admin-components.ts'
-import { badge, hidden, itemList, secondaryButton, table, textLink } from '../../../core/ui/components.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { relativeTime } from '#http/core/ui/admin-components.ts'
+import { badge, hidden, itemList, secondaryButton, table, textLink } from '#http/core/ui/components.ts'
 import {
   disclosure,
   section,
@@ -36,12 +13,35 @@ import {
   type Errors,
   type FormState,
   type FormValues,
-} from '../../../core/ui/forms/fields.ts'
-import { t, tHtml } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { lineMetadataHtml } from '../metadata.ts'
-import { canChange } from '../permissions.ts'
-import { isReadyToShip } from '../shipping/ready.ts'
+} from '#http/core/ui/forms/fields.ts'
+import { t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
+import { canChange } from '#http/shop/orders/permissions.ts'
+import { isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
+import { isInReview } from '#node/shop/orders/ledger/holds.ts'
+import { canReopen, getDeadline, isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
+import { trackingLengthMax, type OrderRecord } from '#node/shop/orders/order.ts'
+import {
+  countUnshipped,
+  getAmountToCollect,
+  hasParcel,
+  isBackordered,
+  isPickup,
+} from '#node/shop/orders/shipments/fulfillment.ts'
+import {
+  countShippable,
+  countShippedByDefault,
+  planShipment,
+} from '#node/shop/orders/shipments/shipment-rules.ts'
+import {
+  countShipped,
+  listShipments,
+  listTrackingNumbers,
+  type LineUnits,
+  type Shipment,
+} from '#node/shop/orders/shipments/shipments.ts'
+import { sum } from '#node/util/lists.ts'
 import { orderHref, stepForm, trackingHtml, unitsInput } from './components.ts'
 import { carrierField, carrierList, suggestCarrier } from './ship.ts'
 

@@ -1,25 +1,15 @@
 import { z } from '@hono/zod-openapi'
-import {
-  describeImpossibleChange,
-  type OrderChange,
-} from '../../../../node/shop/orders/changes/order-change.ts'
-import { orderStatusSchema, orderStepSchema, type OrderStep } from '../../../../node/shop/orders/order.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { invalidField } from '../../../../node/util/field-errors.ts'
-import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import { parseUserId, type OrderId } from '../../../../node/util/ids.ts'
-import { metadataPatchSchema } from '../../../../node/util/metadata.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { administrator } from '../../../core/routes/endpoint.ts'
-import { pathId } from '../../../core/routes/input.ts'
-import { requestObject } from '../../../core/routes/request-schemas.ts'
-import { staleHeader, responseObject } from '../../../core/routes/response-schemas.ts'
-import { readIfMatch } from '../../../core/routes/versions.ts'
-import { checkFields, listDeclaredKeys, requireFields } from '../../carts/fields.ts'
-import { cartResponse } from '../../carts/schemas.ts'
-import { serializeCart } from '../../carts/serializers.ts'
-import { exportOrders } from '../export.ts'
-import { requireChange, requirePermission } from '../permissions.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { pathId } from '#http/core/routes/input.ts'
+import { requestObject } from '#http/core/routes/request-schemas.ts'
+import { staleHeader, responseObject } from '#http/core/routes/response-schemas.ts'
+import { readIfMatch } from '#http/core/routes/versions.ts'
+import { checkFields, listDeclaredKeys, requireFields } from '#http/shop/carts/fields.ts'
+import { cartResponse } from '#http/shop/carts/schemas.ts'
+import { serializeCart } from '#http/shop/carts/serializers.ts'
+import { exportOrders } from '#http/shop/orders/export.ts'
+import { requireChange, requirePermission } from '#http/shop/orders/permissions.ts'
 import {
   toOrderQuery,
   pathOrder,
@@ -32,14 +22,21 @@ import {
   orderChangeSpec,
   referenceBody,
   hasLeftField,
-} from '../schemas.ts'
+} from '#http/shop/orders/schemas.ts'
 import {
   toOrderResponse,
   toOrderPageResponse,
   parseRevision,
   respondWithOrder,
   getStaffSerializer,
-} from '../serializers.ts'
+} from '#http/shop/orders/serializers.ts'
+import { describeImpossibleChange, type OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { orderStatusSchema, orderStepSchema, type OrderStep } from '#node/shop/orders/order.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { invalidField } from '#node/util/field-errors.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import { parseUserId, type OrderId } from '#node/util/ids.ts'
+import { metadataPatchSchema } from '#node/util/metadata.ts'
 
 /**
  * The body that changes an order's status. The order state machine rejects invalid transitions with

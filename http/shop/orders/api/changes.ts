@@ -1,21 +1,13 @@
 /** The admin endpoints for an order's payments, refunds, credits, cancellation and contact. */
 
 import { z } from '@hono/zod-openapi'
-import { orderLinesMax } from '../../../../node/shop/carts/cart.ts'
-import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
-import { getExpectedLedger, getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { namesGoods, planTransition, toErrorData } from '../../../../node/shop/orders/ledger/state-machine.ts'
-import { releasableHoldSchema } from '../../../../node/shop/orders/order.ts'
-import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
-import { invalidField } from '../../../../node/util/field-errors.ts'
-import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import { administrator, JsonResult, type AdminRequest } from '../../../core/routes/endpoint.ts'
-import { pathId } from '../../../core/routes/input.ts'
-import { priceBody, moneyResponse, createMoneyCodec, encode } from '../../../core/routes/money.ts'
-import { flagSchema, requestObject } from '../../../core/routes/request-schemas.ts'
-import { responseObject } from '../../../core/routes/response-schemas.ts'
-import { readIfMatch } from '../../../core/routes/versions.ts'
-import { invalidAddress, readContactFields } from '../../addresses/api-input.ts'
+import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
+import { pathId } from '#http/core/routes/input.ts'
+import { priceBody, moneyResponse, createMoneyCodec, encode } from '#http/core/routes/money.ts'
+import { flagSchema, requestObject } from '#http/core/routes/request-schemas.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { readIfMatch } from '#http/core/routes/versions.ts'
+import { invalidAddress, readContactFields } from '#http/shop/addresses/api-input.ts'
 import {
   pathOrder,
   orderBody,
@@ -23,8 +15,16 @@ import {
   orderResponse,
   orderChangeSpec,
   referenceBody,
-} from '../schemas.ts'
-import { orderHeaders, parseRevision, respondWithOrder } from '../serializers.ts'
+} from '#http/shop/orders/schemas.ts'
+import { orderHeaders, parseRevision, respondWithOrder } from '#http/shop/orders/serializers.ts'
+import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { getExpectedLedger, getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { namesGoods, planTransition, toErrorData } from '#node/shop/orders/ledger/state-machine.ts'
+import { releasableHoldSchema } from '#node/shop/orders/order.ts'
+import { SoukError, isSoukError } from '#node/util/errors.ts'
+import { invalidField } from '#node/util/field-errors.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
 
 // An order may cost more than the highest price.
 const amountField = createMoneyCodec(priceBody.extend({ amount: z.int().min(1) }))

@@ -2,20 +2,22 @@
 
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { orderLinesMax } from '../../../../node/shop/carts/cart.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import { withValues } from '../../../../node/util/message.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { createColumnsSchema } from '../../../core/csv/columns.ts'
-import { administrator } from '../../../core/routes/endpoint.ts'
-import { pathId, readUpload, requireType } from '../../../core/routes/input.ts'
-import { dryRunQuery, flagSchema, requestObject } from '../../../core/routes/request-schemas.ts'
-import { responseObject } from '../../../core/routes/response-schemas.ts'
-import { variantFields } from '../../catalog/response-schemas.ts'
-import { hasLeftField, orderChangeSpec, referenceBody, reportQuery, shipmentFields } from '../schemas.ts'
-import { exportAddresses, needsLabel } from '../shipping/address-file.ts'
-import { createPickList, loadOrders } from '../shipping/ready.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { createColumnsSchema } from '#http/core/csv/columns.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { pathId, readUpload, requireType } from '#http/core/routes/input.ts'
+import { dryRunQuery, flagSchema, requestObject } from '#http/core/routes/request-schemas.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { variantFields } from '#http/shop/catalog/response-schemas.ts'
+import {
+  hasLeftField,
+  orderChangeSpec,
+  referenceBody,
+  reportQuery,
+  shipmentFields,
+} from '#http/shop/orders/schemas.ts'
+import { exportAddresses, needsLabel } from '#http/shop/orders/shipping/address-file.ts'
+import { createPickList, loadOrders } from '#http/shop/orders/shipping/ready.ts'
 import {
   importTracking,
   openTrackingFile,
@@ -23,7 +25,11 @@ import {
   trackingFileLimits,
   trackingOutcomes,
   trackingRowSchema,
-} from '../shipping/tracking-file.ts'
+} from '#http/shop/orders/shipping/tracking-file.ts'
+import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import { withValues } from '#node/util/message.ts'
 import { commit } from './changes.ts'
 
 const shipmentBody = requestObject('NewShipment', {

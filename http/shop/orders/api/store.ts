@@ -1,17 +1,23 @@
-import { isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import { roles } from '../../../core/auth/roles.ts'
-import { shopper, shopperOrAdministrator, JsonResult } from '../../../core/routes/endpoint.ts'
-import { staleHeader } from '../../../core/routes/response-schemas.ts'
-import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { requireOrder } from '../actions.ts'
-import { pathOrder, ordersQuery, orderResponse, orderReadResponse, orderListResponse } from '../schemas.ts'
+import { roles } from '#http/core/auth/roles.ts'
+import { shopper, shopperOrAdministrator, JsonResult } from '#http/core/routes/endpoint.ts'
+import { staleHeader } from '#http/core/routes/response-schemas.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { requireOrder } from '#http/shop/orders/actions.ts'
+import {
+  pathOrder,
+  ordersQuery,
+  orderResponse,
+  orderReadResponse,
+  orderListResponse,
+} from '#http/shop/orders/schemas.ts'
 import {
   serializeOrderForShopper,
   toOrderResponse,
   toOrderPageResponse,
   getStaffSerializer,
-} from '../serializers.ts'
+} from '#http/shop/orders/serializers.ts'
+import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
 
 /** The endpoints with which a shopper reads and cancels orders. */
 export const orderRoutes = [

@@ -1,9 +1,6 @@
 /** The parts that e-mails about an order share. */
 
-import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import { getDeadline } from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import type { AppContext } from '../../../core/context.ts'
+import type { AppContext } from '#http/core/context.ts'
 import {
   paragraph,
   section,
@@ -11,15 +8,23 @@ import {
   type Block,
   type Row,
   formatZonedTime,
-} from '../../../core/ui/mail/content.ts'
-import { listMetadata, type TitledLine } from '../../carts/metadata.ts'
-import { listTotals } from '../../quotes/totals.ts'
-import { listOrderFields } from '../metadata.ts'
-import { isLinkable, getOrderLinks } from '../order-links.ts'
-import { nameMethod } from '../payment/brands.ts'
-import { findWayToPay, findPaymentUrl } from '../payment/provider.ts'
-import { createTransferQr, listTransferFacts } from '../payment/transfer.ts'
-import { describeLine, listAddresses, listBalance, shippingMethodText } from '../storefront/components.ts'
+} from '#http/core/ui/mail/content.ts'
+import { listMetadata, type TitledLine } from '#http/shop/carts/metadata.ts'
+import { listOrderFields } from '#http/shop/orders/metadata.ts'
+import { isLinkable, getOrderLinks } from '#http/shop/orders/order-links.ts'
+import { nameMethod } from '#http/shop/orders/payment/brands.ts'
+import { findWayToPay, findPaymentUrl } from '#http/shop/orders/payment/provider.ts'
+import { createTransferQr, listTransferFacts } from '#http/shop/orders/payment/transfer.ts'
+import {
+  describeLine,
+  listAddresses,
+  listBalance,
+  shippingMethodText,
+} from '#http/shop/orders/storefront/components.ts'
+import { listTotals } from '#http/shop/quotes/totals.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { getDeadline } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 
 /** Returns the signed link to an order, or nothing once its customer is erased. */
 export function orderLink(shop: AppContext, order: OrderRecord, kind: 'button' | 'link'): Block[] {

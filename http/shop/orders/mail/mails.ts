@@ -3,45 +3,10 @@
  * it reports.
  */
 
-import { orderDetailFields } from '../../../../crdt/order-details.ts'
-import type { ShopEvent } from '../../../../node/api.ts'
-import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import { listExchanges, hasLostOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
-import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
-import {
-  getCashLedger,
-  getConfirmationDeadline,
-  getLedger,
-  isAborted,
-  isByStaff,
-  sumOffset,
-  isRepricing,
-  getExpectedLedger,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
-import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
-import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import {
-  getAmountToCollect,
-  hasParcel,
-  isBackordered,
-  isPickup,
-  listUnshippedLines,
-  pickLines,
-} from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import {
-  hasShipment,
-  isShipment,
-  listAllShipments,
-  listContents,
-  listTrackingNumbers,
-  type Shipment,
-} from '../../../../node/shop/orders/shipments/shipments.ts'
-import type { Metadata } from '../../../../node/util/metadata.ts'
-import { noPrimary } from '../../../../node/util/timing.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { formatEmail } from '../../../core/ui/email.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import { orderDetailFields } from '#crdt/order-details.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { formatEmail } from '#http/core/ui/email.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import {
   paragraph,
   section,
@@ -52,15 +17,50 @@ import {
   type MailRule,
   opening,
   formatZonedTime,
-} from '../../../core/ui/mail/content.ts'
-import { recipientLines } from '../../addresses/billing.ts'
-import { listFields, omitFreeText } from '../../carts/fields.ts'
-import { listMetadata } from '../../carts/metadata.ts'
-import { listLegalTexts } from '../../content/mail.ts'
-import { trackingUrl } from '../carriers.ts'
-import { listOrderFields } from '../metadata.ts'
-import { isLinkable } from '../order-links.ts'
-import { formatCredited, listRefusalDetails } from '../storefront/components.ts'
+} from '#http/core/ui/mail/content.ts'
+import { recipientLines } from '#http/shop/addresses/billing.ts'
+import { listFields, omitFreeText } from '#http/shop/carts/fields.ts'
+import { listMetadata } from '#http/shop/carts/metadata.ts'
+import { listLegalTexts } from '#http/shop/content/mail.ts'
+import { trackingUrl } from '#http/shop/orders/carriers.ts'
+import { listOrderFields } from '#http/shop/orders/metadata.ts'
+import { isLinkable } from '#http/shop/orders/order-links.ts'
+import { formatCredited, listRefusalDetails } from '#http/shop/orders/storefront/components.ts'
+import type { ShopEvent } from '#node/api.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { listExchanges, hasLostOffset } from '#node/shop/orders/ledger/exchanges.ts'
+import { hasHold } from '#node/shop/orders/ledger/holds.ts'
+import {
+  getCashLedger,
+  getConfirmationDeadline,
+  getLedger,
+  isAborted,
+  isByStaff,
+  sumOffset,
+  isRepricing,
+  getExpectedLedger,
+} from '#node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import { withLineMetadata } from '#node/shop/orders/metadata.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import {
+  getAmountToCollect,
+  hasParcel,
+  isBackordered,
+  isPickup,
+  listUnshippedLines,
+  pickLines,
+} from '#node/shop/orders/shipments/fulfillment.ts'
+import {
+  hasShipment,
+  isShipment,
+  listAllShipments,
+  listContents,
+  listTrackingNumbers,
+  type Shipment,
+} from '#node/shop/orders/shipments/shipments.ts'
+import type { Metadata } from '#node/util/metadata.ts'
+import { noPrimary } from '#node/util/timing.ts'
 import { howToPay, nextSteps, orderDetails, orderLink, orderSummary, quantities } from './blocks.ts'
 
 type Compose = (shop: AppContext, order: OrderRecord, number: string) => Content | null

@@ -1,12 +1,12 @@
 /** Names the ways to pay online by their brands. */
 
 import { html } from 'hono/html'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
-import type { GatewayDefinition } from '../../../../node/shop/payments/gateway.ts'
-import type { AppContext } from '../../../core/context.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
+import type { GatewayDefinition } from '#node/shop/payments/gateway.ts'
 
 const cardNetworks: ReadonlySet<string> = new Set([
   'American Express',

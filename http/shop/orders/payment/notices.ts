@@ -1,12 +1,12 @@
 /** Tells the shopper how to pay for an order. */
 
 import { html } from 'hono/html'
-import { getAmountDue, getDeadline } from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { buttonLink, factList, notice, quietNotice, textLink } from '../../../core/ui/components.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { buttonLink, factList, notice, quietNotice, textLink } from '#http/core/ui/components.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { getAmountDue, getDeadline } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { namePayButton } from './brands.ts'
 import { type HowToPay, createPaymentPath, findPaymentUrl, listWaysToPay } from './provider.ts'
 import { createTransferQr, listTransferFacts } from './transfer.ts'

@@ -1,7 +1,7 @@
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import type { WayToPay } from '../../../../node/shop/orders/payment-methods.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { getOrderLinks, type LinkedOrder } from '../order-links.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { getOrderLinks, type LinkedOrder } from '#http/shop/orders/order-links.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { WayToPay } from '#node/shop/orders/payment-methods.ts'
 
 /** A way to pay. `url` is where to pay online, and null for the other methods. */
 export type HowToPay = WayToPay & { readonly url: string | null }

@@ -1,8 +1,11 @@
 /** What the forms that refund an order need to know about its payments at a gateway. */
 
 import type { Context } from 'hono'
-import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { pathId, computeCommandId } from '#http/core/routes/input.ts'
+import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import { hasHold } from '#node/shop/orders/ledger/holds.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
   providerIdSchema,
   isPaidAtGateway,
@@ -10,12 +13,9 @@ import {
   isRefundBarred,
   listRefundable,
   type PaymentRecord,
-} from '../../../../node/shop/payments/payment.ts'
-import { ignoreExpected } from '../../../../node/util/errors.ts'
-import { sumBy } from '../../../../node/util/lists.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { pathId, computeCommandId } from '../../../core/routes/input.ts'
-import type { FormValues } from '../../../core/ui/forms/fields.ts'
+} from '#node/shop/payments/payment.ts'
+import { ignoreExpected } from '#node/util/errors.ts'
+import { sumBy } from '#node/util/lists.ts'
 
 /** Returns an order's record. It is null if no gateway plays a part, or no voter responds. */
 export async function loadPaymentRecord(

@@ -2,8 +2,8 @@
 
 import { crc32, deflateSync } from 'node:zlib'
 import { friendlyFormatIBAN } from 'ibantools'
-import type { WayToPay } from '../../../../node/shop/orders/payment-methods.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { WayToPay } from '#node/shop/orders/payment-methods.ts'
 import { createEpcMatrix } from './epc-qr.ts'
 
 /** A PNG file, and its width and height in CSS pixels. */

@@ -1,23 +1,17 @@
 /** The file of addresses from which a carrier's software prints labels. */
 
-import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { formatHeader, formatRows, type Cell, type Columns, type DecimalMark } from '#http/core/csv/report.ts'
+import { formatPages } from '#http/core/routes/responses.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import type { OrderPage, OrderRecord } from '#node/shop/orders/order.ts'
 import {
   getAmountToCollect,
   listUnshippedLines,
   needsDelivery,
-} from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { sumBy } from '../../../../node/util/lists.ts'
-import type { AppContext, AppRequest } from '../../../core/context.ts'
-import {
-  formatHeader,
-  formatRows,
-  type Cell,
-  type Columns,
-  type DecimalMark,
-} from '../../../core/csv/report.ts'
-import { formatPages } from '../../../core/routes/responses.ts'
-import { formatPrice } from '../../../core/ui/i18n/price.ts'
+} from '#node/shop/orders/shipments/fulfillment.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { sumBy } from '#node/util/lists.ts'
 import { splitStreet } from './house-number.ts'
 import { isReadyToShip, readOrdersToShip } from './ready.ts'
 

@@ -1,19 +1,19 @@
 /** The orders that are ready to ship, and what to pick for them. */
 
-import { isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { listUnshippedLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { mapConcurrently } from '../../../../node/util/concurrency.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { orderIdSchema } from '../../../../node/util/id-schemas.ts'
-import type { VariantId } from '../../../../node/util/ids.ts'
-import { ascending } from '../../../../node/util/lists.ts'
-import { withValues } from '../../../../node/util/message.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { listLimitMax } from '../../../core/limits.ts'
-import { check } from '../../../core/routes/input.ts'
-import { toOrderQuery } from '../schemas.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { listLimitMax } from '#http/core/limits.ts'
+import { check } from '#http/core/routes/input.ts'
+import { toOrderQuery } from '#http/shop/orders/schemas.ts'
+import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderPage, OrderRecord } from '#node/shop/orders/order.ts'
+import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
+import { mapConcurrently } from '#node/util/concurrency.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { invalidRequest } from '#node/util/field-errors.ts'
+import { orderIdSchema } from '#node/util/id-schemas.ts'
+import type { VariantId } from '#node/util/ids.ts'
+import { ascending } from '#node/util/lists.ts'
+import { withValues } from '#node/util/message.ts'
 
 /** A pick list of all orders to ship ends with the page on which it reaches this many. */
 const pickedOrdersMax = 2_000

@@ -5,33 +5,29 @@
 
 import { Readable } from 'node:stream'
 import { z } from 'zod'
-import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
-import { parseOrderNumber } from '../../../../node/shop/orders/order-number.ts'
-import {
-  trackingLengthMax,
-  trackingNumbersMax,
-  type OrderRecord,
-} from '../../../../node/shop/orders/order.ts'
-import { needsDelivery } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { parseCode } from '#http/core/csv/cells.ts'
+import { chooseColumns, type ColumnFields } from '#http/core/csv/columns.ts'
+import { readCsv, type CsvFile } from '#http/core/csv/records.ts'
+import { unreadable } from '#http/core/csv/table.ts'
+import { computeCommandId } from '#http/core/routes/input.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { fitsTracking, parseLink, splitTracking, toTracking } from '#http/shop/orders/carriers.ts'
+import { formatRevision } from '#http/shop/orders/serializers.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
+import { trackingLengthMax, trackingNumbersMax, type OrderRecord } from '#node/shop/orders/order.ts'
+import { needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import {
   listAllShipments,
   listShipments,
   listTrackingNumbers,
-} from '../../../../node/shop/orders/shipments/shipments.ts'
-import { mapConcurrently } from '../../../../node/util/concurrency.ts'
-import { isSoukError } from '../../../../node/util/errors.ts'
-import { isCleanText } from '../../../../node/util/ids.ts'
-import { ascending } from '../../../../node/util/lists.ts'
-import { withValues } from '../../../../node/util/message.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { parseCode } from '../../../core/csv/cells.ts'
-import { chooseColumns, type ColumnFields } from '../../../core/csv/columns.ts'
-import { readCsv, type CsvFile } from '../../../core/csv/records.ts'
-import { unreadable } from '../../../core/csv/table.ts'
-import { computeCommandId } from '../../../core/routes/input.ts'
-import { msg } from '../../../core/ui/i18n/admin.ts'
-import { fitsTracking, parseLink, splitTracking, toTracking } from '../carriers.ts'
-import { formatRevision } from '../serializers.ts'
+} from '#node/shop/orders/shipments/shipments.ts'
+import { mapConcurrently } from '#node/util/concurrency.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import { isCleanText } from '#node/util/ids.ts'
+import { ascending } from '#node/util/lists.ts'
+import { withValues } from '#node/util/message.ts'
 import { isReadyToShip } from './ready.ts'
 
 const concurrentOrdersMax = 20

@@ -1,16 +1,22 @@
 /** Who may open an order's pages: its shopper, or the holder of a signed link. */
 
-import type { OrderReadResult } from '../../../../node/shop/orders/order.ts'
-import { ignoreNotFound } from '../../../../node/util/errors.ts'
-import { readLink } from '../../../core/routes/link-tokens.ts'
-import type { Visit } from '../../../core/routes/page.ts'
-import { toQueryString } from '../../../core/ui/format.ts'
-import type { FormValues } from '../../../core/ui/forms/fields.ts'
-import type { View } from '../../../core/ui/layouts/layout.ts'
-import { requireOrder } from '../actions.ts'
-import { isCurrentLink, isLinkable, type LinkedOrder, type LinkScope, getOrderLinks } from '../order-links.ts'
-import { toPublicOrder } from '../public-order.ts'
-import { pathOrder } from '../schemas.ts'
+import { readLink } from '#http/core/routes/link-tokens.ts'
+import type { Visit } from '#http/core/routes/page.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import type { View } from '#http/core/ui/layouts/layout.ts'
+import { requireOrder } from '#http/shop/orders/actions.ts'
+import {
+  isCurrentLink,
+  isLinkable,
+  type LinkedOrder,
+  type LinkScope,
+  getOrderLinks,
+} from '#http/shop/orders/order-links.ts'
+import { toPublicOrder } from '#http/shop/orders/public-order.ts'
+import { pathOrder } from '#http/shop/orders/schemas.ts'
+import type { OrderReadResult } from '#node/shop/orders/order.ts'
+import { ignoreNotFound } from '#node/util/errors.ts'
 
 /** The signed link by which a visitor has opened an order. */
 type Link = { readonly scope: LinkScope; readonly id: string; readonly sharesAddress: boolean }

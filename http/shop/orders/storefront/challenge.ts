@@ -1,7 +1,7 @@
 /** The question that a visitor must answer after a lookup, to see more than the public view of the order. */
 
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { toPlainText } from '../../../core/ui/forms/typed-text.ts'
+import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 
 /** The fields that can be asked for, by preference. Not every address has a postal code. */
 const fields = ['postalCode', 'address', 'name'] as const

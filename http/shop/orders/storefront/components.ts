@@ -1,41 +1,7 @@
 /** Storefront components that display an order. */
 
 import { html } from 'hono/html'
-import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import {
-  isCancelledExchange,
-  isOnlyOffset,
-  listExchanges,
-  hasLostOffset,
-} from '../../../../node/shop/orders/ledger/exchanges.ts'
-import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
-import {
-  getCashLedger,
-  isExpired,
-  isOpenStatus,
-  sumCredits,
-  isRepricing,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
-import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
-import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
-import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import {
-  hasParcel,
-  isBackordered,
-  isPartiallyShipped,
-  isPickup,
-  listUnshippedLines,
-  pickLines,
-} from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import {
-  hasShipment,
-  isShipment,
-  listContents,
-  listShipments,
-  type Shipment,
-} from '../../../../node/shop/orders/shipments/shipments.ts'
-import { indexBy } from '../../../../node/util/lists.ts'
-import type { AppContext } from '../../../core/context.ts'
+import type { AppContext } from '#http/core/context.ts'
 import {
   badge,
   factList,
@@ -44,19 +10,53 @@ import {
   quietNotice,
   textLink,
   type Fact,
-} from '../../../core/ui/components.ts'
-import { formatEmail } from '../../../core/ui/email.ts'
-import type { I18n, MessageKey } from '../../../core/ui/i18n/messages.ts'
-import { privateThumbnail } from '../../../core/ui/image.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { buyerLines, hasBuyerDetails, recipientLines, vatIdWarning } from '../../addresses/billing.ts'
-import { metadataHtml } from '../../carts/metadata.ts'
-import { itemTitle } from '../../carts/storefront/components.ts'
-import { deliveryText } from '../../catalog/storefront/delivery.ts'
-import { discountRefusalText } from '../../quotes/codes.ts'
-import { totalsHtml } from '../../quotes/totals.ts'
-import { listTrackingLinks } from '../carriers.ts'
-import { nameMethod } from '../payment/brands.ts'
+} from '#http/core/ui/components.ts'
+import { formatEmail } from '#http/core/ui/email.ts'
+import type { I18n, MessageKey } from '#http/core/ui/i18n/messages.ts'
+import { privateThumbnail } from '#http/core/ui/image.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { buyerLines, hasBuyerDetails, recipientLines, vatIdWarning } from '#http/shop/addresses/billing.ts'
+import { metadataHtml } from '#http/shop/carts/metadata.ts'
+import { itemTitle } from '#http/shop/carts/storefront/components.ts'
+import { deliveryText } from '#http/shop/catalog/storefront/delivery.ts'
+import { listTrackingLinks } from '#http/shop/orders/carriers.ts'
+import { nameMethod } from '#http/shop/orders/payment/brands.ts'
+import { discountRefusalText } from '#http/shop/quotes/codes.ts'
+import { totalsHtml } from '#http/shop/quotes/totals.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import {
+  isCancelledExchange,
+  isOnlyOffset,
+  listExchanges,
+  hasLostOffset,
+} from '#node/shop/orders/ledger/exchanges.ts'
+import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
+import {
+  getCashLedger,
+  isExpired,
+  isOpenStatus,
+  sumCredits,
+  isRepricing,
+} from '#node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import { withLineMetadata } from '#node/shop/orders/metadata.ts'
+import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
+import {
+  hasParcel,
+  isBackordered,
+  isPartiallyShipped,
+  isPickup,
+  listUnshippedLines,
+  pickLines,
+} from '#node/shop/orders/shipments/fulfillment.ts'
+import {
+  hasShipment,
+  isShipment,
+  listContents,
+  listShipments,
+  type Shipment,
+} from '#node/shop/orders/shipments/shipments.ts'
+import { indexBy } from '#node/util/lists.ts'
 import { shortageText, unpaidLimitText } from './explanations.ts'
 
 function nameShipped(order: OrderRecord) {

@@ -1,8 +1,8 @@
 /** The texts that tell a shopper about delivery times and stock. */
 
-import type { UnpaidLimit } from '../../../../node/shop/orders/order.ts'
-import type { Shortage } from '../../../../node/shop/stock/stock.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { UnpaidLimit } from '#node/shop/orders/order.ts'
+import type { Shortage } from '#node/shop/stock/stock.ts'
 
 /** Returns how much is left of an item. */
 export function shortageText(i18n: I18n, title: string, { available }: Pick<Shortage, 'available'>): string {

@@ -4,17 +4,17 @@
  */
 
 import { html } from 'hono/html'
-import type { CartView } from '../../../../node/shop/carts/cart.ts'
-import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import { isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
-import { isUnpaid } from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { needsConsentToCancel } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { isGuest, type OrderId, type VariantId } from '../../../../node/util/ids.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { bestEffort } from '../../../core/routes/page.ts'
-import { buttonLink, textLink } from '../../../core/ui/components.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { bestEffort } from '#http/core/routes/page.ts'
+import { buttonLink, textLink } from '#http/core/ui/components.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { CartView } from '#node/shop/carts/cart.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { isInReview } from '#node/shop/orders/ledger/holds.ts'
+import { isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts'
+import { isGuest, type OrderId, type VariantId } from '#node/util/ids.ts'
 
 /** The page that asks, and what stops its new order besides sold-out items. */
 type Situation = {

@@ -1,15 +1,15 @@
 /** The state of the gateways, on the payments page and among the dashboard's problems. */
 
 import { html } from 'hono/html'
-import type { Connection, Failure, GatewayStatus } from '../../../../node/shop/payments/payment.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { relativeTime } from '../../../core/ui/admin-components.ts'
-import { table, textLink } from '../../../core/ui/components.ts'
-import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { dashboardProblems } from '../../dashboard/slots.ts'
-import { orderHref } from '../../orders/admin/components.ts'
-import { reviewPath } from '../../orders/admin/holds.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { relativeTime } from '#http/core/ui/admin-components.ts'
+import { table, textLink } from '#http/core/ui/components.ts'
+import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { dashboardProblems } from '#http/shop/dashboard/slots.ts'
+import { orderHref } from '#http/shop/orders/admin/components.ts'
+import { reviewPath } from '#http/shop/orders/admin/holds.ts'
+import type { Connection, Failure, GatewayStatus } from '#node/shop/payments/payment.ts'
 
 const ordersShown = 5
 

@@ -1,9 +1,19 @@
 /** An order's sessions and refunds at gateways, on its admin pages. */
 
 import { html } from 'hono/html'
-import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
-import { getExpectedLedger, isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { secondaryButton, warningNotice } from '#http/core/ui/components.ts'
+import { section } from '#http/core/ui/forms/fields.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { translateMessage } from '#http/core/ui/i18n/errors.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { orderHref } from '#http/shop/orders/admin/components.ts'
+import { orderButtonPage } from '#http/shop/orders/admin/page.ts'
+import type { AdminOrder } from '#http/shop/orders/slots.ts'
+import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
+import { getExpectedLedger, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
   canWithdraw,
   findSession,
@@ -16,17 +26,7 @@ import {
   type Refund,
   type Session,
   type PaymentRecord,
-} from '../../../../node/shop/payments/payment.ts'
-import type { AppContext } from '../../../core/context.ts'
-import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { secondaryButton, warningNotice } from '../../../core/ui/components.ts'
-import { section } from '../../../core/ui/forms/fields.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import { translateMessage } from '../../../core/ui/i18n/errors.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { orderHref } from '../../orders/admin/components.ts'
-import { orderButtonPage } from '../../orders/admin/page.ts'
-import type { AdminOrder } from '../../orders/slots.ts'
+} from '#node/shop/payments/payment.ts'
 
 const sessionLabels = {
   open: msg('Payment page opened'),

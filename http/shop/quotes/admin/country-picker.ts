@@ -1,8 +1,7 @@
 /** The checkboxes that choose the countries of a shipping rate. */
 
 import { html } from 'hono/html'
-import { otherCountries } from '../../../../node/shop/quotes/places.ts'
-import { defineAsset } from '../../../core/ui/assets/sources.ts'
+import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import {
   type FormState,
   type FormValues,
@@ -11,10 +10,11 @@ import {
   type Choice,
   listChecked,
   toChecked,
-} from '../../../core/ui/forms/fields.ts'
-import { Input, Invalid } from '../../../core/ui/forms/input.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
+} from '#http/core/ui/forms/fields.ts'
+import { Input, Invalid } from '#http/core/ui/forms/input.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { otherCountries } from '#node/shop/quotes/places.ts'
 import { countryName, euCountries, listCountryChoices } from './places.ts'
 
 /** The script of the country picker. */

@@ -1,17 +1,17 @@
 /** Changes one part of the checkout settings. An edit conflicts only with another edit of the same part. */
 
 import { hash } from 'node:crypto'
-import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import { onlyOwners } from '../../../../node/shop/theme/schema/payment-texts.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { requireRevision } from '../../../../node/util/revisions.ts'
-import { hasPermission } from '../../../core/auth/roles.ts'
-import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { requireFreshLogin } from '../../../core/routes/fresh-login.ts'
-import { warningNotice } from '../../../core/ui/components.ts'
-import { linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { prepareSettings } from '../../addresses/tax-places.ts'
+import { hasPermission } from '#http/core/auth/roles.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { requireFreshLogin } from '#http/core/routes/fresh-login.ts'
+import { warningNotice } from '#http/core/ui/components.ts'
+import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { prepareSettings } from '#http/shop/addresses/tax-places.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { onlyOwners } from '#node/shop/theme/schema/payment-texts.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { requireRevision } from '#node/util/revisions.ts'
 
 type RateList = 'shippingRates' | 'taxRates'
 type Rate<List extends RateList> = CheckoutSettings[List][number]

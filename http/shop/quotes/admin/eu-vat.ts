@@ -3,14 +3,14 @@
  * article 59c).
  */
 
-import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import { toTaxRateKey, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
-import { isInEuropeanUnion } from '../../../../node/util/european-union.ts'
-import { invalidField } from '../../../../node/util/field-errors.ts'
-import { editPages } from '../../../core/ui/forms/editor.ts'
-import { section } from '../../../core/ui/forms/fields.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import { prepareSettings } from '../../addresses/tax-places.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { section } from '#http/core/ui/forms/fields.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { prepareSettings } from '#http/shop/addresses/tax-places.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { toTaxRateKey, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
+import { isInEuropeanUnion } from '#node/util/european-union.ts'
+import { invalidField } from '#node/util/field-errors.ts'
 import { countryReminder } from './editing.ts'
 
 /** The path of the page. */

@@ -1,31 +1,24 @@
 /** The page for the shop's location, prices, payment deadlines, limits on unpaid orders, and seller. */
 
 import { html } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
+import { hidden, textLink } from '#http/core/ui/components.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { field, section, type FormState, type Choice, datalist, asPair } from '#http/core/ui/forms/fields.ts'
+import { Input, Invalid } from '#http/core/ui/forms/input.ts'
+import { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { sellerVatIdField } from '#http/shop/addresses/seller.ts'
 import {
   payOnlineWithinMinutesMin,
   payWithinHoursMax,
   unpaidLimitMax,
   type CheckoutSettings,
-} from '../../../../node/shop/quotes/checkout-settings.ts'
-import { paymentTermDaysDefault, paymentTermDaysMax } from '../../../../node/shop/quotes/seller.ts'
-import { isCountry } from '../../../../node/util/countries.ts'
-import { getRevision } from '../../../../node/util/revisions.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { hidden, textLink } from '../../../core/ui/components.ts'
-import { editPages } from '../../../core/ui/forms/editor.ts'
-import {
-  field,
-  section,
-  type FormState,
-  type Choice,
-  datalist,
-  asPair,
-} from '../../../core/ui/forms/fields.ts'
-import { Input, Invalid } from '../../../core/ui/forms/input.ts'
-import { InputTypes } from '../../../core/ui/forms/inputs.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { sellerVatIdField } from '../../addresses/seller.ts'
+} from '#node/shop/quotes/checkout-settings.ts'
+import { paymentTermDaysDefault, paymentTermDaysMax } from '#node/shop/quotes/seller.ts'
+import { isCountry } from '#node/util/countries.ts'
+import { getRevision } from '#node/util/revisions.ts'
 import { replacePart } from './editing.ts'
 import { listCountryChoices, listRegionChoices, regionLabel } from './places.ts'
 

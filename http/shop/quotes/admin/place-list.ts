@@ -1,13 +1,13 @@
 /** The input of the regions and postal codes that a shipping rate is limited to, or leaves out. */
 
-import { otherCountries, rangeMark, type Place } from '../../../../node/shop/quotes/places.ts'
-import { isCountry } from '../../../../node/util/countries.ts'
-import type { FormValues } from '../../../core/ui/forms/fields.ts'
-import { Invalid, type Input } from '../../../core/ui/forms/input.ts'
-import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import { findRegion } from '../../addresses/regions.ts'
-import { getAddressRules } from '../../addresses/rules.ts'
+import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import { Invalid, type Input } from '#http/core/ui/forms/input.ts'
+import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { findRegion } from '#http/shop/addresses/regions.ts'
+import { getAddressRules } from '#http/shop/addresses/rules.ts'
+import { otherCountries, rangeMark, type Place } from '#node/shop/quotes/places.ts'
+import { isCountry } from '#node/util/countries.ts'
 import { countryName, listCountryChoices, regionName } from './places.ts'
 
 const textLengthMax = 10_000

@@ -1,14 +1,14 @@
 /** Countries and regions with their names in the admin's language. */
 
-import { otherCountries } from '../../../../node/shop/quotes/places.ts'
-import { countryCodes } from '../../../../node/util/countries.ts'
-import { memberStates } from '../../../../node/util/european-union.ts'
-import { capitalize } from '../../../core/ui/admin-components.ts'
-import type { Choice } from '../../../core/ui/forms/fields.ts'
-import { getAdminLanguage, t } from '../../../core/ui/i18n/admin.ts'
-import { getBuiltInMessages } from '../../../core/ui/i18n/messages.ts'
-import { findRegion, listRegions } from '../../addresses/regions.ts'
-import { getAddressRules } from '../../addresses/rules.ts'
+import { capitalize } from '#http/core/ui/admin-components.ts'
+import type { Choice } from '#http/core/ui/forms/fields.ts'
+import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
+import { getBuiltInMessages } from '#http/core/ui/i18n/messages.ts'
+import { findRegion, listRegions } from '#http/shop/addresses/regions.ts'
+import { getAddressRules } from '#http/shop/addresses/rules.ts'
+import { otherCountries } from '#node/shop/quotes/places.ts'
+import { countryCodes } from '#node/util/countries.ts'
+import { memberStates } from '#node/util/european-union.ts'
 
 /** The member states of the European Union. */
 export const euCountries: ReadonlySet<string> = new Set(memberStates)

@@ -1,27 +1,27 @@
 /** The list of shipping rates, and the form of a rate. */
 
 import { html } from 'hono/html'
-import { weightGramsMax } from '../../../../node/shop/catalog/variant.ts'
-import { otherCountries, type Place } from '../../../../node/shop/quotes/places.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { seeOther, readForm } from '#http/core/routes/page.ts'
+import { capitalize } from '#http/core/ui/admin-components.ts'
+import { buttonLink, hidden, introText, table, textLink } from '#http/core/ui/components.ts'
+import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
+import { asPair, pair, section, type Content } from '#http/core/ui/forms/fields.ts'
+import { doneNotice, settingsView, settingsHead } from '#http/core/ui/forms/form-page.ts'
+import type { InputTypes, InputOptions } from '#http/core/ui/forms/inputs.ts'
+import { formatMoney } from '#http/core/ui/forms/numbers.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { taxGapsNotice } from '#http/shop/quotes/tax-gaps.ts'
+import { weightGramsMax } from '#node/shop/catalog/variant.ts'
+import { otherCountries, type Place } from '#node/shop/quotes/places.ts'
 import {
   listMethodNames,
   pickupInstructionsLengthMax,
   type ShippingRate,
   shippingMethodLengthMax,
-} from '../../../../node/shop/quotes/shipping.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { seeOther, readForm } from '../../../core/routes/page.ts'
-import { capitalize } from '../../../core/ui/admin-components.ts'
-import { buttonLink, hidden, introText, table, textLink } from '../../../core/ui/components.ts'
-import { editPages, toRecordPaths } from '../../../core/ui/forms/editor.ts'
-import { asPair, pair, section, type Content } from '../../../core/ui/forms/fields.ts'
-import { doneNotice, settingsView, settingsHead } from '../../../core/ui/forms/form-page.ts'
-import type { InputTypes, InputOptions } from '../../../core/ui/forms/inputs.ts'
-import { formatMoney } from '../../../core/ui/forms/numbers.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { taxGapsNotice } from '../tax-gaps.ts'
+} from '#node/shop/quotes/shipping.ts'
 import { countriesInput, countryPickerScript, readCountries } from './country-picker.ts'
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
 import { formatPlace, placeListInput } from './place-list.ts'

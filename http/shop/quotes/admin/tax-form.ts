@@ -1,15 +1,15 @@
 /** The inputs of a tax rate. */
 
-import { exemptionNoteLengthMax } from '../../../../node/shop/quotes/exemption.ts'
-import { otherCountries } from '../../../../node/shop/quotes/places.ts'
-import { sumPercents } from '../../../../node/shop/quotes/rounding.ts'
-import { taxNameLengthMax, type TaxPart, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { disclosure, pair, section, type Choice } from '../../../core/ui/forms/fields.ts'
-import { Input, Invalid } from '../../../core/ui/forms/input.ts'
-import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import { getAddressRules } from '../../addresses/rules.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { disclosure, pair, section, type Choice } from '#http/core/ui/forms/fields.ts'
+import { Input, Invalid } from '#http/core/ui/forms/input.ts'
+import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { getAddressRules } from '#http/shop/addresses/rules.ts'
+import { exemptionNoteLengthMax } from '#node/shop/quotes/exemption.ts'
+import { otherCountries } from '#node/shop/quotes/places.ts'
+import { sumPercents } from '#node/shop/quotes/rounding.ts'
+import { taxNameLengthMax, type TaxPart, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { describeCountries, listRegionChoices, regionLabel } from './places.ts'
 
 /** The reasons for no tax, as staff read them. Pass them to `t`. */

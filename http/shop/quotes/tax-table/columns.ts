@@ -2,11 +2,11 @@
 
 import { Readable } from 'node:stream'
 import { stringify } from 'csv-stringify/sync'
-import { isSoukError } from '../../../../node/util/errors.ts'
-import { invalidField } from '../../../../node/util/field-errors.ts'
-import { chooseColumns, parseChoices, type ColumnFields } from '../../../core/csv/columns.ts'
-import { readCsv, type CsvFile } from '../../../core/csv/records.ts'
-import { msg } from '../../../core/ui/i18n/admin.ts'
+import { chooseColumns, parseChoices, type ColumnFields } from '#http/core/csv/columns.ts'
+import { readCsv, type CsvFile } from '#http/core/csv/records.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import { invalidField } from '#node/util/field-errors.ts'
 import { columns } from './lines.ts'
 
 /** The fields for which staff can choose a column. */

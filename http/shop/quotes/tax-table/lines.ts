@@ -2,10 +2,10 @@
 
 import { CsvError, parse } from 'csv-parse/sync'
 import { stringify } from 'csv-stringify/sync'
-import type { Exemption } from '../../../../node/shop/quotes/exemption.ts'
-import type { TaxPart, TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
-import { normalizePercent } from '../../../../node/util/money.ts'
-import { formatDecimal, readPercent } from '../../../core/ui/forms/numbers.ts'
+import { formatDecimal, readPercent } from '#http/core/ui/forms/numbers.ts'
+import type { Exemption } from '#node/shop/quotes/exemption.ts'
+import type { TaxPart, TaxRate } from '#node/shop/quotes/tax-rate.ts'
+import { normalizePercent } from '#node/util/money.ts'
 
 /** Souk's columns, by the field that each holds. Those after the rate are optional. */
 export const columns = {

@@ -1,12 +1,12 @@
 /** Reads a table of tax rates in steps that keep the event loop free. */
 
 import { setImmediate } from 'node:timers/promises'
-import { taxRateSchema, toTaxRateKey, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
-import { checkTaxRate, normalizeTaxRate } from '../../../../node/shop/quotes/validation.ts'
-import { invalidField, toFieldErrors } from '../../../../node/util/field-errors.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import { translateMessage } from '../../../core/ui/i18n/errors.ts'
-import { checkTaxPlace, withRegionCode } from '../../addresses/tax-places.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { translateMessage } from '#http/core/ui/i18n/errors.ts'
+import { checkTaxPlace, withRegionCode } from '#http/shop/addresses/tax-places.ts'
+import { taxRateSchema, toTaxRateKey, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
+import { checkTaxRate, normalizeTaxRate } from '#node/shop/quotes/validation.ts'
+import { invalidField, toFieldErrors } from '#node/util/field-errors.ts'
 import { columns, isHead, readRate, splitLine } from './lines.ts'
 import { isWooCommerceLine, PriorityIndex, readWooCommerceLine, type Row } from './woocommerce.ts'
 

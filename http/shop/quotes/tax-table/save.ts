@@ -2,20 +2,16 @@
 
 import { hash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
-import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import {
-  postalRatesSizeBytesMax,
-  readPostalKind,
-  toPostalLine,
-} from '../../../../node/shop/quotes/postal-rates.ts'
-import { isCurrent, taxRatesMax, toTaxRateKey, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { invalidField } from '../../../../node/util/field-errors.ts'
-import { sumBy } from '../../../../node/util/lists.ts'
-import { requireRevision } from '../../../../node/util/revisions.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import { prepareSettings } from '../../addresses/tax-places.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { prepareSettings } from '#http/shop/addresses/tax-places.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { postalRatesSizeBytesMax, readPostalKind, toPostalLine } from '#node/shop/quotes/postal-rates.ts'
+import { isCurrent, taxRatesMax, toTaxRateKey, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { invalidField } from '#node/util/field-errors.ts'
+import { sumBy } from '#node/util/lists.ts'
+import { requireRevision } from '#node/util/revisions.ts'
 import { forEachInTurns, readTable } from './read.ts'
 
 /** Up to this many rates by postal code stay in the settings, where each can be edited. */

@@ -3,17 +3,11 @@
  * the most specific rate applies, so each place gets one rate that names the taxes of all priorities.
  */
 
-import { otherCountries, rangeMark } from '../../../../node/shop/quotes/places.ts'
-import {
-  formatPercent,
-  parsePercent,
-  scale,
-  sumPercents,
-  wholePercent,
-} from '../../../../node/shop/quotes/rounding.ts'
-import { foldCity, type TaxPart, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
-import { normalizePostalCode } from '../../addresses/postal-codes.ts'
-import { mayLackZero } from '../../addresses/tax-places.ts'
+import { normalizePostalCode } from '#http/shop/addresses/postal-codes.ts'
+import { mayLackZero } from '#http/shop/addresses/tax-places.ts'
+import { otherCountries, rangeMark } from '#node/shop/quotes/places.ts'
+import { formatPercent, parsePercent, scale, sumPercents, wholePercent } from '#node/shop/quotes/rounding.ts'
+import { foldCity, type TaxPart, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { toPercent } from './lines.ts'
 
 /** A rate with the number of its line. Only one from WooCommerce has a priority. */

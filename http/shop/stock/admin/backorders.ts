@@ -1,12 +1,8 @@
-import {
-  backorderDaysMax,
-  backorderSchema,
-  backorderSetting,
-} from '../../../../node/shop/stock/backorders.ts'
-import { settingEndpoints } from '../../../core/routes/setting-endpoints.ts'
-import { editPages } from '../../../core/ui/forms/editor.ts'
-import { section } from '../../../core/ui/forms/fields.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
+import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { section } from '#http/core/ui/forms/fields.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { backorderDaysMax, backorderSchema, backorderSetting } from '#node/shop/stock/backorders.ts'
 
 /** The endpoints that read and replace the backorder settings. */
 export const backorderRoutes = settingEndpoints('/api/admin/backorders', backorderSetting, {

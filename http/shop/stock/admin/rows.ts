@@ -4,6 +4,14 @@
  */
 
 import { html, raw } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
+import { badge, hidden } from '#http/core/ui/components.ts'
+import { type FormValues, fieldError } from '#http/core/ui/forms/fields.ts'
+import { readDecimal } from '#http/core/ui/forms/numbers.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { formatProductStatus } from '#http/shop/catalog/admin/status.ts'
+import { productLink } from '#http/shop/catalog/paths.ts'
 import {
   canSell,
   lowQuantityMax,
@@ -13,19 +21,11 @@ import {
   type StockChange,
   type StockItem,
   type StockLevel,
-} from '../../../../node/shop/stock/stock.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { variantIdSchema } from '../../../../node/util/id-schemas.ts'
-import type { VariantId } from '../../../../node/util/ids.ts'
-import { tryParseJson } from '../../../../node/util/json.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { badge, hidden } from '../../../core/ui/components.ts'
-import { type FormValues, fieldError } from '../../../core/ui/forms/fields.ts'
-import { readDecimal } from '../../../core/ui/forms/numbers.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { formatProductStatus } from '../../catalog/admin/status.ts'
-import { productLink } from '../../catalog/paths.ts'
+} from '#node/shop/stock/stock.ts'
+import { invalidRequest } from '#node/util/field-errors.ts'
+import { variantIdSchema } from '#node/util/id-schemas.ts'
+import type { VariantId } from '#node/util/ids.ts'
+import { tryParseJson } from '#node/util/json.ts'
 
 /** The rows of one page. */
 export const rowsMax = 100

@@ -1,15 +1,15 @@
 /** Stock on other admin pages. */
 
 import { html } from 'hono/html'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { canSell, stockChangesMax, type StockLevel } from '../../../../node/shop/stock/stock.ts'
-import { sumBy } from '../../../../node/util/lists.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { bestEffort } from '../../../core/routes/page.ts'
-import { table, textLink } from '../../../core/ui/components.ts'
-import { toQueryString } from '../../../core/ui/format.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { bestEffort } from '#http/core/routes/page.ts'
+import { table, textLink } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { canSell, stockChangesMax, type StockLevel } from '#node/shop/stock/stock.ts'
+import { sumBy } from '#node/util/lists.ts'
 import { stockBadge } from './rows.ts'
 
 /** A list sums up the stock of products with up to this many variants. */

@@ -1,17 +1,17 @@
 /** The inputs for links: a single one, and a list with two levels. */
 
 import { html } from 'hono/html'
-import { hrefSchema, type Link } from '../../../../node/shop/theme/schema/sections.ts'
-import { themeLimits } from '../../../../node/shop/theme/schema/theme.ts'
-import { lengthsMax } from '../../../../node/util/content-fields.ts'
-import type { SharedContext } from '../../../core/context.ts'
-import { collectionPath } from '../../../core/paths.ts'
-import { fieldError, type FormState, type FormValues } from '../../../core/ui/forms/fields.ts'
-import { Input, Invalid } from '../../../core/ui/forms/input.ts'
-import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
-import { t } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { contentPageHref } from '../../content/storefront.ts'
+import type { SharedContext } from '#http/core/context.ts'
+import { collectionPath } from '#http/core/paths.ts'
+import { fieldError, type FormState, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { Input, Invalid } from '#http/core/ui/forms/input.ts'
+import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { contentPageHref } from '#http/shop/content/storefront.ts'
+import { hrefSchema, type Link } from '#node/shop/theme/schema/sections.ts'
+import { themeLimits } from '#node/shop/theme/schema/theme.ts'
+import { lengthsMax } from '#node/util/content-fields.ts'
 
 const targetsId = 'link-targets'
 /** The empty rows of a list. A script adds more. */

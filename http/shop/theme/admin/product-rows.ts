@@ -1,17 +1,17 @@
 /** The form for the folding rows of product pages. */
 
 import { html } from 'hono/html'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { type Theme, themeBody, themeLimits } from '../../../../node/shop/theme/schema/theme.ts'
-import { lengthsMax } from '../../../../node/util/content-fields.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { check } from '../../../core/routes/input.ts'
-import { editPages } from '../../../core/ui/forms/editor.ts'
-import { asPair, type Choice, section } from '../../../core/ui/forms/fields.ts'
-import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
-import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
-import { productPath } from '../../catalog/paths.ts'
-import { pickFields, readDraft, replaceInDraft, withRevision } from '../draft.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { check } from '#http/core/routes/input.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { asPair, type Choice, section } from '#http/core/ui/forms/fields.ts'
+import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { productPath } from '#http/shop/catalog/paths.ts'
+import { pickFields, readDraft, replaceInDraft, withRevision } from '#http/shop/theme/draft.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { type Theme, themeBody, themeLimits } from '#node/shop/theme/schema/theme.ts'
+import { lengthsMax } from '#node/util/content-fields.ts'
 import { editorForm, notices, pageLinks, productRowsPath as path, saveDraft } from './frame.ts'
 
 const rowFields = ['productRows'] as const

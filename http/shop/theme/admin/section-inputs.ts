@@ -1,17 +1,17 @@
 /** The inputs of each type of section. */
 
 import { html } from 'hono/html'
-import { type Section, sectionItemsMax } from '../../../../node/shop/theme/schema/sections.ts'
-import { lengthsMax } from '../../../../node/util/content-fields.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { select } from '../../../core/ui/components.ts'
-import { type Choice, fieldError, fieldGroup, type FormState } from '../../../core/ui/forms/fields.ts'
-import { Input, type Inputs, Invalid } from '../../../core/ui/forms/input.ts'
-import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { findProduct } from '../../catalog/admin/products-input.ts'
-import { coverInput } from '../../collections/admin/cover.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { select } from '#http/core/ui/components.ts'
+import { type Choice, fieldError, fieldGroup, type FormState } from '#http/core/ui/forms/fields.ts'
+import { Input, type Inputs, Invalid } from '#http/core/ui/forms/input.ts'
+import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { findProduct } from '#http/shop/catalog/admin/products-input.ts'
+import { coverInput } from '#http/shop/collections/admin/cover.ts'
+import { type Section, sectionItemsMax } from '#node/shop/theme/schema/sections.ts'
+import { lengthsMax } from '#node/util/content-fields.ts'
 import { hrefInput, rowButtons, rowList } from './links.ts'
 
 /** The name of each type of section. */

@@ -1,6 +1,25 @@
 /** The pages that list, add, move, edit and delete the sections of the home page and of content pages. */
 
 import { html } from 'hono/html'
+import type { Permission } from '#http/core/auth/roles.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { check } from '#http/core/routes/input.ts'
+import { type Page, readForm, seeOther } from '#http/core/routes/page.ts'
+import { breadcrumb } from '#http/core/ui/admin-components.ts'
+import { moveButtons } from '#http/core/ui/admin-lists.ts'
+import { hidden, itemList } from '#http/core/ui/components.ts'
+import { plainText } from '#http/core/ui/description/plain-text.ts'
+import { type Edit, editPages } from '#http/core/ui/forms/editor.ts'
+import { type Content, section as box } from '#http/core/ui/forms/fields.ts'
+import { doneNotice } from '#http/core/ui/forms/form-page.ts'
+import { attempt } from '#http/core/ui/forms/submission.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { contentPageHref } from '#http/shop/content/storefront.ts'
+import { imageFormLimits } from '#http/shop/images/uploads.ts'
+import { editDraft, readDraft, withRevision } from '#http/shop/theme/draft.ts'
+import { listSectionProblems } from '#http/shop/theme/problems.ts'
+import { getSections } from '#http/shop/theme/storefront/pages.ts'
 import {
   createSection,
   isHero,
@@ -8,30 +27,11 @@ import {
   sectionSchema,
   sectionsMax,
   withIds,
-} from '../../../../node/shop/theme/schema/sections.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { withValues } from '../../../../node/util/message.ts'
-import { requireRevision } from '../../../../node/util/revisions.ts'
-import type { Permission } from '../../../core/auth/roles.ts'
-import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { check } from '../../../core/routes/input.ts'
-import { type Page, readForm, seeOther } from '../../../core/routes/page.ts'
-import { breadcrumb } from '../../../core/ui/admin-components.ts'
-import { moveButtons } from '../../../core/ui/admin-lists.ts'
-import { hidden, itemList } from '../../../core/ui/components.ts'
-import { plainText } from '../../../core/ui/description/plain-text.ts'
-import { type Edit, editPages } from '../../../core/ui/forms/editor.ts'
-import { type Content, section as box } from '../../../core/ui/forms/fields.ts'
-import { doneNotice } from '../../../core/ui/forms/form-page.ts'
-import { attempt } from '../../../core/ui/forms/submission.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { contentPageHref } from '../../content/storefront.ts'
-import { imageFormLimits } from '../../images/uploads.ts'
-import { editDraft, readDraft, withRevision } from '../draft.ts'
-import { listSectionProblems } from '../problems.ts'
-import { getSections } from '../storefront/pages.ts'
+} from '#node/shop/theme/schema/sections.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { invalidRequest } from '#node/util/field-errors.ts'
+import { withValues } from '#node/util/message.ts'
+import { requireRevision } from '#node/util/revisions.ts'
 import {
   editorForm,
   editorView,

@@ -2,14 +2,14 @@
  * The header's menu and the footer's columns: the merchant's own, or else made of the collections and pages.
  */
 
-import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
-import type { Link } from '../../../../node/shop/theme/schema/sections.ts'
-import { themeLimits } from '../../../../node/shop/theme/schema/theme.ts'
-import type { SharedContext } from '../../../core/context.ts'
-import { collectionPath } from '../../../core/paths.ts'
-import { capitalize } from '../../../core/ui/admin-components.ts'
-import type { NavigationItem, StorefrontParts } from '../../../core/ui/layouts/parts.ts'
-import { contentPageHref } from '../../content/storefront.ts'
+import type { SharedContext } from '#http/core/context.ts'
+import { collectionPath } from '#http/core/paths.ts'
+import { capitalize } from '#http/core/ui/admin-components.ts'
+import type { NavigationItem, StorefrontParts } from '#http/core/ui/layouts/parts.ts'
+import { contentPageHref } from '#http/shop/content/storefront.ts'
+import { legalPageKinds } from '#node/shop/content/legal.ts'
+import type { Link } from '#node/shop/theme/schema/sections.ts'
+import { themeLimits } from '#node/shop/theme/schema/theme.ts'
 
 /** The most collections in the header's row, and in a column of the footer. */
 const collectionsMax = 5

@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
-import { safeDescription } from '../../../core/ui/description/sanitize.ts'
-import { productBlocks } from '../../catalog/slots.ts'
+import { safeDescription } from '#http/core/ui/description/sanitize.ts'
+import { productBlocks } from '#http/shop/catalog/slots.ts'
 
 /** The content pages that unfold below a product's description. */
 export const productRows = productBlocks.fill({

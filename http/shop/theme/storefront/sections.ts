@@ -1,24 +1,19 @@
 /** Renders the sections of a page. A section with nothing to show is left out. */
 
 import { html } from 'hono/html'
-import { type Collection, toCollectionQuery } from '../../../../node/shop/collections/collection.ts'
-import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
-import {
-  type Hero,
-  type Section,
-  sectionItemsMax,
-  type SectionOf,
-} from '../../../../node/shop/theme/schema/sections.ts'
-import type { Handle } from '../../../../node/util/ids.ts'
-import type { SharedContext } from '../../../core/context.ts'
-import { collectionPath } from '../../../core/paths.ts'
-import { itemList } from '../../../core/ui/components.ts'
-import { safeDescription } from '../../../core/ui/description/sanitize.ts'
-import { productImage } from '../../../core/ui/image.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { type ListedProduct, listShownProducts } from '../../catalog/actions.ts'
-import { card } from '../../catalog/storefront/card.ts'
-import { collectionTiles, toTile } from '../../collections/storefront/pages.ts'
+import type { SharedContext } from '#http/core/context.ts'
+import { collectionPath } from '#http/core/paths.ts'
+import { itemList } from '#http/core/ui/components.ts'
+import { safeDescription } from '#http/core/ui/description/sanitize.ts'
+import { productImage } from '#http/core/ui/image.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { type ListedProduct, listShownProducts } from '#http/shop/catalog/actions.ts'
+import { card } from '#http/shop/catalog/storefront/card.ts'
+import { collectionTiles, toTile } from '#http/shop/collections/storefront/pages.ts'
+import { type Collection, toCollectionQuery } from '#node/shop/collections/collection.ts'
+import type { ProductPage } from '#node/shop/search/product-query.ts'
+import { type Hero, type Section, sectionItemsMax, type SectionOf } from '#node/shop/theme/schema/sections.ts'
+import type { Handle } from '#node/util/ids.ts'
 import { findTarget } from './navigation.ts'
 
 function frame({ type, id }: Section, classes: string, content: Html): Html {

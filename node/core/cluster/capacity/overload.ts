@@ -1,5 +1,5 @@
-import type { MemberId } from '../../../util/ids.ts'
-import type { MemberRecord } from '../member.ts'
+import type { MemberRecord } from '#node/core/cluster/member.ts'
+import type { MemberId } from '#node/util/ids.ts'
 
 /** Average CPU load at which a member counts as overloaded. */
 const overloadedPercent = 85

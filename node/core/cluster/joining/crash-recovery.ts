@@ -1,4 +1,4 @@
-import type { ClusterStores } from '../members-table.ts'
+import type { ClusterStores } from '#node/core/cluster/members-table.ts'
 
 /**
  * Repairs the inconsistencies that a crash can leave between the three databases. Idempotent. Runs at each

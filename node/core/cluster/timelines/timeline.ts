@@ -1,5 +1,5 @@
-import type { ClusterId, LogIndex } from '../../../util/ids.ts'
-import { replacedClustersMax } from '../../network/handshake.ts'
+import { replacedClustersMax } from '#node/core/network/handshake.ts'
+import type { ClusterId, LogIndex } from '#node/util/ids.ts'
 
 /** A log index for each of some clusters. */
 export type ClusterIndexes = { readonly [cluster: ClusterId]: LogIndex }

@@ -3,13 +3,13 @@
  * over a circuit, so it is one more connection in the peer table. The relay keeps no state.
  */
 
-import type { MemberId } from '../../../util/ids.ts'
-import { parseFrameValue, type Frame, type RelayFrame } from '../frames.ts'
-import type { Link } from '../link.ts'
-import type { PeerConnection } from '../peer-connection.ts'
-import type { PeerTable } from '../peer-table.ts'
-import type { Pipe, PipeResult } from '../pipe.ts'
-import { lanes, type Lane } from '../port.ts'
+import { parseFrameValue, type Frame, type RelayFrame } from '#node/core/network/frames.ts'
+import type { Link } from '#node/core/network/link.ts'
+import type { PeerConnection } from '#node/core/network/peer-connection.ts'
+import type { PeerTable } from '#node/core/network/peer-table.ts'
+import type { Pipe, PipeResult } from '#node/core/network/pipe.ts'
+import { lanes, type Lane } from '#node/core/network/port.ts'
+import type { MemberId } from '#node/util/ids.ts'
 
 /** One end of a circuit: a connection between two members that a third member relays. */
 export type Circuit = {

@@ -4,14 +4,14 @@
  * Technique for Partial Network Partitioning", 2020).
  */
 
-import type { CancelTimer } from '../../../util/clock.ts'
-import type { MemberId } from '../../../util/ids.ts'
-import { alignedDelayMs } from '../../../util/timing.ts'
-import type { RelayFrame } from '../frames.ts'
-import type { Hello } from '../handshake.ts'
-import type { Link } from '../link.ts'
-import { pingAfterTicks, type PeerConnection } from '../peer-connection.ts'
-import type { PeerTable } from '../peer-table.ts'
+import type { RelayFrame } from '#node/core/network/frames.ts'
+import type { Hello } from '#node/core/network/handshake.ts'
+import type { Link } from '#node/core/network/link.ts'
+import { pingAfterTicks, type PeerConnection } from '#node/core/network/peer-connection.ts'
+import type { PeerTable } from '#node/core/network/peer-table.ts'
+import type { CancelTimer } from '#node/util/clock.ts'
+import type { MemberId } from '#node/util/ids.ts'
+import { alignedDelayMs } from '#node/util/timing.ts'
 import { Circuits, type Circuit } from './circuits.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { Connection } from '../../sqlite/connection.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
 
 /** The part of a connection that a report may use. */
 export type Reader = Pick<Connection, 'one' | 'all' | 'numbers' | 'filter'>

@@ -4,11 +4,11 @@
 
 import { workerData } from 'node:worker_threads'
 import Database from 'better-sqlite3'
-import { closing } from '../../../util/closing.ts'
-import { CorruptDatabaseError, SoukError, StorageError, assert } from '../../../util/errors.ts'
-import { Connection, translateError } from '../../sqlite/connection.ts'
-import { limitPageCache } from '../../sqlite/open.ts'
-import { serve } from '../../thread.ts'
+import { Connection, translateError } from '#node/core/sqlite/connection.ts'
+import { limitPageCache } from '#node/core/sqlite/open.ts'
+import { serve } from '#node/core/thread.ts'
+import { closing } from '#node/util/closing.ts'
+import { CorruptDatabaseError, SoukError, StorageError, assert } from '#node/util/errors.ts'
 import type { Report, Steps } from './report.ts'
 import type { StepRequest, StepResponse, ThreadRequest } from './thread.ts'
 

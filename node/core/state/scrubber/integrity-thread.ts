@@ -1,11 +1,11 @@
 /** The worker thread that runs the integrity check. */
 
 import Database from 'better-sqlite3'
-import { closing } from '../../../util/closing.ts'
-import { RunningDigest, emptyDigest } from '../../../util/digest.ts'
-import { limitPageCache } from '../../sqlite/open.ts'
-import { lowerThreadPriority, serve } from '../../thread.ts'
-import type { RunningDigestSpec } from '../layout.ts'
+import { limitPageCache } from '#node/core/sqlite/open.ts'
+import type { RunningDigestSpec } from '#node/core/state/layout.ts'
+import { lowerThreadPriority, serve } from '#node/core/thread.ts'
+import { closing } from '#node/util/closing.ts'
+import { RunningDigest, emptyDigest } from '#node/util/digest.ts'
 import type { IntegrityJob, IntegrityReport } from './integrity.ts'
 
 function matchesDigest(database: Database.Database, { stored, tables }: RunningDigestSpec): boolean {

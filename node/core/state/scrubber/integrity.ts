@@ -1,6 +1,6 @@
-import { CorruptDatabaseError } from '../../../util/errors.ts'
-import { Thread } from '../../thread.ts'
-import type { Layout } from '../layout.ts'
+import type { Layout } from '#node/core/state/layout.ts'
+import { Thread } from '#node/core/thread.ts'
+import { CorruptDatabaseError } from '#node/util/errors.ts'
 
 /**
  * A database file to check. `runningDigests` names the stored digests to recompute from its rows and compare.

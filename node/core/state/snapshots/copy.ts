@@ -1,13 +1,13 @@
 /** Prepares a snapshot of `shop.db` for sending, and validates a received one. */
 
 import type Database from 'better-sqlite3'
-import { RunningDigest } from '../../../util/digest.ts'
-import type { ClusterId, LogIndex } from '../../../util/ids.ts'
-import type { CatalogState } from '../../log/catalog-versions.ts'
-import type { AppliedState } from '../../log/rows.ts'
-import { Connection } from '../../sqlite/connection.ts'
-import { select, type Declaration, type Layout } from '../layout.ts'
-import { CoreRows } from '../rows.ts'
+import type { CatalogState } from '#node/core/log/catalog-versions.ts'
+import type { AppliedState } from '#node/core/log/rows.ts'
+import { Connection } from '#node/core/sqlite/connection.ts'
+import { select, type Declaration, type Layout } from '#node/core/state/layout.ts'
+import { CoreRows } from '#node/core/state/rows.ts'
+import { RunningDigest } from '#node/util/digest.ts'
+import type { ClusterId, LogIndex } from '#node/util/ids.ts'
 import { snapshotRejected } from './format.ts'
 
 /** The kinds of snapshot that members exchange. */

@@ -4,7 +4,7 @@
  */
 
 import Database from 'better-sqlite3'
-import { select, type Declaration, type Layout } from '../layout.ts'
+import { select, type Declaration, type Layout } from '#node/core/state/layout.ts'
 
 type SchemaObject = { readonly type: string; readonly name: string; readonly sql: string }
 

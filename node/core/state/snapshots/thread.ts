@@ -1,6 +1,6 @@
-import { SoukError } from '../../../util/errors.ts'
-import { overloaded } from '../../../util/timing.ts'
-import { Thread } from '../../thread.ts'
+import { Thread } from '#node/core/thread.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { overloaded } from '#node/util/timing.ts'
 import type { ShopState } from './copy.ts'
 import type { CreatedSnapshot, MakeJob, PrepareJob } from './jobs.ts'
 

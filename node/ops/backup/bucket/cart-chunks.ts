@@ -6,9 +6,9 @@
 import { hash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 import { z } from 'zod'
-import { text } from '../../../util/id-schemas.ts'
-import { summarySchema } from '../file.ts'
-import { cartCopySchema, type CartCopy } from '../messages.ts'
+import { summarySchema } from '#node/ops/backup/file.ts'
+import { cartCopySchema, type CartCopy } from '#node/ops/backup/messages.ts'
+import { text } from '#node/util/id-schemas.ts'
 
 /** Larger chunks need fewer digests, but one changed cart uploads more of its neighbors. */
 const usersPerChunkMean = 16

@@ -7,10 +7,10 @@
  * that a caller needs. A segment's name begins with a log index, so a listing can start at any backup.
  */
 
-import { mapConcurrently } from '../../../util/concurrency.ts'
-import type { ClusterId, LogIndex } from '../../../util/ids.ts'
-import { ascending, indexBy } from '../../../util/lists.ts'
-import { belongsTo, splitHistories, type History } from '../history/histories.ts'
+import { belongsTo, splitHistories, type History } from '#node/ops/backup/history/histories.ts'
+import { mapConcurrently } from '#node/util/concurrency.ts'
+import type { ClusterId, LogIndex } from '#node/util/ids.ts'
+import { ascending, indexBy } from '#node/util/lists.ts'
 import {
   createEmptyTimeline,
   filterObjects,

@@ -1,9 +1,9 @@
-import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
-import { formatInstant } from '../../../core/log/outcome.ts'
-import type { FencingRecord } from '../../../core/network/handshake.ts'
-import { SoukError } from '../../../util/errors.ts'
-import { ascending } from '../../../util/lists.ts'
-import { formatName, type History } from '../history/histories.ts'
+import type { ClusterIndexes } from '#node/core/cluster/timelines/timeline.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import type { FencingRecord } from '#node/core/network/handshake.ts'
+import { formatName, type History } from '#node/ops/backup/history/histories.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { ascending } from '#node/util/lists.ts'
 import {
   listObjects,
   describeEncryption,

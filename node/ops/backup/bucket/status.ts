@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto'
-import type { Core } from '../../../core/core.ts'
-import { getTrustedMs } from '../../../core/log/calendar.ts'
-import { formatInstant } from '../../../core/log/outcome.ts'
-import type { BucketReport } from '../messages.ts'
+import type { Core } from '#node/core/core.ts'
+import { getTrustedMs } from '#node/core/log/calendar.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import type { BucketReport } from '#node/ops/backup/messages.ts'
 
 /** A change that waits for the bucket this long is a health issue, and so is a failure that lasts as long. */
 const lagMsMax = 10_000

@@ -1,15 +1,5 @@
-import { clockToleranceMs, getTrustedMs } from '../../../core/log/calendar.ts'
-import { isDamaged } from '../../../core/log/checksums.ts'
-import { mapConcurrently } from '../../../util/concurrency.ts'
-import { dayMs } from '../../../util/durations.ts'
-import {
-  getErrorMessage,
-  hasErrorCode,
-  SoukError,
-  ignoreExpected,
-  isSoukError,
-} from '../../../util/errors.ts'
-import { TimeSlice, backoffMs, every, withTimeout } from '../../../util/timing.ts'
+import { clockToleranceMs, getTrustedMs } from '#node/core/log/calendar.ts'
+import { isDamaged } from '#node/core/log/checksums.ts'
 import {
   belongsTo,
   nameByGeneration,
@@ -20,7 +10,11 @@ import {
   selectHistory,
   splitHistories,
   type History,
-} from '../history/histories.ts'
+} from '#node/ops/backup/history/histories.ts'
+import { mapConcurrently } from '#node/util/concurrency.ts'
+import { dayMs } from '#node/util/durations.ts'
+import { getErrorMessage, hasErrorCode, SoukError, ignoreExpected, isSoukError } from '#node/util/errors.ts'
+import { TimeSlice, backoffMs, every, withTimeout } from '#node/util/timing.ts'
 import { segmentsMax, findCartList, isDifferentialEnough } from './backup-plan.ts'
 import { findEndIndex, getTimelineId, type BucketContext } from './context.ts'
 import { uploadDifferential } from './differential.ts'

@@ -2,14 +2,6 @@
 
 import { z } from 'zod'
 import {
-  findForkIndex,
-  findGeneration,
-  generationIdSchema,
-  generationsSchema,
-  type Generations,
-} from '../../../util/generations.ts'
-import { ascending } from '../../../util/lists.ts'
-import {
   filterObjects,
   listObjects,
   matchesKey,
@@ -17,10 +9,18 @@ import {
   type Stamp,
   type Stored,
   type StoredTimeline,
-} from '../bucket/keys.ts'
-import { decodeObject } from '../bucket/objects.ts'
-import type { Bucket } from '../bucket/port.ts'
-import { findLastChange } from '../bucket/retention.ts'
+} from '#node/ops/backup/bucket/keys.ts'
+import { decodeObject } from '#node/ops/backup/bucket/objects.ts'
+import type { Bucket } from '#node/ops/backup/bucket/port.ts'
+import { findLastChange } from '#node/ops/backup/bucket/retention.ts'
+import {
+  findForkIndex,
+  findGeneration,
+  generationIdSchema,
+  generationsSchema,
+  type Generations,
+} from '#node/util/generations.ts'
+import { ascending } from '#node/util/lists.ts'
 import { historiesMax } from './commands.ts'
 
 /** Fits the longest record. A node reads records before it starts, and the bucket's key can plant one. */

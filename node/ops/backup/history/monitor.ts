@@ -1,15 +1,21 @@
-import type { StoredHistory } from '../../../core/cluster/timelines/hold-note.ts'
-import { clockStepMsMax } from '../../../core/cluster/timelines/hold.ts'
-import type { Core } from '../../../core/core.ts'
-import type { FencingRecord } from '../../../core/network/handshake.ts'
-import { ignoreExpected } from '../../../util/errors.ts'
-import { every } from '../../../util/timing.ts'
-import { putFencingRecord, readFencingRecords } from '../bucket/fencing.ts'
-import { createKey, formatFencingPrefix, formatStem, isSigned, type Stored } from '../bucket/keys.ts'
-import { listChangesAfter, parseListing, take } from '../bucket/listing.ts'
-import { encodeBlock, encodeObject } from '../bucket/objects.ts'
-import type { Bucket, ListedObject } from '../bucket/port.ts'
-import { findLastChange, findSpan } from '../bucket/retention.ts'
+import type { StoredHistory } from '#node/core/cluster/timelines/hold-note.ts'
+import { clockStepMsMax } from '#node/core/cluster/timelines/hold.ts'
+import type { Core } from '#node/core/core.ts'
+import type { FencingRecord } from '#node/core/network/handshake.ts'
+import { putFencingRecord, readFencingRecords } from '#node/ops/backup/bucket/fencing.ts'
+import {
+  createKey,
+  formatFencingPrefix,
+  formatStem,
+  isSigned,
+  type Stored,
+} from '#node/ops/backup/bucket/keys.ts'
+import { listChangesAfter, parseListing, take } from '#node/ops/backup/bucket/listing.ts'
+import { encodeBlock, encodeObject } from '#node/ops/backup/bucket/objects.ts'
+import type { Bucket, ListedObject } from '#node/ops/backup/bucket/port.ts'
+import { findLastChange, findSpan } from '#node/ops/backup/bucket/retention.ts'
+import { ignoreExpected } from '#node/util/errors.ts'
+import { every } from '#node/util/timing.ts'
 import { recordFork, type ForkRows } from './commands.ts'
 import { belongsTo, selectHistory, splitHistories, type History } from './histories.ts'
 import { replyToProbes } from './signs-of-life.ts'

@@ -1,13 +1,13 @@
 /** Keeps `souk restore --take-over` and `souk recover` from replacing a shop that is still running. */
 
-import { pollIntervalMs } from '../../../core/cluster/timelines/fencing.ts'
-import type { FormerMember } from '../../../core/cluster/timelines/timelines-table.ts'
-import type { Random } from '../../../util/clock.ts'
-import { ignoreExpected } from '../../../util/errors.ts'
-import type { ClusterId } from '../../../util/ids.ts'
-import { formatFencingPrefix, listObjects } from '../bucket/keys.ts'
-import { listBucket } from '../bucket/listing.ts'
-import type { Bucket, ListedObject } from '../bucket/port.ts'
+import { pollIntervalMs } from '#node/core/cluster/timelines/fencing.ts'
+import type { FormerMember } from '#node/core/cluster/timelines/timelines-table.ts'
+import { formatFencingPrefix, listObjects } from '#node/ops/backup/bucket/keys.ts'
+import { listBucket } from '#node/ops/backup/bucket/listing.ts'
+import type { Bucket, ListedObject } from '#node/ops/backup/bucket/port.ts'
+import type { Random } from '#node/util/clock.ts'
+import { ignoreExpected } from '#node/util/errors.ts'
+import type { ClusterId } from '#node/util/ids.ts'
 
 /** A live primary replies to a probe within this time. */
 export const watchMs = pollIntervalMs + 2_000

@@ -1,12 +1,12 @@
 /** The order of a takeover: look for the old shop, fence it, wait until it stops, and only then read. */
 
-import { signFencingRecord, type FencingSigner } from '../../../core/cluster/timelines/fencing.ts'
-import type { Timeline } from '../../../core/cluster/timelines/timeline.ts'
-import { SoukError } from '../../../util/errors.ts'
-import { seePage } from '../../../util/pages.ts'
-import { putFencingRecord } from '../bucket/fencing.ts'
-import { isSigned } from '../bucket/keys.ts'
-import { listBucket } from '../bucket/listing.ts'
+import { signFencingRecord, type FencingSigner } from '#node/core/cluster/timelines/fencing.ts'
+import type { Timeline } from '#node/core/cluster/timelines/timeline.ts'
+import { putFencingRecord } from '#node/ops/backup/bucket/fencing.ts'
+import { isSigned } from '#node/ops/backup/bucket/keys.ts'
+import { listBucket } from '#node/ops/backup/bucket/listing.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { seePage } from '#node/util/pages.ts'
 import { findSignsOfLife, watchMs, type LifePorts, type ReplacedShop } from './signs-of-life.ts'
 
 /** A shop stops within two checks of its bucket, because its primary may get a successor first. */

@@ -1,13 +1,18 @@
 /** Brings the carts of a full backup up to date with a differential backup. */
 
-import { batches } from '../../../util/batches.ts'
-import type { LogIndex } from '../../../util/ids.ts'
-import { CartChunker, cartListItemSchema, type CartChunk, type CartListItem } from '../bucket/cart-chunks.ts'
-import type { StoredTimeline } from '../bucket/keys.ts'
-import { decodeObject } from '../bucket/objects.ts'
-import type { BucketReader } from '../bucket/reader.ts'
-import type { Backup } from '../file.ts'
-import type { CartCopy } from '../messages.ts'
+import {
+  CartChunker,
+  cartListItemSchema,
+  type CartChunk,
+  type CartListItem,
+} from '#node/ops/backup/bucket/cart-chunks.ts'
+import type { StoredTimeline } from '#node/ops/backup/bucket/keys.ts'
+import { decodeObject } from '#node/ops/backup/bucket/objects.ts'
+import type { BucketReader } from '#node/ops/backup/bucket/reader.ts'
+import type { Backup } from '#node/ops/backup/file.ts'
+import type { CartCopy } from '#node/ops/backup/messages.ts'
+import { batches } from '#node/util/batches.ts'
+import type { LogIndex } from '#node/util/ids.ts'
 
 /** A restore stores each batch in one transaction. */
 const chunksPerBatch = { countMax: 64, sizeBytesMax: Infinity }

@@ -3,31 +3,36 @@
  * brings a node up to date from the bucket.
  */
 
-import type { FencingSigner } from '../../../core/cluster/timelines/fencing.ts'
-import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
-import { isDamaged } from '../../../core/log/checksums.ts'
-import type { LogStore } from '../../../core/log/store.ts'
-import type { LogEntry } from '../../../core/raft/types.ts'
-import { decodeEntry } from '../../../core/state/entry.ts'
-import type { ShopStores } from '../../../modules.ts'
-import { mapConcurrently } from '../../../util/concurrency.ts'
-import { findForkIndex } from '../../../util/generations.ts'
-import type { ClusterId, LogIndex } from '../../../util/ids.ts'
-import type { ImageName } from '../../../util/image.ts'
-import { readFencingRecords } from '../bucket/fencing.ts'
-import { isSigned, type Stored, type StoredImage } from '../bucket/keys.ts'
-import { extendLog, listBucket } from '../bucket/listing.ts'
-import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
+import type { FencingSigner } from '#node/core/cluster/timelines/fencing.ts'
+import type { ClusterIndexes } from '#node/core/cluster/timelines/timeline.ts'
+import { isDamaged } from '#node/core/log/checksums.ts'
+import type { LogStore } from '#node/core/log/store.ts'
+import type { LogEntry } from '#node/core/raft/types.ts'
+import { decodeEntry } from '#node/core/state/entry.ts'
+import type { ShopStores } from '#node/modules.ts'
+import { readFencingRecords } from '#node/ops/backup/bucket/fencing.ts'
+import { isSigned, type Stored, type StoredImage } from '#node/ops/backup/bucket/keys.ts'
+import { extendLog, listBucket } from '#node/ops/backup/bucket/listing.ts'
+import { concurrentRequestsMax, type Bucket } from '#node/ops/backup/bucket/port.ts'
 import {
   BucketReader,
   dateHistories,
   describeTimeline,
   listClusters,
   readSegments,
-} from '../bucket/reader.ts'
-import { findLastChange, findReach, isAbandoned, listCompleteBackups } from '../bucket/retention.ts'
-import type { Backup } from '../file.ts'
-import { hasOwnChanges, listHistories, type History } from '../history/histories.ts'
+} from '#node/ops/backup/bucket/reader.ts'
+import {
+  findLastChange,
+  findReach,
+  isAbandoned,
+  listCompleteBackups,
+} from '#node/ops/backup/bucket/retention.ts'
+import type { Backup } from '#node/ops/backup/file.ts'
+import { hasOwnChanges, listHistories, type History } from '#node/ops/backup/history/histories.ts'
+import { mapConcurrently } from '#node/util/concurrency.ts'
+import { findForkIndex } from '#node/util/generations.ts'
+import type { ClusterId, LogIndex } from '#node/util/ids.ts'
+import type { ImageName } from '#node/util/image.ts'
 import { downloadBackup, type ReplayPorts } from './bucket-replay.ts'
 import { snapshotChunks } from './restore.ts'
 

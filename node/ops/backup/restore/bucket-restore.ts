@@ -1,18 +1,9 @@
 /** Restores a shop from a bucket, as it was last or at a given time. */
 
-import { mergeIndexes } from '../../../core/cluster/timelines/timeline.ts'
-import { formatInstant } from '../../../core/log/outcome.ts'
-import type { EntryData } from '../../../core/state/entry.ts'
-import type { EmailChangeId } from '../../../shop/accounts/email-changes-table.ts'
-import { placeOrder } from '../../../shop/orders/commands.ts'
-import { mapConcurrently } from '../../../util/concurrency.ts'
-import { SoukError, isSoukError } from '../../../util/errors.ts'
-import { findForkIndex } from '../../../util/generations.ts'
-import type { ClusterId, LogIndex, OrderId } from '../../../util/ids.ts'
-import type { ImageName } from '../../../util/image.ts'
-import { tryParseJson } from '../../../util/json.ts'
-import { seePage } from '../../../util/pages.ts'
-import { readFencingRecords } from '../bucket/fencing.ts'
+import { mergeIndexes } from '#node/core/cluster/timelines/timeline.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import type { EntryData } from '#node/core/state/entry.ts'
+import { readFencingRecords } from '#node/ops/backup/bucket/fencing.ts'
 import {
   filterObjects,
   describeEncryption,
@@ -23,21 +14,30 @@ import {
   type Listing,
   type StoredObject,
   type StoredTimeline,
-} from '../bucket/keys.ts'
-import { extendLog } from '../bucket/listing.ts'
-import { findLogStart } from '../bucket/log-pruning.ts'
-import { decodeObject, erasureSchema, readErasures, type Erasure } from '../bucket/objects.ts'
-import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
+} from '#node/ops/backup/bucket/keys.ts'
+import { extendLog } from '#node/ops/backup/bucket/listing.ts'
+import { findLogStart } from '#node/ops/backup/bucket/log-pruning.ts'
+import { decodeObject, erasureSchema, readErasures, type Erasure } from '#node/ops/backup/bucket/objects.ts'
+import { concurrentRequestsMax, type Bucket } from '#node/ops/backup/bucket/port.ts'
 import {
   BucketReader,
   chooseTimeline,
   describeTimeline,
   listClusters,
   readSegments,
-} from '../bucket/reader.ts'
-import { findReach, findSpan, isAbandoned, listCompleteBackups } from '../bucket/retention.ts'
-import type { Summary } from '../file.ts'
-import { formatName, isSideHistory, listHistories, type History } from '../history/histories.ts'
+} from '#node/ops/backup/bucket/reader.ts'
+import { findReach, findSpan, isAbandoned, listCompleteBackups } from '#node/ops/backup/bucket/retention.ts'
+import type { Summary } from '#node/ops/backup/file.ts'
+import { formatName, isSideHistory, listHistories, type History } from '#node/ops/backup/history/histories.ts'
+import type { EmailChangeId } from '#node/shop/accounts/email-changes-table.ts'
+import { placeOrder } from '#node/shop/orders/commands.ts'
+import { mapConcurrently } from '#node/util/concurrency.ts'
+import { SoukError, isSoukError } from '#node/util/errors.ts'
+import { findForkIndex } from '#node/util/generations.ts'
+import type { ClusterId, LogIndex, OrderId } from '#node/util/ids.ts'
+import type { ImageName } from '#node/util/image.ts'
+import { tryParseJson } from '#node/util/json.ts'
+import { seePage } from '#node/util/pages.ts'
 import { applyDifferential } from './bucket-carts.ts'
 import { listUsedImages, replayTimeline, type ReplayPorts } from './bucket-replay.ts'
 import { finishRestore, type RestorePorts, type RestoringStores } from './restore.ts'

@@ -1,11 +1,11 @@
 /** Keeps a restored or recovered shop from acting on data that may be out of date. */
 
-import { CartDocument } from '../../../../crdt/cart.ts'
-import type { ShopStores } from '../../../modules.ts'
-import { mailRunSetting } from '../../../shop/mail/mail.ts'
-import { beginReview } from '../../../shop/orders/review/apply-review.ts'
-import type { OrderId } from '../../../util/ids.ts'
-import { tryParseJson } from '../../../util/json.ts'
+import { CartDocument } from '#crdt/cart.ts'
+import type { ShopStores } from '#node/modules.ts'
+import { mailRunSetting } from '#node/shop/mail/mail.ts'
+import { beginReview } from '#node/shop/orders/review/apply-review.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { tryParseJson } from '#node/util/json.ts'
 
 function* listPendingOrders({ carts, outbox }: ShopStores['local']): Generator<OrderId> {
   for (const { order } of outbox.all()) yield order

@@ -4,12 +4,12 @@
  * P20). Nothing else changes, and no rule runs.
  */
 
-import type { Connection } from '../../../core/sqlite/connection.ts'
-import type { ShopStores } from '../../../modules.ts'
-import type { ShopTimeline } from '../../../shop/events/timeline.ts'
-import { formatOrderNumber } from '../../../shop/orders/order-number.ts'
-import type { OrderRecord } from '../../../shop/orders/order.ts'
-import { skipOrderNumbers } from '../fork.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { ShopStores } from '#node/modules.ts'
+import { skipOrderNumbers } from '#node/ops/backup/fork.ts'
+import type { ShopTimeline } from '#node/shop/events/timeline.ts'
+import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 
 /**
  * Calls `apply`, which stores entries of the parent timeline after the fork, and renumbers what they have

@@ -1,13 +1,19 @@
-import { isIntact } from '../../../../crdt/cart.ts'
-import { isHigher } from '../../../core/homes/selection.ts'
-import { Semaphore } from '../../../util/concurrency.ts'
-import { Emitter } from '../../../util/emitter.ts'
-import type { UserId } from '../../../util/ids.ts'
-import type { CartContext, CartRow, UserRecord } from '../carts-table.ts'
-import { isOverdueGuest } from '../guest-expiry.ts'
-import { cartCopyRpc, cartsCopiedRpc, type CartCopy, type CopyReceipt, type CopyResult } from '../messages.ts'
-import { queryInSlices } from '../scans.ts'
-import type { CartStore } from '../store.ts'
+import { isIntact } from '#crdt/cart.ts'
+import { isHigher } from '#node/core/homes/selection.ts'
+import type { CartContext, CartRow, UserRecord } from '#node/shop/carts/carts-table.ts'
+import { isOverdueGuest } from '#node/shop/carts/guest-expiry.ts'
+import {
+  cartCopyRpc,
+  cartsCopiedRpc,
+  type CartCopy,
+  type CopyReceipt,
+  type CopyResult,
+} from '#node/shop/carts/messages.ts'
+import { queryInSlices } from '#node/shop/carts/scans.ts'
+import type { CartStore } from '#node/shop/carts/store.ts'
+import { Semaphore } from '#node/util/concurrency.ts'
+import { Emitter } from '#node/util/emitter.ts'
+import type { UserId } from '#node/util/ids.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors, ServerSets } from './cursors.ts'
 

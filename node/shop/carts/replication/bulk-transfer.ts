@@ -1,12 +1,6 @@
-import type { HomeAssignment } from '../../../core/homes/messages.ts'
-import { batches } from '../../../util/batches.ts'
-import { minuteMs } from '../../../util/durations.ts'
-import { isSoukError } from '../../../util/errors.ts'
-import type { LogIndex, MemberId, UserId } from '../../../util/ids.ts'
-import { ascending } from '../../../util/lists.ts'
-import { TimeSlice, repeatingTask } from '../../../util/timing.ts'
-import type { CartContext, HandOffCursor } from '../carts-table.ts'
-import { isOverdueGuest } from '../guest-expiry.ts'
+import type { HomeAssignment } from '#node/core/homes/messages.ts'
+import type { CartContext, HandOffCursor } from '#node/shop/carts/carts-table.ts'
+import { isOverdueGuest } from '#node/shop/carts/guest-expiry.ts'
 import {
   cartBatches,
   cartCopyRpc,
@@ -16,9 +10,15 @@ import {
   type CartCopy,
   type CartTransfer,
   type CopyReceipt,
-} from '../messages.ts'
-import { deletesPerCommitMax, pace, prefetch, queryInSlices } from '../scans.ts'
-import type { CartStore } from '../store.ts'
+} from '#node/shop/carts/messages.ts'
+import { deletesPerCommitMax, pace, prefetch, queryInSlices } from '#node/shop/carts/scans.ts'
+import type { CartStore } from '#node/shop/carts/store.ts'
+import { batches } from '#node/util/batches.ts'
+import { minuteMs } from '#node/util/durations.ts'
+import { isSoukError } from '#node/util/errors.ts'
+import type { LogIndex, MemberId, UserId } from '#node/util/ids.ts'
+import { ascending } from '#node/util/lists.ts'
+import { TimeSlice, repeatingTask } from '#node/util/timing.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors, Cursor, PlacedCart, ServerSets } from './cursors.ts'
 import type { CartReplicator } from './replicator.ts'

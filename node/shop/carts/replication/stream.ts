@@ -1,8 +1,13 @@
-import type { MemberId, UserId } from '../../../util/ids.ts'
-import { indexBy } from '../../../util/lists.ts'
-import type { CartContext } from '../carts-table.ts'
-import { cartBatches, type CartAck, type CartTransfer, type CartWatermark } from '../messages.ts'
-import type { Change } from '../store.ts'
+import type { CartContext } from '#node/shop/carts/carts-table.ts'
+import {
+  cartBatches,
+  type CartAck,
+  type CartTransfer,
+  type CartWatermark,
+} from '#node/shop/carts/messages.ts'
+import type { Change } from '#node/shop/carts/store.ts'
+import type { MemberId, UserId } from '#node/util/ids.ts'
+import { indexBy } from '#node/util/lists.ts'
 import type { CartBacklog } from './backlog.ts'
 import { pushTimeoutMs, type CartReplicator } from './replicator.ts'
 

@@ -1,4 +1,4 @@
-import type { Core } from '../../../core/core.ts'
+import type { Core } from '#node/core/core.ts'
 import type { Progress } from './delivery.ts'
 import type { Reader } from './dispatcher.ts'
 import type { ProgressTable } from './progress-table.ts'

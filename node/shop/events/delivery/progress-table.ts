@@ -1,5 +1,5 @@
-import type { Connection } from '../../../core/sqlite/connection.ts'
-import type { Meta } from '../../../core/sqlite/meta.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Meta } from '#node/core/sqlite/meta.ts'
 import type { DeferredEvent, DeferredRows } from './deferred.ts'
 import type { Checkpoint, Progress } from './delivery.ts'
 

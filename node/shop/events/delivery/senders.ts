@@ -1,15 +1,15 @@
 /** Runs the attempts of a channel on other members, so that the primary only decides what is due. */
 
 import { z } from 'zod'
-import { checkTimeoutMs as fenceTimeoutMs } from '../../../core/cluster/timelines/hold.ts'
-import type { Core } from '../../../core/core.ts'
-import { rpc } from '../../../core/network/messages.ts'
-import { isSoukError, SoukError } from '../../../util/errors.ts'
-import { compiled, text } from '../../../util/id-schemas.ts'
-import type { LogIndex, MemberId } from '../../../util/ids.ts'
-import { afterBurst, pause, yieldToEventLoop } from '../../../util/timing.ts'
-import { feedEventSchema, type FeedEvent } from '../event.ts'
-import type { EventFeed } from '../feed.ts'
+import { checkTimeoutMs as fenceTimeoutMs } from '#node/core/cluster/timelines/hold.ts'
+import type { Core } from '#node/core/core.ts'
+import { rpc } from '#node/core/network/messages.ts'
+import { feedEventSchema, type FeedEvent } from '#node/shop/events/event.ts'
+import type { EventFeed } from '#node/shop/events/feed.ts'
+import { isSoukError, SoukError } from '#node/util/errors.ts'
+import { compiled, text } from '#node/util/id-schemas.ts'
+import type { LogIndex, MemberId } from '#node/util/ids.ts'
+import { afterBurst, pause, yieldToEventLoop } from '#node/util/timing.ts'
 import { readerNamePattern } from './delivery.ts'
 
 /** How long a sender may take to render. A PDF can wait behind others. */

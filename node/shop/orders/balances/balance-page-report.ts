@@ -1,4 +1,4 @@
-import type { Report } from '../../../core/state/reports/report.ts'
+import type { Report } from '#node/core/state/reports/report.ts'
 import { scanBalances } from './balance-scan.ts'
 import type { BalancePage, BalancePageQuery } from './balances.ts'
 

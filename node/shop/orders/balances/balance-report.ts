@@ -1,7 +1,7 @@
-import type { Reader, Report, Steps } from '../../../core/state/reports/report.ts'
-import { sumCredits } from '../ledger/ledger.ts'
-import type { HistoryEntry } from '../order.ts'
-import { indexedThrough } from '../search/order-texts.ts'
+import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
+import { sumCredits } from '#node/shop/orders/ledger/ledger.ts'
+import type { HistoryEntry } from '#node/shop/orders/order.ts'
+import { indexedThrough } from '#node/shop/orders/search/order-texts.ts'
 import { scanBalances } from './balance-scan.ts'
 import type { BalancePeriod, Balances } from './balances.ts'
 

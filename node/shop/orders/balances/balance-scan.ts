@@ -1,10 +1,10 @@
 /** Finds the orders that had an open balance at an instant, with the help of `order-balances.ts`. */
 
-import type { Reader } from '../../../core/state/reports/report.ts'
-import type { LogIndex } from '../../../util/ids.ts'
-import { getLedger } from '../ledger/ledger.ts'
-import { getOrderAtRevision } from '../ledger/state-machine.ts'
-import type { OrderRecord, OrderStatus } from '../order.ts'
+import type { Reader } from '#node/core/state/reports/report.ts'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import type { OrderRecord, OrderStatus } from '#node/shop/orders/order.ts'
+import type { LogIndex } from '#node/util/ids.ts'
 import type { BalanceKind } from './balances.ts'
 
 /** A step ends after this many rows, or after this many that may be open. */

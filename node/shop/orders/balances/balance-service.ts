@@ -1,5 +1,5 @@
-import { query } from '../../../core/module.ts'
-import type { OrderContext } from '../orders-table.ts'
+import { query } from '#node/core/module.ts'
+import type { OrderContext } from '#node/shop/orders/orders-table.ts'
 import { balancePageReport } from './balance-page-report.ts'
 import { balanceReport } from './balance-report.ts'
 import {

@@ -3,9 +3,9 @@
  * changed. For the balances at an instant, a report so replays only the orders whose history spans it.
  */
 
-import type { Connection } from '../../../core/sqlite/connection.ts'
-import { getLedger } from '../ledger/ledger.ts'
-import type { OrderRecord } from '../order.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 
 const upsert = `INSERT OR REPLACE INTO order_balances (log_index, placed_at, changed_at, status, balance)
   SELECT log_index, ?, ?, ?, ? FROM orders WHERE id = ?`

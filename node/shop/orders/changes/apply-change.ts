@@ -1,15 +1,18 @@
 /** Applies the commands that change a placed order. */
 
-import { getTrustedMs } from '../../../core/log/calendar.ts'
-import type { EntryPosition } from '../../../core/log/commands.ts'
-import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
-import { failed, succeeded } from '../../../core/module.ts'
-import { omitUndefined } from '../../../util/id-schemas.ts'
-import type { LogIndex, OrderId, UserId } from '../../../util/ids.ts'
-import { withValues } from '../../../util/message.ts'
-import { listExchanges, listRelated, planOffsets, sumHeld, withVersions } from '../ledger/exchanges.ts'
-import { isInReview, withHold } from '../ledger/holds.ts'
-import { issueDocuments, listDueDocuments, withInvoicedRevision } from '../ledger/invoicing.ts'
+import { getTrustedMs } from '#node/core/log/calendar.ts'
+import type { EntryPosition } from '#node/core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
+import { failed, succeeded } from '#node/core/module.ts'
+import {
+  listExchanges,
+  listRelated,
+  planOffsets,
+  sumHeld,
+  withVersions,
+} from '#node/shop/orders/ledger/exchanges.ts'
+import { isInReview, withHold } from '#node/shop/orders/ledger/holds.ts'
+import { issueDocuments, listDueDocuments, withInvoicedRevision } from '#node/shop/orders/ledger/invoicing.ts'
 import {
   countRestocked,
   findImpliedStatus,
@@ -18,9 +21,9 @@ import {
   isOpenStatus,
   isPaidOrShipped,
   isSale,
-} from '../ledger/ledger.ts'
-import { findByReference } from '../ledger/references.ts'
-import { repriceRestored } from '../ledger/repricing.ts'
+} from '#node/shop/orders/ledger/ledger.ts'
+import { findByReference } from '#node/shop/orders/ledger/references.ts'
+import { repriceRestored } from '#node/shop/orders/ledger/repricing.ts'
 import {
   getOrderAtRevision,
   isRetryOf,
@@ -30,14 +33,17 @@ import {
   type Rejection,
   pickItems,
   withItems,
-} from '../ledger/state-machine.ts'
-import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../order.ts'
-import type { OrderRows } from '../orders-table.ts'
-import { findAccess } from '../owner.ts'
-import { insert, isErased, reportChange } from '../placing/apply.ts'
-import { isReadyToComplete, needsConsentToCancel } from '../shipments/fulfillment.ts'
-import { isShipmentUnchanged, withTracking } from '../shipments/shipment-rules.ts'
-import { countOvershipped, hasShipment, isShipment } from '../shipments/shipments.ts'
+} from '#node/shop/orders/ledger/state-machine.ts'
+import { omitPersonalData, type HistoryEntry, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { findAccess } from '#node/shop/orders/owner.ts'
+import { insert, isErased, reportChange } from '#node/shop/orders/placing/apply.ts'
+import { isReadyToComplete, needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts'
+import { isShipmentUnchanged, withTracking } from '#node/shop/orders/shipments/shipment-rules.ts'
+import { countOvershipped, hasShipment, isShipment } from '#node/shop/orders/shipments/shipments.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import type { LogIndex, OrderId, UserId } from '#node/util/ids.ts'
+import { withValues } from '#node/util/message.ts'
 import { billExchange, restoreCredited, planRestoring, voidsCredit } from './credit-voids.ts'
 import type { Plan, TransitionBody } from './order-change.ts'
 import { completeErasure } from './pending-erasure.ts'

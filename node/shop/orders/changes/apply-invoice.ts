@@ -1,11 +1,16 @@
 /** Applies the commands that issue an order's documents. */
 
-import type { EntryPosition } from '../../../core/log/commands.ts'
-import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
-import { failed, succeeded } from '../../../core/module.ts'
-import type { OrderId } from '../../../util/ids.ts'
-import { issueDocuments, listDocuments, listDueDocuments, withInvoicedRevision } from '../ledger/invoicing.ts'
-import type { OrderRows } from '../orders-table.ts'
+import type { EntryPosition } from '#node/core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
+import { failed, succeeded } from '#node/core/module.ts'
+import {
+  issueDocuments,
+  listDocuments,
+  listDueDocuments,
+  withInvoicedRevision,
+} from '#node/shop/orders/ledger/invoicing.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { OrderId } from '#node/util/ids.ts'
 import { completeErasure } from './pending-erasure.ts'
 
 /**

@@ -1,8 +1,8 @@
-import type { ApplyOutcome } from '../../../core/log/outcome.ts'
-import { failed, succeeded } from '../../../core/module.ts'
-import { hasTooManyKeys, mergeMetadata, tooManyKeys } from '../../../util/metadata.ts'
-import { getStaffMetadata, splitMetadata } from '../metadata.ts'
-import type { OrderRows } from '../orders-table.ts'
+import type { ApplyOutcome } from '#node/core/log/outcome.ts'
+import { failed, succeeded } from '#node/core/module.ts'
+import { getStaffMetadata, splitMetadata } from '#node/shop/orders/metadata.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { hasTooManyKeys, mergeMetadata, tooManyKeys } from '#node/util/metadata.ts'
 import type { MetadataBody } from './order-change.ts'
 
 /** Merges staff's patch into an order's metadata. */

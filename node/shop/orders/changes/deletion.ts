@@ -1,14 +1,14 @@
 /** Deletes spam. The order's row stays, because it holds a number and makes its idempotency key final. */
 
-import type { EntryPosition } from '../../../core/log/commands.ts'
-import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
-import { failed, succeeded } from '../../../core/module.ts'
-import { omitUndefined } from '../../../util/id-schemas.ts'
-import { nested, withValues } from '../../../util/message.ts'
-import { withHold } from '../ledger/holds.ts'
-import { findReasonToKeep, omitPersonalData } from '../order.ts'
-import type { OrderRows } from '../orders-table.ts'
-import { reportChange } from '../placing/apply.ts'
+import type { EntryPosition } from '#node/core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
+import { failed, succeeded } from '#node/core/module.ts'
+import { withHold } from '#node/shop/orders/ledger/holds.ts'
+import { findReasonToKeep, omitPersonalData } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { reportChange } from '#node/shop/orders/placing/apply.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import { nested, withValues } from '#node/util/message.ts'
 import { appendEntry } from './apply-change.ts'
 import type { DeletionBody } from './order-change.ts'
 

@@ -1,19 +1,19 @@
 /** The bodies of the commands that change a placed order. */
 
 import { z } from 'zod'
-import { contactSchema } from '../../../../crdt/order-details.ts'
-import { orderIdSchema, text, userIdSchema } from '../../../util/id-schemas.ts'
-import { nested, withValues, type Message } from '../../../util/message.ts'
-import { metadataPatchSchema } from '../../../util/metadata.ts'
-import { orderLinesMax } from '../../carts/cart.ts'
-import { personalKeysSchema } from '../metadata.ts'
+import { contactSchema } from '#crdt/order-details.ts'
+import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { personalKeysSchema } from '#node/shop/orders/metadata.ts'
 import {
   orderStepSchema,
   referenceLengthMax,
   releasableHoldSchema,
   trackingSchema,
   type HistoryEntry,
-} from '../order.ts'
+} from '#node/shop/orders/order.ts'
+import { orderIdSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
+import { nested, withValues, type Message } from '#node/util/message.ts'
+import { metadataPatchSchema } from '#node/util/metadata.ts'
 
 /** Longest name of a staff member or API key. */
 const staffNameLengthMax = 60

@@ -1,9 +1,9 @@
 /** An erased customer's order keeps its personal data for as long as the shop needs it. */
 
-import type { LogIndex } from '../../../util/ids.ts'
-import { omitOfferedTexts } from '../offered-texts.ts'
-import { isClosed, omitPersonalData, type OrderRecord } from '../order.ts'
-import type { OrderHead, OrderRows } from '../orders-table.ts'
+import { omitOfferedTexts } from '#node/shop/orders/offered-texts.ts'
+import { isClosed, omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderHead, OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { LogIndex } from '#node/util/ids.ts'
 
 /**
  * Returns whether the shop is done with an order's personal data. An invoice that is still to come must name

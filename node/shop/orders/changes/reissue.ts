@@ -1,17 +1,22 @@
 /** Withdraws a wrong invoice by a credit note, and issues it anew. No money and no stock move. */
 
-import type { EntryPosition } from '../../../core/log/commands.ts'
-import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
-import { failed, succeeded } from '../../../core/module.ts'
-import type { OrderId } from '../../../util/ids.ts'
-import { nested, withValues, type Message } from '../../../util/message.ts'
-import { computeReversal } from '../../invoices/reversal.ts'
-import { isInReview } from '../ledger/holds.ts'
-import { issueDocuments, listDocuments, listDueDocuments, withInvoicedRevision } from '../ledger/invoicing.ts'
-import { isSale } from '../ledger/ledger.ts'
-import type { Rejection } from '../ledger/state-machine.ts'
-import type { OrderRecord } from '../order.ts'
-import type { OrderRows } from '../orders-table.ts'
+import type { EntryPosition } from '#node/core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
+import { failed, succeeded } from '#node/core/module.ts'
+import { computeReversal } from '#node/shop/invoices/reversal.ts'
+import { isInReview } from '#node/shop/orders/ledger/holds.ts'
+import {
+  issueDocuments,
+  listDocuments,
+  listDueDocuments,
+  withInvoicedRevision,
+} from '#node/shop/orders/ledger/invoicing.ts'
+import { isSale } from '#node/shop/orders/ledger/ledger.ts'
+import type { Rejection } from '#node/shop/orders/ledger/state-machine.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { nested, withValues, type Message } from '#node/util/message.ts'
 
 /** An order with this many documents gets no new invoice. It is enough for two with every change. */
 const documentsMax = 250

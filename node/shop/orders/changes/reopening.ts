@@ -1,18 +1,25 @@
 /** Gives an order whose end is undone its stock, its code and a time to pay again. */
 
-import { sumByVariant } from '../../../../crdt/lines.ts'
-import { omitUndefined } from '../../../util/id-schemas.ts'
-import { withValues } from '../../../util/message.ts'
-import { canSell } from '../../stock/stock.ts'
-import { isInReview } from '../ledger/holds.ts'
-import { countDocuments, listDueDocuments } from '../ledger/invoicing.ts'
-import { canExpire, countRestocked, getLedger, isByStaff, isOpenStatus, isSale } from '../ledger/ledger.ts'
-import type { Rejection } from '../ledger/state-machine.ts'
-import type { OrderRecord } from '../order.ts'
-import type { OrderRows } from '../orders-table.ts'
-import { isErased, startConfirmation, startDeadline, toCustomer } from '../placing/apply.ts'
-import { withBackorders } from '../shipments/fulfillment.ts'
-import { hasShipment } from '../shipments/shipments.ts'
+import { sumByVariant } from '#crdt/lines.ts'
+import { isInReview } from '#node/shop/orders/ledger/holds.ts'
+import { countDocuments, listDueDocuments } from '#node/shop/orders/ledger/invoicing.ts'
+import {
+  canExpire,
+  countRestocked,
+  getLedger,
+  isByStaff,
+  isOpenStatus,
+  isSale,
+} from '#node/shop/orders/ledger/ledger.ts'
+import type { Rejection } from '#node/shop/orders/ledger/state-machine.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { isErased, startConfirmation, startDeadline, toCustomer } from '#node/shop/orders/placing/apply.ts'
+import { withBackorders } from '#node/shop/orders/shipments/fulfillment.ts'
+import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
+import { canSell } from '#node/shop/stock/stock.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import { withValues } from '#node/util/message.ts'
 
 /**
  * Returns an order's discount, unless it was deleted. The order keeps its price then, as it does after the

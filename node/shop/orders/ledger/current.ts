@@ -3,14 +3,14 @@
  * credits refer to them. Whatever shows an order to somebody reads this projection instead.
  */
 
-import { withMetadata } from '../../../../crdt/lines.ts'
-import { sum } from '../../../util/lists.ts'
-import type { Metadata } from '../../../util/metadata.ts'
-import { computeRemainder, type Credit } from '../../quotes/credits.ts'
-import type { Quote } from '../../quotes/quote.ts'
-import { scale } from '../../quotes/rounding.ts'
-import { sumByRate, withSums, type Totals } from '../../quotes/totals.ts'
-import type { OrderRecord } from '../order.ts'
+import { withMetadata } from '#crdt/lines.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { computeRemainder, type Credit } from '#node/shop/quotes/credits.ts'
+import type { Quote } from '#node/shop/quotes/quote.ts'
+import { scale } from '#node/shop/quotes/rounding.ts'
+import { sumByRate, withSums, type Totals } from '#node/shop/quotes/totals.ts'
+import { sum } from '#node/util/lists.ts'
+import type { Metadata } from '#node/util/metadata.ts'
 import { getQuote, listStoredCredits } from './ledger.ts'
 
 type Items = Pick<OrderRecord, 'lines' | 'quote' | 'total' | 'lineMetadata'>

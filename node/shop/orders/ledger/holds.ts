@@ -1,6 +1,6 @@
 /** Holds keep an open order out of the orders to ship, like Shopify's fulfillment holds. */
 
-import { holdSchema, type Hold, type OrderRecord } from '../order.ts'
+import { holdSchema, type Hold, type OrderRecord } from '#node/shop/orders/order.ts'
 
 /** Returns whether an order has a hold. */
 export function hasHold({ holds = [] }: Pick<OrderRecord, 'holds'>, hold: Hold): boolean {

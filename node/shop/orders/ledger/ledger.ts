@@ -1,22 +1,12 @@
 /** Derives an order's status, money and returned units from its history. */
 
-import { sumBy } from '../../../util/lists.ts'
-import {
-  computeCredit,
-  computeRemainder,
-  requestAll,
-  type Credit,
-  type Remainder,
-} from '../../quotes/credits.ts'
-import type { Quote } from '../../quotes/quote.ts'
-import { computeTotals } from '../../quotes/totals.ts'
 import {
   orderStatusSchema,
   type HistoryEntry,
   type OrderPayment,
   type OrderRecord,
   type OrderStatus,
-} from '../order.ts'
+} from '#node/shop/orders/order.ts'
 import {
   countOvershipped,
   countShipped,
@@ -24,7 +14,17 @@ import {
   isShipment,
   isUnshipping,
   sumByLine,
-} from '../shipments/shipments.ts'
+} from '#node/shop/orders/shipments/shipments.ts'
+import {
+  computeCredit,
+  computeRemainder,
+  requestAll,
+  type Credit,
+  type Remainder,
+} from '#node/shop/quotes/credits.ts'
+import type { Quote } from '#node/shop/quotes/quote.ts'
+import { computeTotals } from '#node/shop/quotes/totals.ts'
+import { sumBy } from '#node/util/lists.ts'
 import { isInReview } from './holds.ts'
 
 /** The fields of an order from which its ledger follows. */

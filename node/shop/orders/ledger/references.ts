@@ -1,7 +1,7 @@
 /** Finds history entries by their reference, which makes a change idempotent and names what to void. */
 
-import type { OrderChange } from '../changes/order-change.ts'
-import type { HistoryEntry, OrderRecord } from '../order.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 
 type Target = OrderChange['to']
 

@@ -3,11 +3,11 @@
  * reprice the others: their shares of a code's amount, and with net prices the rounding of their tax.
  */
 
-import type { OrderId } from '../../../util/ids.ts'
-import { sumBy } from '../../../util/lists.ts'
-import { addCharge, computeRemainder } from '../../quotes/credits.ts'
-import { computeTaxes, sumGross } from '../../quotes/totals.ts'
-import type { OrderRecord } from '../order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { addCharge, computeRemainder } from '#node/shop/quotes/credits.ts'
+import { computeTaxes, sumGross } from '#node/shop/quotes/totals.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { sumBy } from '#node/util/lists.ts'
 import { getCurrent } from './current.ts'
 import { listExchanges, listRelated, listWithExchanges, withVersions, type ReadOrder } from './exchanges.ts'
 import { getCashLedger, getQuote, isSale, listStoredCredits, sumCredits } from './ledger.ts'

@@ -1,10 +1,10 @@
 /** An order shares its code with those of its exchanges that have none of their own. */
 
-import type { OrderId } from '../../../util/ids.ts'
-import { ascending, sumBy } from '../../../util/lists.ts'
-import { scale, allocate } from '../../quotes/rounding.ts'
-import { computeDiscount, type Reduction, sumByRate } from '../../quotes/totals.ts'
-import type { OrderRecord } from '../order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { scale, allocate } from '#node/shop/quotes/rounding.ts'
+import { computeDiscount, type Reduction, sumByRate } from '#node/shop/quotes/totals.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { ascending, sumBy } from '#node/util/lists.ts'
 import { getCurrent } from './current.ts'
 import { listExchanges, listRelated, type ReadOrder, findFirst } from './exchanges.ts'
 import { isSale, omitVoided } from './ledger.ts'

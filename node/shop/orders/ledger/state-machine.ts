@@ -1,10 +1,19 @@
 /** The order state machine: the status that a history leads to, and the transitions that are allowed next. */
 
-import type { ErrorData } from '../../../util/errors.ts'
-import { omitUndefined } from '../../../util/id-schemas.ts'
-import { sum } from '../../../util/lists.ts'
-import { withValues } from '../../../util/message.ts'
-import { orderTotalMax } from '../../../util/money.ts'
+import {
+  describeImpossibleChange,
+  type OrderChange,
+  type Plan,
+  type Rejection,
+} from '#node/shop/orders/changes/order-change.ts'
+import {
+  omitPersonalData,
+  type OrderItems,
+  type OrderRecord,
+  type OrderStatus,
+} from '#node/shop/orders/order.ts'
+import { checkReturn, planShipment } from '#node/shop/orders/shipments/shipment-rules.ts'
+import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import {
   computeCredit,
   requestAll,
@@ -12,17 +21,13 @@ import {
   type Credit,
   type CreditRequest,
   type Remainder,
-} from '../../quotes/credits.ts'
-import { sumGross } from '../../quotes/totals.ts'
-import {
-  describeImpossibleChange,
-  type OrderChange,
-  type Plan,
-  type Rejection,
-} from '../changes/order-change.ts'
-import { omitPersonalData, type OrderItems, type OrderRecord, type OrderStatus } from '../order.ts'
-import { checkReturn, planShipment } from '../shipments/shipment-rules.ts'
-import { hasShipment } from '../shipments/shipments.ts'
+} from '#node/shop/quotes/credits.ts'
+import { sumGross } from '#node/shop/quotes/totals.ts'
+import type { ErrorData } from '#node/util/errors.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import { sum } from '#node/util/lists.ts'
+import { withValues } from '#node/util/message.ts'
+import { orderTotalMax } from '#node/util/money.ts'
 import { withHold } from './holds.ts'
 import {
   canReopen,

@@ -1,13 +1,13 @@
 /** The rules for voiding what staff have recorded by mistake: money, a credit or a write-off. */
 
-import { omitUndefined } from '../../../util/id-schemas.ts'
-import { sumBy } from '../../../util/lists.ts'
-import type { Credit } from '../../quotes/credits.ts'
-import { sumGross } from '../../quotes/totals.ts'
-import type { OrderChange, Plan, Rejection } from '../changes/order-change.ts'
-import type { HistoryEntry, OrderRecord } from '../order.ts'
-import { countUnshipped } from '../shipments/fulfillment.ts'
-import { countOvershipped } from '../shipments/shipments.ts'
+import type { OrderChange, Plan, Rejection } from '#node/shop/orders/changes/order-change.ts'
+import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
+import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
+import { countOvershipped } from '#node/shop/orders/shipments/shipments.ts'
+import type { Credit } from '#node/shop/quotes/credits.ts'
+import { sumGross } from '#node/shop/quotes/totals.ts'
+import { omitUndefined } from '#node/util/id-schemas.ts'
+import { sumBy } from '#node/util/lists.ts'
 import {
   canReopen,
   countFulfillable,

@@ -1,21 +1,15 @@
 import { hash as hashOnce } from 'node:crypto'
-import { titleLengthMax, type CartDocument } from '../../../../crdt/cart.ts'
-import { withMetadata } from '../../../../crdt/lines.ts'
-import { contactFields, orderDetailFields } from '../../../../crdt/order-details.ts'
+import { titleLengthMax, type CartDocument } from '#crdt/cart.ts'
+import { withMetadata } from '#crdt/lines.ts'
+import { contactFields, orderDetailFields } from '#crdt/order-details.ts'
 import {
   cartMetadataSizeBytesMax,
   type CartLine,
   type IntentLine,
   type OrderIntent,
   type OrderOutcome,
-} from '../../../../crdt/types.ts'
-import { formatInstant } from '../../../core/log/outcome.ts'
-import { SoukError, assert } from '../../../util/errors.ts'
-import { compiled, omitUndefined } from '../../../util/id-schemas.ts'
-import type { OrderId, Tag, UserId } from '../../../util/ids.ts'
-import { withValues } from '../../../util/message.ts'
-import { sumMetadataSizeBytes } from '../../../util/metadata.ts'
-import { orderTotalMax } from '../../../util/money.ts'
+} from '#crdt/types.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
 import {
   atShownPrices,
   cartHash,
@@ -24,10 +18,21 @@ import {
   readShownTotal,
   sortBySku,
   hashContents,
-} from '../../carts/pricing.ts'
-import type { RoutedOrderRequest } from '../messages.ts'
-import { pickPersonalData, type OrderRecord, type OrderRequest, type PersonalData } from '../order.ts'
-import type { OrderRows } from '../orders-table.ts'
+} from '#node/shop/carts/pricing.ts'
+import type { RoutedOrderRequest } from '#node/shop/orders/messages.ts'
+import {
+  pickPersonalData,
+  type OrderRecord,
+  type OrderRequest,
+  type PersonalData,
+} from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { SoukError, assert } from '#node/util/errors.ts'
+import { compiled, omitUndefined } from '#node/util/id-schemas.ts'
+import type { OrderId, Tag, UserId } from '#node/util/ids.ts'
+import { withValues } from '#node/util/message.ts'
+import { sumMetadataSizeBytes } from '#node/util/metadata.ts'
+import { orderTotalMax } from '#node/util/money.ts'
 import { choiceFields, getShownTotal, orderIntentSchema, pickPaymentMethod } from './intent.ts'
 import { findEvidence, stripIntent } from './refusals.ts'
 

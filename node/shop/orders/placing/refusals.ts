@@ -4,10 +4,10 @@
  * contact details.
  */
 
-import type { OrderIntent } from '../../../../crdt/types.ts'
-import { indexBy } from '../../../util/lists.ts'
-import { omitPersonalData, type OrderRecord } from '../order.ts'
-import type { OrderRows } from '../orders-table.ts'
+import type { OrderIntent } from '#crdt/types.ts'
+import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { indexBy } from '#node/util/lists.ts'
 
 /**
  * The most repriced or unavailable lines sent to the log to justify refusing an order. The rest go

@@ -4,13 +4,13 @@
  */
 
 import { z } from 'zod'
-import type { OrderIntent } from '../../../../crdt/types.ts'
-import { query } from '../../../core/module.ts'
-import { hasErrorCode, SoukError } from '../../../util/errors.ts'
-import type { LogIndex } from '../../../util/ids.ts'
-import { shortageSchema } from '../../stock/stock.ts'
-import { orderRecordSchema, type OrderRecord } from '../order.ts'
-import type { OrderContext } from '../orders-table.ts'
+import type { OrderIntent } from '#crdt/types.ts'
+import { query } from '#node/core/module.ts'
+import { orderRecordSchema, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderContext } from '#node/shop/orders/orders-table.ts'
+import { shortageSchema } from '#node/shop/stock/stock.ts'
+import { hasErrorCode, SoukError } from '#node/util/errors.ts'
+import type { LogIndex } from '#node/util/ids.ts'
 import { findShortages } from './apply.ts'
 import { orderIntentSchema } from './intent.ts'
 

@@ -4,17 +4,17 @@
  * its own choice may read or sort the whole table.
  */
 
-import type { Timeline } from '../../../core/cluster/timelines/timeline.ts'
-import type { Value } from '../../../core/sqlite/connection.ts'
-import { decodeCursor, encodeCursor } from '../../../core/sqlite/cursor.ts'
-import type { Reader, Report, Steps } from '../../../core/state/reports/report.ts'
-import { foldEmail } from '../../../util/email.ts'
-import type { LogIndex } from '../../../util/ids.ts'
-import { sum } from '../../../util/lists.ts'
-import { parseOrderNumber } from '../order-number.ts'
-import type { CommittedPage, OpenOrders, OrderPageQuery, OrderRecord } from '../order.ts'
-import { paymentMethodSchema } from '../payment-methods.ts'
-import { OrderSearch, type Slice } from '../search/order-search.ts'
+import type { Timeline } from '#node/core/cluster/timelines/timeline.ts'
+import type { Value } from '#node/core/sqlite/connection.ts'
+import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
+import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
+import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
+import type { CommittedPage, OpenOrders, OrderPageQuery, OrderRecord } from '#node/shop/orders/order.ts'
+import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { OrderSearch, type Slice } from '#node/shop/orders/search/order-search.ts'
+import { foldEmail } from '#node/util/email.ts'
+import type { LogIndex } from '#node/util/ids.ts'
+import { sum } from '#node/util/lists.ts'
 import { contactEmail } from './contact-email.ts'
 
 /**

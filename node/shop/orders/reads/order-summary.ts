@@ -1,8 +1,8 @@
-import type { Reader, Report, Steps } from '../../../core/state/reports/report.ts'
-import { descending } from '../../../util/lists.ts'
-import type { Totals } from '../../quotes/totals.ts'
-import { listCurrentEntries } from '../ledger/ledger.ts'
-import type { OrderRecord } from '../order.ts'
+import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
+import { listCurrentEntries } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { Totals } from '#node/shop/quotes/totals.ts'
+import { descending } from '#node/util/lists.ts'
 import { countOrders } from './order-pages.ts'
 import type { OrderSummary, SummaryQuery } from './summary-schemas.ts'
 

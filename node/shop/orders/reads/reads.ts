@@ -1,14 +1,10 @@
 import { z } from 'zod'
-import type { OrderIntent } from '../../../../crdt/types.ts'
-import { readQuorum } from '../../../core/homes/selection.ts'
-import { formatInstant } from '../../../core/log/outcome.ts'
-import type { QueryOptions } from '../../../core/log/reads.ts'
-import { query } from '../../../core/module.ts'
-import { hasErrorCode, ignoreExpected, isSoukError, type SoukError } from '../../../util/errors.ts'
-import { createSearchPageSchema, orderIdSchema, userIdSchema } from '../../../util/id-schemas.ts'
-import type { MemberId, OrderId, UserId } from '../../../util/ids.ts'
-import { indexBy } from '../../../util/lists.ts'
-import { pendingOrdersMax, pendingOrdersRpc } from '../messages.ts'
+import type { OrderIntent } from '#crdt/types.ts'
+import { readQuorum } from '#node/core/homes/selection.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import type { QueryOptions } from '#node/core/log/reads.ts'
+import { query } from '#node/core/module.ts'
+import { pendingOrdersMax, pendingOrdersRpc } from '#node/shop/orders/messages.ts'
 import {
   orderPageQuerySchema,
   orderRecordSchema,
@@ -17,10 +13,14 @@ import {
   type OrderReadResult,
   type OrderPage,
   type OrderPageQuery,
-} from '../order.ts'
-import type { OrderContext } from '../orders-table.ts'
-import { findAccess } from '../owner.ts'
-import { pendingOrder } from '../placing/checkout.ts'
+} from '#node/shop/orders/order.ts'
+import type { OrderContext } from '#node/shop/orders/orders-table.ts'
+import { findAccess } from '#node/shop/orders/owner.ts'
+import { pendingOrder } from '#node/shop/orders/placing/checkout.ts'
+import { hasErrorCode, ignoreExpected, isSoukError, type SoukError } from '#node/util/errors.ts'
+import { createSearchPageSchema, orderIdSchema, userIdSchema } from '#node/util/id-schemas.ts'
+import type { MemberId, OrderId, UserId } from '#node/util/ids.ts'
+import { indexBy } from '#node/util/lists.ts'
 import { pageReport } from './order-pages.ts'
 import { summaryReport } from './order-summary.ts'
 import {

@@ -3,19 +3,19 @@
  * release it.
  */
 
-import type { EntryPosition } from '../../../core/log/commands.ts'
-import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
-import { effect, failed, succeeded } from '../../../core/module.ts'
-import type { OrderId } from '../../../util/ids.ts'
-import { publishEntry } from '../changes/apply-change.ts'
-import type { Release } from '../changes/order-change.ts'
-import { completeErasure } from '../changes/pending-erasure.ts'
-import { restartDeadline } from '../changes/reopening.ts'
-import { isInReview, withHold } from '../ledger/holds.ts'
-import { issueDocuments, listDocuments, listDueDocuments } from '../ledger/invoicing.ts'
-import { getOrderAtRevision } from '../ledger/state-machine.ts'
-import { omitPersonalData, type OrderRecord } from '../order.ts'
-import type { OrderRows } from '../orders-table.ts'
+import type { EntryPosition } from '#node/core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
+import { effect, failed, succeeded } from '#node/core/module.ts'
+import { publishEntry } from '#node/shop/orders/changes/apply-change.ts'
+import type { Release } from '#node/shop/orders/changes/order-change.ts'
+import { completeErasure } from '#node/shop/orders/changes/pending-erasure.ts'
+import { restartDeadline } from '#node/shop/orders/changes/reopening.ts'
+import { isInReview, withHold } from '#node/shop/orders/ledger/holds.ts'
+import { issueDocuments, listDocuments, listDueDocuments } from '#node/shop/orders/ledger/invoicing.ts'
+import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { OrderId } from '#node/util/ids.ts'
 
 /** Reports an order that has left the review. */
 export const orderReleased = effect<{ id: OrderId }>('order.released')

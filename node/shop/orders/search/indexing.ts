@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { startBatchJob } from '../../../core/log/batch-job.ts'
-import { command, succeeded } from '../../../core/module.ts'
-import type { OrderContext, OrderRows } from '../orders-table.ts'
+import { startBatchJob } from '#node/core/log/batch-job.ts'
+import { command, succeeded } from '#node/core/module.ts'
+import type { OrderContext, OrderRows } from '#node/shop/orders/orders-table.ts'
 
 /** Indexes the next batch of orders. */
 export const indexOrders = command('orders.index', {

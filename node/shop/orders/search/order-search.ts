@@ -1,11 +1,11 @@
 /** The text search of orders and customers. See README.md. */
 
-import type { Contact } from '../../../../crdt/order-details.ts'
-import type { Reader } from '../../../core/state/reports/report.ts'
-import { isEmail, toComparableEmail, toStoredEmail } from '../../../util/email.ts'
-import type { LogIndex } from '../../../util/ids.ts'
-import { descending } from '../../../util/lists.ts'
-import { contactEmail } from '../reads/contact-email.ts'
+import type { Contact } from '#crdt/order-details.ts'
+import type { Reader } from '#node/core/state/reports/report.ts'
+import { contactEmail } from '#node/shop/orders/reads/contact-email.ts'
+import { isEmail, toComparableEmail, toStoredEmail } from '#node/util/email.ts'
+import type { LogIndex } from '#node/util/ids.ts'
+import { descending } from '#node/util/lists.ts'
 import {
   computeEntry,
   fold,

@@ -1,10 +1,16 @@
 /** What goes into an order's parcel, and what must wait for stock. */
 
-import { countBackordered } from '../../stock/stock.ts'
-import { hasHold } from '../ledger/holds.ts'
-import { countFulfillable, getAmountDue, isOpenStatus, isUnpaid, listShippedLines } from '../ledger/ledger.ts'
-import type { OrderRecord } from '../order.ts'
-import type { OrderRows } from '../orders-table.ts'
+import { hasHold } from '#node/shop/orders/ledger/holds.ts'
+import {
+  countFulfillable,
+  getAmountDue,
+  isOpenStatus,
+  isUnpaid,
+  listShippedLines,
+} from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { countBackordered } from '#node/shop/stock/stock.ts'
 import { countShipped, hasShipment, listShipments, type LineUnits } from './shipments.ts'
 
 type Line = OrderRecord['lines'][number]

@@ -3,16 +3,16 @@
  * unless staff record that it has left (P25).
  */
 
-import { nested, withValues } from '../../../util/message.ts'
 import {
   describeImpossibleChange,
   type OrderChange,
   type Plan,
   type Rejection,
-} from '../changes/order-change.ts'
-import { isInReview } from '../ledger/holds.ts'
-import { countReturnable, isOpenStatus, isSale } from '../ledger/ledger.ts'
-import type { HistoryEntry, OrderRecord, Tracking } from '../order.ts'
+} from '#node/shop/orders/changes/order-change.ts'
+import { isInReview } from '#node/shop/orders/ledger/holds.ts'
+import { countReturnable, isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
+import type { HistoryEntry, OrderRecord, Tracking } from '#node/shop/orders/order.ts'
+import { nested, withValues } from '#node/util/message.ts'
 import { countUnshipped, hasParcel } from './fulfillment.ts'
 import {
   countOvershipped,

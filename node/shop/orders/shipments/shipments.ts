@@ -1,6 +1,6 @@
 /** Derives an order's shipments from its history. */
 
-import type { HistoryEntry, OrderRecord, Tracking } from '../order.ts'
+import type { HistoryEntry, OrderRecord, Tracking } from '#node/shop/orders/order.ts'
 
 type Order = Pick<OrderRecord, 'history' | 'tracking'>
 /** Units of the order's line with the index `line`. */

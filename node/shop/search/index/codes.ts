@@ -3,9 +3,9 @@
  * unique.
  */
 
-import type { Variant } from '../../catalog/variant.ts'
-import type { Part, TakePart } from '../cache/parts.ts'
-import { fold, normalize } from '../text/characters.ts'
+import type { Variant } from '#node/shop/catalog/variant.ts'
+import type { Part, TakePart } from '#node/shop/search/cache/parts.ts'
+import { fold, normalize } from '#node/shop/search/text/characters.ts'
 import { Signatures, hashText } from './signatures.ts'
 
 /** How a text matches a code: all of it, whole parts between its separators, or any other substring. */

@@ -1,9 +1,9 @@
 /** Which texts of a product are searched. */
 
-import type { Product } from '../../catalog/product.ts'
-import { singleVariantTitle, type Variant } from '../../catalog/variant.ts'
-import { visitTerms } from '../text/analyzer.ts'
-import { extractText } from '../text/html-text.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
+import { visitTerms } from '#node/shop/search/text/analyzer.ts'
+import { extractText } from '#node/shop/search/text/html-text.ts'
 
 /** The bits that say which fields of a product have a term. A term without any is only in the description. */
 export const fieldBits = { title: 1, options: 2, vendor: 4, category: 8, tags: 16 } as const

@@ -1,4 +1,4 @@
-import type { Part } from '../cache/parts.ts'
+import type { Part } from '#node/shop/search/cache/parts.ts'
 import { allFields, fieldBitsCount } from './fields.ts'
 
 /** Copies of imports, which V8 would otherwise load anew for each posting. */

@@ -1,5 +1,5 @@
-import { ensureLength } from '../arrays.ts'
-import type { Part, TakePart } from '../cache/parts.ts'
+import { ensureLength } from '#node/shop/search/arrays.ts'
+import type { Part, TakePart } from '#node/shop/search/cache/parts.ts'
 
 /** Returns the FNV-1a hash of a text. */
 export function hashText(text: string): number {

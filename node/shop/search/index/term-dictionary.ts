@@ -1,8 +1,8 @@
-import { ensureLength } from '../arrays.ts'
-import { restoredTextsPerStep, type Part, type TakePart } from '../cache/parts.ts'
-import { listSpellings } from '../text/characters.ts'
-import { comparedLengthMax, toLetterMask } from '../text/edit-distance.ts'
-import type { Language } from '../text/languages.ts'
+import { ensureLength } from '#node/shop/search/arrays.ts'
+import { restoredTextsPerStep, type Part, type TakePart } from '#node/shop/search/cache/parts.ts'
+import { listSpellings } from '#node/shop/search/text/characters.ts'
+import { comparedLengthMax, toLetterMask } from '#node/shop/search/text/edit-distance.ts'
+import type { Language } from '#node/shop/search/text/languages.ts'
 import { Signatures, hashText } from './signatures.ts'
 
 /**

@@ -1,12 +1,17 @@
-import type { Connection } from '../../../core/sqlite/connection.ts'
-import { sumBy } from '../../../util/lists.ts'
-import { parseProduct } from '../../catalog/canonical.ts'
-import type { Product } from '../../catalog/product.ts'
-import type { ProductTable } from '../../catalog/products-table.ts'
-import { ensureLength } from '../arrays.ts'
-import type { Cacheable, Part, TakePart } from '../cache/parts.ts'
-import { Fingerprints, findRowsEnd, rowsByIdSql, type FingerprintedRow } from '../fingerprints.ts'
-import { english, type Language } from '../text/languages.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import { parseProduct } from '#node/shop/catalog/canonical.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import type { ProductTable } from '#node/shop/catalog/products-table.ts'
+import { ensureLength } from '#node/shop/search/arrays.ts'
+import type { Cacheable, Part, TakePart } from '#node/shop/search/cache/parts.ts'
+import {
+  Fingerprints,
+  findRowsEnd,
+  rowsByIdSql,
+  type FingerprintedRow,
+} from '#node/shop/search/fingerprints.ts'
+import { english, type Language } from '#node/shop/search/text/languages.ts'
+import { sumBy } from '#node/util/lists.ts'
 import { CodeIndex } from './codes.ts'
 import { allFields, fieldBitsCount, visitProductTerms } from './fields.ts'
 import { Segment, segmentRows, type Lookup, type Matches, type Postings } from './segment.ts'

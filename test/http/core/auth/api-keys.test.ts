@@ -10,8 +10,8 @@ import {
   type TestResponse,
   type TestRequest,
   type TestNode,
-} from '../../../fixtures/shop.ts'
-import { AdminClient, placeGuestOrder } from '../../admin-client.ts'
+} from '#test/fixtures/shop.ts'
+import { AdminClient, placeGuestOrder } from '#test/http/admin-client.ts'
 
 const keys = '/api/admin/keys'
 const polling = { timeout: 10_000, interval: 20 }

@@ -1,14 +1,14 @@
 /** The role `catalog` puts no words of the branding on an order, an email or an invoice. */
 
 import { expect, test } from 'vitest'
-import { getBuiltInMessages } from '../../../../http/core/ui/i18n/messages.ts'
-import { isCatalogText } from '../../../../http/shop/content/permissions.ts'
-import type { Brand } from '../../../../node/shop/theme/schema/brand.ts'
-import { brandSetting } from '../../../../node/shop/theme/settings.ts'
-import { buyLamps, configure } from '../../../fixtures/invoices.ts'
-import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
-import { readMails } from '../../shop/mail/mailbox.ts'
+import { getBuiltInMessages } from '#http/core/ui/i18n/messages.ts'
+import { isCatalogText } from '#http/shop/content/permissions.ts'
+import type { Brand } from '#node/shop/theme/schema/brand.ts'
+import { brandSetting } from '#node/shop/theme/settings.ts'
+import { buyLamps, configure } from '#test/fixtures/invoices.ts'
+import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { readMails } from '#test/http/shop/mail/mailbox.ts'
 
 const marker = 'IBAN XX00'
 const stored = { name: 'Basar', footer: { links: [] }, texts: { 'pay.transferText': 'Please\npay.' } }

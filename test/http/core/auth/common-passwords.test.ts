@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { isCommonPasswordError, requireUncommon } from '../../../../http/core/auth/common-passwords.ts'
-import { fetchFrom, startShop } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
+import { isCommonPasswordError, requireUncommon } from '#http/core/auth/common-passwords.ts'
+import { fetchFrom, startShop } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 
 const names = ['Lamp Shop', 'grace.h@example.org']
 

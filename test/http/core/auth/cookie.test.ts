@@ -8,7 +8,7 @@ import {
   stockedShop,
   type TestResponse,
   type TestNode,
-} from '../../../fixtures/shop.ts'
+} from '#test/fixtures/shop.ts'
 
 type Operations = { [path: string]: { [method: string]: unknown } }
 

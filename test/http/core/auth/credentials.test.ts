@@ -1,14 +1,7 @@
 /** Tests every shopper credential against every kind of revocation, as listed in the accounts README. */
 
 import { expect, test } from 'vitest'
-import {
-  adminToken,
-  fetchFrom,
-  followLink,
-  guest,
-  stockedShop,
-  type TestNode,
-} from '../../../fixtures/shop.ts'
+import { adminToken, fetchFrom, followLink, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 
 const password = 'correct horse'
 const pollOptions = { timeout: 30_000, interval: 20 }

@@ -2,11 +2,11 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { jobRoles, roles, rolesByPermission, type Role } from '../../../../http/core/auth/roles.ts'
-import { features } from '../../../../node/lifecycle/features.ts'
-import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
-import { hire } from '../../staff.ts'
+import { jobRoles, roles, rolesByPermission, type Role } from '#http/core/auth/roles.ts'
+import { features } from '#node/lifecycle/features.ts'
+import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { hire } from '#test/http/staff.ts'
 
 type Operations = {
   [method: string]: { readonly security?: readonly { readonly administrator?: readonly Role[] }[] }

@@ -1,8 +1,8 @@
 /** With a separate port for operators (--admin-http), the public port does not serve their routes. */
 
 import { expect, test } from 'vitest'
-import { listenLocally } from '../../../fixtures/listen.ts'
-import { asAdmin, stockedShop } from '../../../fixtures/shop.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
+import { asAdmin, stockedShop } from '#test/fixtures/shop.ts'
 
 const forOperators = [
   '/metrics',

@@ -9,10 +9,10 @@ import {
   Channel,
   ChannelRegistry,
   StreamRegistry,
-} from '../../../../http/core/routes/event-streams.ts'
-import { computeIpLimits } from '../../../../http/core/server/rate-limits/ip-limits.ts'
-import { until } from '../../../fixtures/real-cluster.ts'
-import { asAdmin, fetchFrom, guest, startShop, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+} from '#http/core/routes/event-streams.ts'
+import { computeIpLimits } from '#http/core/server/rate-limits/ip-limits.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { asAdmin, fetchFrom, guest, startShop, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 
 const listener = { kind: 'guest', address: '192.0.2.1', subject: 'u', isAuthorized: () => true } as const
 const nothing = (): void => undefined

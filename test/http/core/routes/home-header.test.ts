@@ -2,8 +2,8 @@
 
 import { BlockList } from 'node:net'
 import { beforeEach, describe, expect, test } from 'vitest'
-import { SoukError } from '../../../../node/util/errors.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
+import { SoukError } from '#node/util/errors.ts'
+import type { UserId } from '#node/util/ids.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -13,7 +13,7 @@ import {
   type TestResponse,
   type TestRequest,
   type TestShop,
-} from '../../../fixtures/shop.ts'
+} from '#test/fixtures/shop.ts'
 
 const item = { sku: 'LAMP', quantity: 1 }
 const browser = { accept: 'text/html', 'sec-fetch-site': 'same-origin' }

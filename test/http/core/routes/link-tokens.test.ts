@@ -1,13 +1,13 @@
 /** The tokens of links leave the address bar. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { linksMax } from '../../../../http/core/routes/link-tokens.ts'
-import { OrderLinks } from '../../../../http/shop/orders/order-links.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
-import { fetchFrom, signer, stockedShop } from '../../../fixtures/shop.ts'
-import { Shopper } from '../../../fixtures/shopper.ts'
-import { placeGuestOrder } from '../../admin-client.ts'
-import { invite } from '../../staff.ts'
+import { linksMax } from '#http/core/routes/link-tokens.ts'
+import { OrderLinks } from '#http/shop/orders/order-links.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { fetchFrom, signer, stockedShop } from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
+import { placeGuestOrder } from '#test/http/admin-client.ts'
+import { invite } from '#test/http/staff.ts'
 
 test('every page that a link opens redirects to a URL without the token', async () => {
   const { app } = await stockedShop()

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import { check } from '../../../../http/core/routes/input.ts'
-import { encode, inCurrency, moneyBody, moneyResponse } from '../../../../http/core/routes/money.ts'
+import { check } from '#http/core/routes/input.ts'
+import { encode, inCurrency, moneyBody, moneyResponse } from '#http/core/routes/money.ts'
 
 const yen = { code: 'JPY', digits: 0 }
 const body = z.compile(z.object({ fees: z.array(moneyBody) }))

@@ -1,7 +1,7 @@
 import { Context } from 'hono'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { ResponseFactory, formatPages } from '../../../../http/core/routes/responses.ts'
-import type { NodeApi } from '../../../../node/api.ts'
+import { ResponseFactory, formatPages } from '#http/core/routes/responses.ts'
+import type { NodeApi } from '#node/api.ts'
 
 const responses = new ResponseFactory({ self: { node: 'n1' }, catalog: { version: () => 1 } } as NodeApi)
 const numbers = Array.from({ length: 60 }, (_, number) => number)

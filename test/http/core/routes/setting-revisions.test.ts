@@ -1,7 +1,7 @@
 /** The settings that have a `revision` in their JSON take it from the body or from If-Match. */
 
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
 
 /** Each resource, with a function that returns another value for each number. */
 const resources: [path: string, toValue: (number: number) => object][] = [

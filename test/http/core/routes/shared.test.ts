@@ -2,11 +2,11 @@
 
 import fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { RateLimiter } from '../../../../http/core/server/rate-limits/rate-limiter.ts'
-import { cacheSizeBytesMax, ResponseCache } from '../../../../http/core/server/response-cache.ts'
-import { noPrimary } from '../../../../node/util/timing.ts'
-import { configure, setStock, shippingRate } from '../../../fixtures/checkout.ts'
-import { listenLocally } from '../../../fixtures/listen.ts'
+import { RateLimiter } from '#http/core/server/rate-limits/rate-limiter.ts'
+import { cacheSizeBytesMax, ResponseCache } from '#http/core/server/response-cache.ts'
+import { noPrimary } from '#node/util/timing.ts'
+import { configure, setStock, shippingRate } from '#test/fixtures/checkout.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
 import {
   asAdmin,
   createTestNode,
@@ -15,9 +15,9 @@ import {
   shirt,
   stockedShop,
   type TestNode,
-} from '../../../fixtures/shop.ts'
-import { Shopper } from '../../../fixtures/shopper.ts'
-import { cases } from '../../../harness/settings.ts'
+} from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
+import { cases } from '#test/harness/settings.ts'
 
 const paths = [
   '/',

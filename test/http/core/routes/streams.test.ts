@@ -6,9 +6,9 @@ import {
   StreamRegistry,
   type EventStream,
   type StreamKind,
-} from '../../../../http/core/routes/event-streams.ts'
-import { computeIpLimits } from '../../../../http/core/server/rate-limits/ip-limits.ts'
-import { isSoukError } from '../../../../node/util/errors.ts'
+} from '#http/core/routes/event-streams.ts'
+import { computeIpLimits } from '#http/core/server/rate-limits/ip-limits.ts'
+import { isSoukError } from '#node/util/errors.ts'
 
 const limits = computeIpLimits(1_000)
 const nothing = (): void => undefined

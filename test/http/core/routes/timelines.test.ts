@@ -1,9 +1,9 @@
 /** Cursors, revisions and ETags from another timeline (before a restore) are detected over HTTP. */
 
 import { expect, test } from 'vitest'
-import { forkTimeline } from '../../../../node/ops/backup/fork.ts'
-import type { ClusterId } from '../../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, guest, stockedShop, type TestNode, type Json } from '../../../fixtures/shop.ts'
+import { forkTimeline } from '#node/ops/backup/fork.ts'
+import type { ClusterId } from '#node/util/ids.ts'
+import { asAdmin, fetchFrom, guest, stockedShop, type TestNode, type Json } from '#test/fixtures/shop.ts'
 
 const get = (app: TestNode, path: string, headers = {}) =>
   fetchFrom(app, path, { headers: { ...asAdmin, ...headers } })

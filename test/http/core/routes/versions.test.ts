@@ -3,7 +3,7 @@
  */
 
 import { expect, test } from 'vitest'
-import { adminToken, fetchFrom, startShop, type TestResponse, type TestNode } from '../../../fixtures/shop.ts'
+import { adminToken, fetchFrom, startShop, type TestResponse, type TestNode } from '#test/fixtures/shop.ts'
 
 const type = 'application/x-www-form-urlencoded'
 

@@ -1,15 +1,15 @@
 /** Brute-force protection: a guessing client is throttled, while the owner at another IP address is not. */
 
 import { describe, expect, test } from 'vitest'
-import { adminGuessesMax } from '../../../../http/core/auth/auth.ts'
+import { adminGuessesMax } from '#http/core/auth/auth.ts'
 import {
   attackedAccountFailuresMin,
   attackedAccountLoginFailuresMax,
   loginFailuresMax,
-} from '../../../../http/core/server/rate-limits/attempt-limiter.ts'
-import { computeIpLimits } from '../../../../http/core/server/rate-limits/ip-limits.ts'
-import { WindowCounter } from '../../../../http/core/server/rate-limits/window-counter.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
+} from '#http/core/server/rate-limits/attempt-limiter.ts'
+import { computeIpLimits } from '#http/core/server/rate-limits/ip-limits.ts'
+import { WindowCounter } from '#http/core/server/rate-limits/window-counter.ts'
+import { SoukError } from '#node/util/errors.ts'
 import {
   adminToken,
   asAdmin,
@@ -18,7 +18,7 @@ import {
   startShop,
   stockedShop,
   type TestNode,
-} from '../../../fixtures/shop.ts'
+} from '#test/fixtures/shop.ts'
 
 const ada = { email: 'ada@example.org', password: 'correct horse' }
 const attackerIp = (number: number): string => `192.0.2.${number}`

@@ -3,12 +3,12 @@
 import { BlockList } from 'node:net'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { ClientIpResolver } from '../../../../http/core/server/client-ip.ts'
-import { computeIpLimits } from '../../../../http/core/server/rate-limits/ip-limits.ts'
-import type { HttpServer } from '../../../../http/core/server/server.ts'
-import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
-import { listenLocally } from '../../../fixtures/listen.ts'
-import { startShop, type LogLine } from '../../../fixtures/shop.ts'
+import { ClientIpResolver } from '#http/core/server/client-ip.ts'
+import { computeIpLimits } from '#http/core/server/rate-limits/ip-limits.ts'
+import type { HttpServer } from '#http/core/server/server.ts'
+import { trustedProxies } from '#node/process/flags/flag-values.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
+import { startShop, type LogLine } from '#test/fixtures/shop.ts'
 
 const logged: LogLine[] = []
 const log = (level: string) => (data: object, message: string) => void logged.push({ level, data, message })

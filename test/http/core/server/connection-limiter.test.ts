@@ -1,9 +1,9 @@
 import { EventEmitter } from 'node:events'
 import { BlockList, type Socket } from 'node:net'
 import { expect, test, vi } from 'vitest'
-import { defaultTimeouts } from '../../../../http/core/limits.ts'
-import { ClientIpResolver } from '../../../../http/core/server/client-ip.ts'
-import { ConnectionLimiter } from '../../../../http/core/server/connection-limiter.ts'
+import { defaultTimeouts } from '#http/core/limits.ts'
+import { ClientIpResolver } from '#http/core/server/client-ip.ts'
+import { ConnectionLimiter } from '#http/core/server/connection-limiter.ts'
 
 test('the write timeout starts at connection, also if the first response is one large write', () => {
   const quiet = (): void => undefined

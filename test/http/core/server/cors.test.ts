@@ -4,8 +4,8 @@
  */
 
 import { beforeAll, expect, test } from 'vitest'
-import { listenLocally } from '../../../fixtures/listen.ts'
-import { shareStockedShop } from '../../../fixtures/shop.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
+import { shareStockedShop } from '#test/fixtures/shop.ts'
 
 const origin = 'https://store.example'
 const preflight = { 'access-control-request-method': 'POST' }

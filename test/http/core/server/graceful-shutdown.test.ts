@@ -4,11 +4,11 @@ import { once } from 'node:events'
 import { Agent, createServer, request, type IncomingMessage, type ServerResponse } from 'node:http'
 import { connect, type AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { defaultTimeouts } from '../../../../http/core/limits.ts'
-import { ClientIpResolver } from '../../../../http/core/server/client-ip.ts'
-import { ConnectionLimiter } from '../../../../http/core/server/connection-limiter.ts'
-import { GracefulShutdown, createResponseClass } from '../../../../http/core/server/graceful-shutdown.ts'
-import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
+import { defaultTimeouts } from '#http/core/limits.ts'
+import { ClientIpResolver } from '#http/core/server/client-ip.ts'
+import { ConnectionLimiter } from '#http/core/server/connection-limiter.ts'
+import { GracefulShutdown, createResponseClass } from '#http/core/server/graceful-shutdown.ts'
+import { trustedProxies } from '#node/process/flags/flag-values.ts'
 
 const quiet = (): void => undefined
 const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet }

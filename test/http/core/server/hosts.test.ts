@@ -1,12 +1,12 @@
 /** The admin at a host of its own (--admin-url), and the headers and cookies of both hosts. */
 
 import { expect, onTestFinished, test } from 'vitest'
-import { toRouterPath } from '../../../../http/core/routes/facts.ts'
-import { listenLocally } from '../../../fixtures/listen.ts'
-import { adminToken, asAdmin, fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
-import { putSnippets } from '../../../fixtures/snippets.ts'
-import { WebClient } from '../../../fixtures/web-client.ts'
-import { invite, staffPath } from '../../staff.ts'
+import { toRouterPath } from '#http/core/routes/facts.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
+import { adminToken, asAdmin, fetchFrom, guest, stockedShop } from '#test/fixtures/shop.ts'
+import { putSnippets } from '#test/fixtures/snippets.ts'
+import { WebClient } from '#test/fixtures/web-client.ts'
+import { invite, staffPath } from '#test/http/staff.ts'
 
 const publicUrl = 'https://shop.example'
 const adminUrl = 'https://admin.shop.example'

@@ -3,17 +3,17 @@
 import { once } from 'node:events'
 import { BlockList, connect } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { ClientIpResolver } from '../../../../http/core/server/client-ip.ts'
+import { ClientIpResolver } from '#http/core/server/client-ip.ts'
 import {
   requestsInFlightMax,
   tickBudgetMs,
   tickRequestsMin,
   LoadShedder,
-} from '../../../../http/core/server/load-shedder.ts'
-import { RequestMetrics } from '../../../../http/core/server/metrics.ts'
-import type { HttpServer } from '../../../../http/core/server/server.ts'
-import { listenLocally } from '../../../fixtures/listen.ts'
-import { startShop, stockedShop, type TestShop } from '../../../fixtures/shop.ts'
+} from '#http/core/server/load-shedder.ts'
+import { RequestMetrics } from '#http/core/server/metrics.ts'
+import type { HttpServer } from '#http/core/server/server.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
+import { startShop, stockedShop, type TestShop } from '#test/fixtures/shop.ts'
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 

@@ -5,13 +5,13 @@
 
 import { get } from 'node:http'
 import { describe, expect, test, vi } from 'vitest'
-import type { ServedRoute } from '../../../../http/core/routes/facts.ts'
-import { computeBudgets, type Budgets } from '../../../../http/core/server/rate-limits/budgets.ts'
-import { RateLimiter } from '../../../../http/core/server/rate-limits/rate-limiter.ts'
-import type { Rate } from '../../../../http/core/server/rate-limits/token-buckets.ts'
-import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
-import { listenLocally } from '../../../fixtures/listen.ts'
+import type { ServedRoute } from '#http/core/routes/facts.ts'
+import { computeBudgets, type Budgets } from '#http/core/server/rate-limits/budgets.ts'
+import { RateLimiter } from '#http/core/server/rate-limits/rate-limiter.ts'
+import type { Rate } from '#http/core/server/rate-limits/token-buckets.ts'
+import { trustedProxies } from '#node/process/flags/flag-values.ts'
+import type { UserId } from '#node/util/ids.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -22,8 +22,8 @@ import {
   type TestRequest,
   type TestNode,
   type ShopOptions,
-} from '../../../fixtures/shop.ts'
-import { ada } from '../../../fixtures/shopper.ts'
+} from '#test/fixtures/shop.ts'
+import { ada } from '#test/fixtures/shopper.ts'
 
 const from = '203.0.113.1'
 const asBrowser = { accept: 'text/html' }

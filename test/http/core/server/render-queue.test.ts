@@ -10,10 +10,10 @@ import {
   waitMsMax,
   yieldTicks,
   type Admission,
-} from '../../../../http/core/server/render-queue.ts'
-import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
-import { listenLocally } from '../../../fixtures/listen.ts'
-import { fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+} from '#http/core/server/render-queue.ts'
+import { trustedProxies } from '#node/process/flags/flag-values.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
+import { fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 
 describe('the render queue', () => {
   /** Returns a queue that has just admitted a request. A rendering takes 2 ms, and is recorded in `steps`. */

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { TrieRouter } from 'hono/router/trie-router'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { listenLocally } from '../../../fixtures/listen.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -15,8 +15,8 @@ import {
   type TestRequest,
   type TestNode,
   type TestShop,
-} from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
+} from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736'
 const from = '192.0.2.1'

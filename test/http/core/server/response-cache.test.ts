@@ -2,8 +2,8 @@
 
 import { request } from 'node:http'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { HttpServer } from '../../../../http/core/server/server.ts'
-import { listenLocally } from '../../../fixtures/listen.ts'
+import type { HttpServer } from '#http/core/server/server.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -12,7 +12,7 @@ import {
   stock,
   type TestNode,
   type TestShop,
-} from '../../../fixtures/shop.ts'
+} from '#test/fixtures/shop.ts'
 
 type Got = { status: number; headers: { [name: string]: unknown }; text: string }
 

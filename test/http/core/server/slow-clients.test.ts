@@ -4,13 +4,13 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
-import type { HttpOptions } from '../../../../http/core/context.ts'
-import { defaultTimeouts } from '../../../../http/core/limits.ts'
-import { ConnectionLimiter } from '../../../../http/core/server/connection-limiter.ts'
-import type { HttpServer } from '../../../../http/core/server/server.ts'
-import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
-import { hourMs } from '../../../../node/util/durations.ts'
-import { listenLocally } from '../../../fixtures/listen.ts'
+import type { HttpOptions } from '#http/core/context.ts'
+import { defaultTimeouts } from '#http/core/limits.ts'
+import { ConnectionLimiter } from '#http/core/server/connection-limiter.ts'
+import type { HttpServer } from '#http/core/server/server.ts'
+import { trustedProxies } from '#node/process/flags/flag-values.ts'
+import { hourMs } from '#node/util/durations.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
 import {
   adminToken,
   asAdmin,
@@ -19,7 +19,7 @@ import {
   stockedShop,
   type TestNode,
   type TestShop,
-} from '../../../fixtures/shop.ts'
+} from '#test/fixtures/shop.ts'
 
 /**
  * Bodies and responses time out by `nowMs`, which only the tests advance. Node.js times the headers itself,

@@ -5,13 +5,13 @@
 
 import { Parser } from 'htmlparser2'
 import { expect, test } from 'vitest'
-import de from '../../../../http/i18n/admin/de.json' with { type: 'json' }
-import { features } from '../../../../node/lifecycle/features.ts'
-import { countryCodes } from '../../../../node/util/countries.ts'
-import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
-import { startPricedShop } from '../../priced-shop.ts'
-import { hire } from '../../staff.ts'
+import de from '#http/i18n/admin/de.json' with { type: 'json' }
+import { features } from '#node/lifecycle/features.ts'
+import { countryCodes } from '#node/util/countries.ts'
+import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { startPricedShop } from '#test/http/priced-shop.ts'
+import { hire } from '#test/http/staff.ts'
 
 /** What the test's shop holds. */
 const data = new RegExp(

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { Parser } from 'htmlparser2'
 import { describe, expect, test } from 'vitest'
-import { plainText } from '../../../../http/core/ui/description/plain-text.ts'
-import { safeDescription } from '../../../../http/core/ui/description/sanitize.ts'
-import { findUnsupportedMarkup } from '../../../../http/core/ui/description/unsupported.ts'
+import { plainText } from '#http/core/ui/description/plain-text.ts'
+import { safeDescription } from '#http/core/ui/description/sanitize.ts'
+import { findUnsupportedMarkup } from '#http/core/ui/description/unsupported.ts'
 
 const show = (description: string): string => (safeDescription(description) as string).toString()
 const link = (href: string, text: string): string => `<a href="${href}" rel="noopener nofollow">${text}</a>`

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { markdownToHtml } from '../../../../http/core/ui/markdown.ts'
+import { markdownToHtml } from '#http/core/ui/markdown.ts'
 
 test.for([
   ['Sizes:\n- S\n- M', '<p>Sizes:</p><ul><li>S</li><li>M</li></ul>'],

@@ -1,7 +1,7 @@
 /** What is left of Pico and of scripts. */
 
 import { expect, test } from 'vitest'
-import { minifyScript, trimPico } from '../../../../http/core/ui/assets/minify.ts'
+import { minifyScript, trimPico } from '#http/core/ui/assets/minify.ts'
 
 test('an unused selector goes, and those that share its rule or only mention it stay', () => {
   const pico =

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest'
-import { adminToken, asAdmin, fetchFrom, guest, startShop, stockedShop } from '../../../fixtures/shop.ts'
+import { adminToken, asAdmin, fetchFrom, guest, startShop, stockedShop } from '#test/fixtures/shop.ts'
 
 const form = 'application/x-www-form-urlencoded'
 const browser = { accept: 'text/html' }

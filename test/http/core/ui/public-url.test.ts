@@ -1,7 +1,7 @@
 /** The shop's public URL (--public-url) differs from the URL of the node that responds. */
 
 import { expect, test } from 'vitest'
-import { fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 
 async function startNode(publicUrl: string | null): Promise<TestNode> {
   const { app } = await stockedShop({ http: { publicUrl } })

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runInNewContext } from 'node:vm'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { root } from '../../../repository/sources.ts'
+import { root } from '#test/repository/sources.ts'
 
 const source = readFileSync(join(root, 'http/core/ui/assets/worker.js'), 'utf8')
 const origin = 'https://shop.test'

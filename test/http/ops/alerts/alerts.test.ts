@@ -1,10 +1,10 @@
 /** The recipients of alerts, the test alert, and the probe for uptime monitors. */
 
 import { expect, test } from 'vitest'
-import { mailSetting } from '../../../../node/shop/mail/mail.ts'
-import { type Person, personRecords } from '../../../../node/shop/staff/person.ts'
-import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
+import { mailSetting } from '#node/shop/mail/mail.ts'
+import { type Person, personRecords } from '#node/shop/staff/person.ts'
+import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 
 function person(name: string, role: Person['role'], joinedAt: string | null): Person {
   const rest = { version: 1, passwordHash: null, passkeys: [], challengeAtMs: 0, invitation: null }

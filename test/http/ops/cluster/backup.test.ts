@@ -1,11 +1,11 @@
 /** Continuous backup, as staff and integrations meet it. */
 
 import { expect, test } from 'vitest'
-import { isCopied } from '../../../fixtures/buckets.ts'
-import { until } from '../../../fixtures/real-cluster.ts'
-import { asAdmin, fetchFrom, startShop, stock } from '../../../fixtures/shop.ts'
-import { SimBucket } from '../../../sim/machines/bucket.ts'
-import { AdminClient } from '../../admin-client.ts'
+import { isCopied } from '#test/fixtures/buckets.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { asAdmin, fetchFrom, startShop, stock } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { SimBucket } from '#test/sim/machines/bucket.ts'
 
 test('the dashboard shows a failing bucket with its copy’s age, also beside a worse problem', async () => {
   const bucket = new SimBucket()

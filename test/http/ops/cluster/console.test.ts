@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
-import { adminToken, fetchFrom, startShop, type TestResponse, type TestNode } from '../../../fixtures/shop.ts'
-import { waitTimeoutMs } from '../../../fixtures/simulated-cluster.ts'
+import { adminToken, fetchFrom, startShop, type TestResponse, type TestNode } from '#test/fixtures/shop.ts'
+import { waitTimeoutMs } from '#test/fixtures/simulated-cluster.ts'
 
 const browser = { accept: 'text/html' }
 const form = 'application/x-www-form-urlencoded'

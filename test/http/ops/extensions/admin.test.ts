@@ -1,11 +1,11 @@
 /** An extension's admin pages and records. */
 
 import { expect, test } from 'vitest'
-import type { Fields, Souk } from '../../../../node/extension.ts'
-import { install } from '../../../fixtures/extensions.ts'
-import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
-import { hire } from '../../staff.ts'
+import type { Fields, Souk } from '#node/extension.ts'
+import { install } from '#test/fixtures/extensions.ts'
+import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { hire } from '#test/http/staff.ts'
 
 const type = 'application/x-www-form-urlencoded'
 const id = { type: 'handle', label: 'Id' } as const

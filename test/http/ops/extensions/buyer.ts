@@ -1,8 +1,8 @@
 /** A guest with a cart, and staff, as clients of the API. */
 
 import { randomUUID } from 'node:crypto'
-import { asAdmin, fetchFrom, guest, type TestNode } from '../../../fixtures/shop.ts'
-import { contact } from '../../shop/mail/mailbox.ts'
+import { asAdmin, fetchFrom, guest, type TestNode } from '#test/fixtures/shop.ts'
+import { contact } from '#test/http/shop/mail/mailbox.ts'
 
 /** Creates a guest whose cart has one `item`, by default a shirt at $49. */
 export async function newBuyer(app: TestNode, item: object = {}) {

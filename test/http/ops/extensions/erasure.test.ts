@@ -1,11 +1,11 @@
 /** What fields and quote hooks put into an order is personal data (P15). Each such text begins with `zq-`. */
 
 import { expect, test } from 'vitest'
-import type { Souk } from '../../../../node/extension.ts'
-import { install } from '../../../fixtures/extensions.ts'
-import { buyerContact as contact, configure } from '../../../fixtures/invoices.ts'
-import { fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
-import { Shopper } from '../../../fixtures/shopper.ts'
+import type { Souk } from '#node/extension.ts'
+import { install } from '#test/fixtures/extensions.ts'
+import { buyerContact as contact, configure } from '#test/fixtures/invoices.ts'
+import { fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
 import { callAdmin, editOrder, newBuyer } from './buyer.ts'
 
 const { email } = contact

@@ -1,12 +1,12 @@
 /** A part of an extension that fails costs only itself. */
 
 import { expect, test } from 'vitest'
-import { degradedForMs, skippedForMs, timeoutsMax } from '../../../../http/ops/extensions/slots.ts'
-import type { Slots } from '../../../../node/extension.ts'
-import { install } from '../../../fixtures/extensions.ts'
-import { fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
-import { AdminClient, placeGuestOrder } from '../../admin-client.ts'
-import { skip } from '../../staff.ts'
+import { degradedForMs, skippedForMs, timeoutsMax } from '#http/ops/extensions/slots.ts'
+import type { Slots } from '#node/extension.ts'
+import { install } from '#test/fixtures/extensions.ts'
+import { fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
+import { AdminClient, placeGuestOrder } from '#test/http/admin-client.ts'
+import { skip } from '#test/http/staff.ts'
 
 function fail(): never {
   throw new Error('a secret reason')

@@ -2,13 +2,13 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { mollie } from '../../../../examples/extensions/mollie.ts'
-import { findCulprit } from '../../../../http/ops/extensions/scope.ts'
-import type { Souk } from '../../../../node/extension.ts'
-import type { GatewayHost } from '../../../../node/shop/payments/gateway.ts'
-import { install, installExport } from '../../../fixtures/extensions.ts'
-import { openGateway } from '../../../fixtures/gateways.ts'
-import { connectMollie } from '../../../fixtures/mollie.ts'
+import { mollie } from '#examples/extensions/mollie.ts'
+import { findCulprit } from '#http/ops/extensions/scope.ts'
+import type { Souk } from '#node/extension.ts'
+import type { GatewayHost } from '#node/shop/payments/gateway.ts'
+import { install, installExport } from '#test/fixtures/extensions.ts'
+import { openGateway } from '#test/fixtures/gateways.ts'
+import { connectMollie } from '#test/fixtures/mollie.ts'
 
 const typings = readFileSync(new URL('../../../../node/extension.ts', import.meta.url), 'utf8')
 

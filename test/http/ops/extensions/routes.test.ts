@@ -1,9 +1,9 @@
 /** What anybody can do through an extension's public routes. */
 
 import { expect, test } from 'vitest'
-import type { Souk } from '../../../../node/extension.ts'
-import { install } from '../../../fixtures/extensions.ts'
-import { adminToken, fetchFrom, startShop, type ShopOptions } from '../../../fixtures/shop.ts'
+import type { Souk } from '#node/extension.ts'
+import { install } from '#test/fixtures/extensions.ts'
+import { adminToken, fetchFrom, startShop, type ShopOptions } from '#test/fixtures/shop.ts'
 
 const fields = {
   id: { type: 'text', label: 'Id' },

@@ -1,17 +1,17 @@
 /** Records that shoppers write, and the examples that have them. */
 
 import { expect, test } from 'vitest'
-import backInStock from '../../../../examples/extensions/back-in-stock.ts'
-import reviews from '../../../../examples/extensions/reviews.ts'
-import { subscriptions } from '../../../../node/ops/extensions/channel.ts'
-import { mailRunSetting } from '../../../../node/shop/mail/mail.ts'
-import { setStock } from '../../../fixtures/checkout.ts'
-import { install, installExport } from '../../../fixtures/extensions.ts'
-import { fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
-import { Shopper } from '../../../fixtures/shopper.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
-import { contact, mailingShop, readMails } from '../../shop/mail/mailbox.ts'
-import { password } from '../../staff.ts'
+import backInStock from '#examples/extensions/back-in-stock.ts'
+import reviews from '#examples/extensions/reviews.ts'
+import { subscriptions } from '#node/ops/extensions/channel.ts'
+import { mailRunSetting } from '#node/shop/mail/mail.ts'
+import { setStock } from '#test/fixtures/checkout.ts'
+import { install, installExport } from '#test/fixtures/extensions.ts'
+import { fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { contact, mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
+import { password } from '#test/http/staff.ts'
 import { callAdmin, newBuyer } from './buyer.ts'
 
 const { email } = contact

@@ -1,8 +1,8 @@
 /** Customers change their email address, in the storefront and through the API. */
 
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
-import { Shopper } from '../../../fixtures/shopper.ts'
+import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
 
 const password = 'correct horse'
 

@@ -1,7 +1,7 @@
 /** Password reset: the emailed link is single-use and valid for one hour. */
 
 import { describe, expect, test } from 'vitest'
-import { hourMs } from '../../../../node/util/durations.ts'
+import { hourMs } from '#node/util/durations.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -12,8 +12,8 @@ import {
   type Json,
   type TestShop,
   type ShopOptions,
-} from '../../../fixtures/shop.ts'
-import { Shopper } from '../../../fixtures/shopper.ts'
+} from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
 
 const account = { email: 'ada@example.org', password: 'correct horse' }
 const requestsPerHour = 3

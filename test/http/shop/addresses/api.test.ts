@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
-import { Shopper, ada } from '../../../fixtures/shopper.ts'
+import { fetchFrom, guest, stockedShop } from '#test/fixtures/shop.ts'
+import { Shopper, ada } from '#test/fixtures/shopper.ts'
 
 const account = { email: 'ada@example.org', password: 'correct horse', name: 'Ada Lovelace' }
 

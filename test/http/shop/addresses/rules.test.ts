@@ -1,15 +1,15 @@
 /** The address rules of all countries, without a shop. */
 
 import { describe, expect, test } from 'vitest'
-import { I18n } from '../../../../http/core/ui/i18n/messages.ts'
-import { addressFields, addressLines, validateAddress } from '../../../../http/shop/addresses/address.ts'
-import { normalizePostalCode } from '../../../../http/shop/addresses/postal-codes.ts'
-import { listRegions, normalizeRegion } from '../../../../http/shop/addresses/regions.ts'
-import { getAddressRules } from '../../../../http/shop/addresses/rules.ts'
-import { normalizePhone } from '../../../../http/shop/addresses/validation.ts'
-import { taxRateSchema } from '../../../../node/shop/quotes/tax-rate.ts'
-import { countryCodes } from '../../../../node/util/countries.ts'
-import { addressSchema, type Address } from '../../../../node/util/postal-address.ts'
+import { I18n } from '#http/core/ui/i18n/messages.ts'
+import { addressFields, addressLines, validateAddress } from '#http/shop/addresses/address.ts'
+import { normalizePostalCode } from '#http/shop/addresses/postal-codes.ts'
+import { listRegions, normalizeRegion } from '#http/shop/addresses/regions.ts'
+import { getAddressRules } from '#http/shop/addresses/rules.ts'
+import { normalizePhone } from '#http/shop/addresses/validation.ts'
+import { taxRateSchema } from '#node/shop/quotes/tax-rate.ts'
+import { countryCodes } from '#node/util/countries.ts'
+import { addressSchema, type Address } from '#node/util/postal-address.ts'
 
 const english = new I18n('en', () => 2)
 const german = new I18n('de', () => 2)

@@ -1,10 +1,10 @@
 import { hash } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { featureParts } from '../../../../node/lifecycle/features.ts'
-import { asAdmin, fetchFrom, guest, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
-import { createKey, hire, invite, skip, toEmail } from '../../staff.ts'
-import { contact, mailingShop, order } from '../mail/mailbox.ts'
+import { featureParts } from '#node/lifecycle/features.ts'
+import { asAdmin, fetchFrom, guest, type TestNode, type TestRequest } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { contact, mailingShop, order } from '#test/http/shop/mail/mailbox.ts'
+import { createKey, hire, invite, skip, toEmail } from '#test/http/staff.ts'
 
 function call(app: TestNode, path: string, request: TestRequest = {}) {
   return fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin, ...request })

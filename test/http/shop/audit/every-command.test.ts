@@ -1,17 +1,17 @@
 /** An entry is permanent, so one that the log's readers refuse would close the log for good. */
 
 import { expect, onTestFinished, test } from 'vitest'
-import { actingAs } from '../../../../http/core/auth/actor.ts'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import type { AuditEntry } from '../../../../node/shop/audit/entry.ts'
-import { beginReview } from '../../../../node/shop/orders/review/apply-review.ts'
-import { toRedirectId } from '../../../../node/shop/redirects/redirect.ts'
-import { configure, putCode, setStock } from '../../../fixtures/checkout.ts'
-import { readAuditPage } from '../../../fixtures/reports.ts'
-import { asAdmin, fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
-import { memberJoin, orderId, user } from '../../../fixtures/stores.ts'
-import { AdminClient } from '../../admin-client.ts'
-import { contact, mailingShop, order } from '../mail/mailbox.ts'
+import { actingAs } from '#http/core/auth/actor.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import type { AuditEntry } from '#node/shop/audit/entry.ts'
+import { beginReview } from '#node/shop/orders/review/apply-review.ts'
+import { toRedirectId } from '#node/shop/redirects/redirect.ts'
+import { configure, putCode, setStock } from '#test/fixtures/checkout.ts'
+import { readAuditPage } from '#test/fixtures/reports.ts'
+import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
+import { memberJoin, orderId, user } from '#test/fixtures/stores.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { contact, mailingShop, order } from '#test/http/shop/mail/mailbox.ts'
 
 const zoe = { kind: 'person', name: 'Zoë' }
 

@@ -1,8 +1,8 @@
 // @module-tag quick
 
 import { describe, expect, test } from 'vitest'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { UserId } from '#node/util/ids.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -12,7 +12,7 @@ import {
   type TestNode,
   type TestShop,
   type ShopOptions,
-} from '../../../fixtures/shop.ts'
+} from '#test/fixtures/shop.ts'
 
 async function shop(options?: ShopOptions): Promise<TestShop & { n1: TestNode }> {
   const made = await stockedShop(options)

@@ -2,10 +2,10 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { applyPriceChange } from '../../../../http/shop/bulk-edits/actions.ts'
-import { importBatchProductsMax } from '../../../../http/shop/imports/batches.ts'
-import { adminToken, asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
-import { readFormFields } from '../../admin-client.ts'
+import { applyPriceChange } from '#http/shop/bulk-edits/actions.ts'
+import { importBatchProductsMax } from '#http/shop/imports/batches.ts'
+import { adminToken, asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { readFormFields } from '#test/http/admin-client.ts'
 
 async function shop(nodes = 1) {
   const made = await stockedShop({ nodes })

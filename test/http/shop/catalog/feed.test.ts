@@ -2,13 +2,13 @@
 
 import { gunzipSync } from 'node:zlib'
 import { expect, test, vi } from 'vitest'
-import type { AppContext } from '../../../../http/core/context.ts'
-import { FeedSegments } from '../../../../http/shop/catalog/feed/segments.ts'
-import type { NodeApi } from '../../../../node/api.ts'
-import { backorderSetting } from '../../../../node/shop/stock/backorders.ts'
-import { allowBackorders, taxRate, configure, setStock } from '../../../fixtures/checkout.ts'
-import { asAdmin, fetchFrom, startShop, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { FeedSegments } from '#http/shop/catalog/feed/segments.ts'
+import type { NodeApi } from '#node/api.ts'
+import { backorderSetting } from '#node/shop/stock/backorders.ts'
+import { allowBackorders, taxRate, configure, setStock } from '#test/fixtures/checkout.ts'
+import { asAdmin, fetchFrom, startShop, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 
 const path = '/feeds/google.xml'
 const price = { amount: 490, currency: 'USD' }

@@ -5,12 +5,12 @@
 
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
-import { roundToEnding } from '../../../../http/shop/bulk-edits/actions.ts'
-import { addTax, removeTax } from '../../../../http/shop/catalog/shown-prices.ts'
-import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import { configure, taxRate } from '../../../fixtures/checkout.ts'
-import { asAdmin, fetchFrom, guest, startShop } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { roundToEnding } from '#http/shop/bulk-edits/actions.ts'
+import { addTax, removeTax } from '#http/shop/catalog/shown-prices.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { configure, taxRate } from '#test/fixtures/checkout.ts'
+import { asAdmin, fetchFrom, guest, startShop } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 const taxRates = [taxRate('DE', '19'), taxRate('DE', '7', { taxClass: 'Reduced' })]

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { asAdmin, fetchFrom, lamp, shareStockedShop, stockedShop } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, lamp, shareStockedShop, stockedShop } from '#test/fixtures/shop.ts'
 
 const getShop = shareStockedShop()
 

@@ -1,14 +1,14 @@
 /** The company, the VAT ID and the billing address, from the checkout to the invoice. */
 
 import { expect, test } from 'vitest'
-import { canonicalIntent, parseIntent } from '../../../../crdt/intents.ts'
-import { normalizeVatId } from '../../../../http/shop/addresses/vat-id.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
-import { buyer, configure } from '../../../fixtures/invoices.ts'
-import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
-import { Shopper } from '../../../fixtures/shopper.ts'
-import { intent } from '../../../fixtures/stores.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { canonicalIntent, parseIntent } from '#crdt/intents.ts'
+import { normalizeVatId } from '#http/shop/addresses/vat-id.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { buyer, configure } from '#test/fixtures/invoices.ts'
+import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
+import { intent } from '#test/fixtures/stores.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
 const billingAddress = {
   name: 'Max Zahler',

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { brandSetting } from '../../../../node/shop/theme/settings.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { asAdmin, fetchFrom, lamp, stockedShop } from '../../../fixtures/shop.ts'
-import { Shopper, ada } from '../../../fixtures/shopper.ts'
+import { brandSetting } from '#node/shop/theme/settings.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { asAdmin, fetchFrom, lamp, stockedShop } from '#test/fixtures/shop.ts'
+import { Shopper, ada } from '#test/fixtures/shopper.ts'
 
 async function atCheckout() {
   const { app } = await stockedShop()

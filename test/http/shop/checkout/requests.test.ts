@@ -1,9 +1,9 @@
 /** Counts the voter queries and peer requests that storefront pages make. */
 
 import { expect, test, vi } from 'vitest'
-import { pendingOrdersRpc } from '../../../../node/shop/orders/messages.ts'
-import { stockedShop, type TestNode } from '../../../fixtures/shop.ts'
-import { Shopper, ada } from '../../../fixtures/shopper.ts'
+import { pendingOrdersRpc } from '#node/shop/orders/messages.ts'
+import { stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { Shopper, ada } from '#test/fixtures/shopper.ts'
 
 const password = 'correct horse battery'
 

@@ -1,11 +1,11 @@
 /** The cart, the checkout and the order pages of a shop with rates, codes and stock, without JavaScript. */
 
 import { describe, expect, test, vi } from 'vitest'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { configure, putCode, setStock } from '../../../fixtures/checkout.ts'
-import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
-import { Shopper, ada } from '../../../fixtures/shopper.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { configure, putCode, setStock } from '#test/fixtures/checkout.ts'
+import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
+import { Shopper, ada } from '#test/fixtures/shopper.ts'
 
 /** Returns a shopper at the checkout with shirts for 49.00 each, and the address filled in. */
 async function atCheckout(quantity = 1) {

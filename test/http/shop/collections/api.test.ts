@@ -1,17 +1,10 @@
 /** Collections and the home page in the store API and the admin API. */
 
 import { expect, test, vi } from 'vitest'
-import { collectionRecords, collectionSchema } from '../../../../node/shop/collections/collection.ts'
-import { pageRecords } from '../../../../node/shop/content/content-page.ts'
-import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import {
-  asAdmin,
-  createTestNode,
-  fetchFrom,
-  lamp,
-  stockedShop,
-  type TestNode,
-} from '../../../fixtures/shop.ts'
+import { collectionRecords, collectionSchema } from '#node/shop/collections/collection.ts'
+import { pageRecords } from '#node/shop/content/content-page.ts'
+import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
+import { asAdmin, createTestNode, fetchFrom, lamp, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { createPhoto, listHandles, put } from './client.ts'
 
 const remove = { method: 'DELETE', headers: asAdmin }

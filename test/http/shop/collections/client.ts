@@ -1,5 +1,5 @@
 import sharp from 'sharp'
-import { asAdmin, fetchFrom, type TestNode, type TestResponse } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, type TestNode, type TestResponse } from '#test/fixtures/shop.ts'
 
 /** Sends a PUT to a path below `/api/admin`. */
 export async function put(app: TestNode, path: string, json: object, etag?: string): Promise<TestResponse> {

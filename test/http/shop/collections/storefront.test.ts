@@ -1,8 +1,8 @@
 /** The home page, the pages of collections, and the header's menu. */
 
 import { expect, test, vi } from 'vitest'
-import { legalSetting } from '../../../../node/shop/content/legal.ts'
-import { fetchFrom, startShop, shirt, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { legalSetting } from '#node/shop/content/legal.ts'
+import { fetchFrom, startShop, shirt, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { put } from './client.ts'
 
 async function page(app: TestNode, path: string): Promise<string> {

@@ -1,7 +1,7 @@
 /** Branding changes take effect on all nodes without a restart. */
 
 import { expect, test, vi } from 'vitest'
-import { createPngLogo, toSvg, toSvgLogo } from '../../../fixtures/logos.ts'
+import { createPngLogo, toSvg, toSvgLogo } from '#test/fixtures/logos.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -9,8 +9,8 @@ import {
   stockedShop,
   type TestResponse,
   type TestNode,
-} from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
+} from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
 const browser = { accept: 'text/html' }
 const path = '/api/admin/shop'

@@ -1,9 +1,9 @@
 /** Content pages: edited in the admin UI and linked from the storefront footer. */
 
 import { expect, test, vi } from 'vitest'
-import { contentPagesSchema, pageRecords } from '../../../../node/shop/content/content-page.ts'
-import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
+import { contentPagesSchema, pageRecords } from '#node/shop/content/content-page.ts'
+import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 
 const browser = { accept: 'text/html' }
 /** Generous, for busy machines. */

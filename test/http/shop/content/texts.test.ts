@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { brandSetting } from '../../../../node/shop/theme/settings.ts'
-import { startShop } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { brandSetting } from '#node/shop/theme/settings.ts'
+import { startShop } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
 test('a group or a search edits only its own texts, and the storefront’s form keeps them all', async () => {
   const { app } = await startShop()

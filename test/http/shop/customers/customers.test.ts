@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import type { OrderId } from '../../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, followLink, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
-import { contact, mailingShop, order, readMails } from '../mail/mailbox.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { asAdmin, fetchFrom, followLink, type TestNode, type TestRequest } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { contact, mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
 
 const password = 'correct horse'
 const call = (app: TestNode, path: string, request: TestRequest = {}) =>

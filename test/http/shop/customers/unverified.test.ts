@@ -1,12 +1,12 @@
 /** Anybody can type any e-mail address. What they enter with it never becomes its owner's. */
 
 import { describe, expect, test } from 'vitest'
-import { resetPassword } from '../../../../node/shop/accounts/commands.ts'
-import type { OrderId, UserId } from '../../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
-import { Shopper } from '../../../fixtures/shopper.ts'
-import { AdminClient } from '../../admin-client.ts'
-import { contact, mailingShop, order, readMails } from '../mail/mailbox.ts'
+import { resetPassword } from '#node/shop/accounts/commands.ts'
+import type { OrderId, UserId } from '#node/util/ids.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { contact, mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
 
 const { email, ...herAddress } = contact
 const hisAddress = { ...herAddress, name: 'Mallory', address: '13 Mallory Lane' }

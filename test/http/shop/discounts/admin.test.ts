@@ -1,8 +1,8 @@
 /** The admin pages for discount codes, without JavaScript. */
 
 import { describe, expect, test } from 'vitest'
-import { asAdmin, fetchFrom } from '../../../fixtures/shop.ts'
-import { type Fields, openAdmin, listErrors } from '../quotes/clients.ts'
+import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
+import { type Fields, openAdmin, listErrors } from '#test/http/shop/quotes/clients.ts'
 
 describe('a discount code', () => {
   const add = '/admin/discounts/new'

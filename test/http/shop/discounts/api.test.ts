@@ -1,8 +1,8 @@
 /** The admin API for discount codes. */
 
 import { describe, expect, test } from 'vitest'
-import { startShop } from '../../../fixtures/shop.ts'
-import { createClient, readEvents } from '../quotes/clients.ts'
+import { startShop } from '#test/fixtures/shop.ts'
+import { createClient, readEvents } from '#test/http/shop/quotes/clients.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 

@@ -1,10 +1,10 @@
 /** Links with a code, and automatic and limited discounts, as shoppers and staff see them. */
 
 import { expect, test } from 'vitest'
-import { configure, putCode, shippingRate } from '../../../fixtures/checkout.ts'
-import { asAdmin, fetchFrom, stockedShop, type ShopOptions } from '../../../fixtures/shop.ts'
-import { Shopper, ada } from '../../../fixtures/shopper.ts'
-import { AdminClient } from '../../admin-client.ts'
+import { configure, putCode, shippingRate } from '#test/fixtures/checkout.ts'
+import { asAdmin, fetchFrom, stockedShop, type ShopOptions } from '#test/fixtures/shop.ts'
+import { Shopper, ada } from '#test/fixtures/shopper.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 
 async function setUp(options?: ShopOptions) {
   const { app } = await stockedShop(options)

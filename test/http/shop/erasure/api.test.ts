@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { adminToken, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
-import { AdminClient, placeGuestOrder } from '../../admin-client.ts'
+import { adminToken, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
+import { AdminClient, placeGuestOrder } from '#test/http/admin-client.ts'
 
 const email = 'Ada@Example.org'
 

@@ -1,8 +1,8 @@
 /** The event feed over HTTP: pagination, streaming and expired cursors. */
 
 import { expect, test, vi } from 'vitest'
-import { streamQueueSizeBytesMax } from '../../../../http/core/routes/event-streams.ts'
-import { asAdmin, fetchFrom, guest, stockedShop, type TestNode, type Json } from '../../../fixtures/shop.ts'
+import { streamQueueSizeBytesMax } from '#http/core/routes/event-streams.ts'
+import { asAdmin, fetchFrom, guest, stockedShop, type TestNode, type Json } from '#test/fixtures/shop.ts'
 
 const path = '/api/admin/events'
 

@@ -3,8 +3,8 @@
 import sharp from 'sharp'
 import type { Sharp } from 'sharp'
 import { expect, test } from 'vitest'
-import { productImage } from '../../../../http/core/ui/image.ts'
-import { imageWidths, parseImageUrl } from '../../../../node/util/image.ts'
+import { productImage } from '#http/core/ui/image.ts'
+import { imageWidths, parseImageUrl } from '#node/util/image.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -12,7 +12,7 @@ import {
   stockedShop,
   type TestResponse,
   type TestNode,
-} from '../../../fixtures/shop.ts'
+} from '#test/fixtures/shop.ts'
 
 const path = '/api/admin/images'
 

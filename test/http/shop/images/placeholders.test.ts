@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
-import { fetchFrom, startShop } from '../../../fixtures/shop.ts'
+import { fetchFrom, startShop } from '#test/fixtures/shop.ts'
 
 test('every sample product has an image of its own, and any other name gets the placeholder', async () => {
   const { app } = await startShop()

@@ -1,9 +1,9 @@
 /** Imports in the admin UI: preview first, then confirm without a second upload. */
 
 import { expect, test, vi } from 'vitest'
-import { previewFilesMax } from '../../../../http/shop/imports/preview-files.ts'
-import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { previewFilesMax } from '#http/shop/imports/preview-files.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
 const file =
   'Handle,Title,Variant SKU,Variant Price\nlamp,Brass Lamp,LAMP,116.99\ncup,Cup,CUP,5\nbad,Bad,BAD,free\n'

@@ -2,17 +2,13 @@
 
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
-import { readCsv } from '../../../../http/core/csv/records.ts'
-import {
-  importBatchProductsMax,
-  importBatchesInFlightMax,
-  ImportTally,
-} from '../../../../http/shop/imports/batches.ts'
-import { Spool, readLines } from '../../../../http/shop/imports/spool.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { asAdmin, fetchFrom, startShop, stock, type TestNode } from '../../../fixtures/shop.ts'
-import { remove } from '../../../fixtures/stores.ts'
-import { cases } from '../../../harness/settings.ts'
+import { readCsv } from '#http/core/csv/records.ts'
+import { importBatchProductsMax, importBatchesInFlightMax, ImportTally } from '#http/shop/imports/batches.ts'
+import { Spool, readLines } from '#http/shop/imports/spool.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { asAdmin, fetchFrom, startShop, stock, type TestNode } from '#test/fixtures/shop.ts'
+import { remove } from '#test/fixtures/stores.ts'
+import { cases } from '#test/harness/settings.ts'
 
 async function shop(nodes = 1) {
   const made = await startShop({ nodes })

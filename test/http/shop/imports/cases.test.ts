@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
-import { fetchFrom, guest, type TestNode } from '../../../fixtures/shop.ts'
+import { fetchFrom, guest, type TestNode } from '#test/fixtures/shop.ts'
 import { startImportingShop } from './importing-shop.ts'
 
 function read(name: string): string {

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, openShop, startShop, type TestNode, type Json } from '../../../fixtures/shop.ts'
-import { cases } from '../../../harness/settings.ts'
+import { asAdmin, fetchFrom, openShop, startShop, type TestNode, type Json } from '#test/fixtures/shop.ts'
+import { cases } from '#test/harness/settings.ts'
 
 const currencies = ['USD', 'JPY', 'BHD']
 const word = fc

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { formatPrice, parsePrice } from '../../../../http/core/ui/i18n/price.ts'
-import { importBatchProductsMax } from '../../../../http/shop/imports/batches.ts'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { initialCurrency } from '../../../../node/util/currencies.ts'
-import { asAdmin, fetchFrom, startShop, stock, type TestNode } from '../../../fixtures/shop.ts'
+import { formatPrice, parsePrice } from '#http/core/ui/i18n/price.ts'
+import { importBatchProductsMax } from '#http/shop/imports/batches.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { initialCurrency } from '#node/util/currencies.ts'
+import { asAdmin, fetchFrom, startShop, stock, type TestNode } from '#test/fixtures/shop.ts'
 
 async function shop(currency = 'USD') {
   const made = await startShop({ nodeConfig: { currency } })

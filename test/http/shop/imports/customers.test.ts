@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
-import { Shopper } from '../../../fixtures/shopper.ts'
-import { AdminClient } from '../../admin-client.ts'
-import { hire } from '../../staff.ts'
+import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { hire } from '#test/http/staff.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
 const file = readFileSync(new URL('../../../cases/import/customers.csv', import.meta.url))

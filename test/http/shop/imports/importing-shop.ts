@@ -1,7 +1,7 @@
-import type { ImportResponse } from '../../../../http/shop/imports/schemas.ts'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import type { Handle } from '../../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
+import type { ImportResponse } from '#http/shop/imports/schemas.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import type { Handle } from '#node/util/ids.ts'
+import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
 
 /** An import's report, or the problem of a refused file. */
 type Report = ImportResponse & { detail?: string; line?: number; column?: number }

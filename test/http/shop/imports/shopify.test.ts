@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Warnings } from '../../../../http/shop/imports/warnings.ts'
+import { Warnings } from '#http/shop/imports/warnings.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
 const head =

@@ -2,10 +2,10 @@
 
 import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
-import { NumberReader } from '../../../../http/shop/imports/csv/numbers.ts'
-import { initialCurrency } from '../../../../node/util/currencies.ts'
-import { isMessage } from '../../../../node/util/message.ts'
-import { asAdmin } from '../../../fixtures/shop.ts'
+import { NumberReader } from '#http/shop/imports/csv/numbers.ts'
+import { initialCurrency } from '#node/util/currencies.ts'
+import { isMessage } from '#node/util/message.ts'
+import { asAdmin } from '#test/fixtures/shop.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
 test('delimiters, Unicode encodings, lines before the header, and empty rows and columns', async () => {

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
 const trays = readFileSync(new URL('../../../cases/import/sold-out.csv', import.meta.url), 'utf8')

@@ -1,12 +1,12 @@
 /** Whoever has left gets no campaign, and nobody else is unsubscribed. */
 
 import { expect, test, vi } from 'vitest'
-import { subscribersModule } from '../../../../node/shop/subscribers/module.ts'
-import { subscribersPerPageMax } from '../../../../node/shop/subscribers/subscriber.ts'
-import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
-import { createKey } from '../../staff.ts'
-import { mailingShop, readMails } from '../mail/mailbox.ts'
+import { subscribersModule } from '#node/shop/subscribers/module.ts'
+import { subscribersPerPageMax } from '#node/shop/subscribers/subscriber.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
+import { createKey } from '#test/http/staff.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
 /** Returns a file in which `a@` stands for an address. */

@@ -1,6 +1,6 @@
 import { stringify } from 'csv-stringify/sync'
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
 type Cells = { readonly [title: string]: string | number }

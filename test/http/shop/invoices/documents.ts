@@ -4,15 +4,15 @@
 
 import fc from 'fast-check'
 import { onTestFinished, vi } from 'vitest'
-import { I18n } from '../../../../http/core/ui/i18n/messages.ts'
-import { toEInvoice } from '../../../../http/shop/invoices/e-invoice.ts'
-import { PdfThread, type PdfRequest } from '../../../../http/shop/invoices/pdf/thread.ts'
-import { toSheet } from '../../../../http/shop/invoices/sheet.ts'
-import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
-import { exemptionSchema } from '../../../../node/shop/quotes/exemption.ts'
-import { buyer, buyerContact, invoicingSettings } from '../../../fixtures/invoices.ts'
-import { asAdmin, type TestNode } from '../../../fixtures/shop.ts'
-import { createStateMachine, intentLine, orderId, replace, tag, variant } from '../../../fixtures/stores.ts'
+import { I18n } from '#http/core/ui/i18n/messages.ts'
+import { toEInvoice } from '#http/shop/invoices/e-invoice.ts'
+import { PdfThread, type PdfRequest } from '#http/shop/invoices/pdf/thread.ts'
+import { toSheet } from '#http/shop/invoices/sheet.ts'
+import type { Invoice } from '#node/shop/invoices/invoice.ts'
+import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
+import { buyer, buyerContact, invoicingSettings } from '#test/fixtures/invoices.ts'
+import { asAdmin, type TestNode } from '#test/fixtures/shop.ts'
+import { createStateMachine, intentLine, orderId, replace, tag, variant } from '#test/fixtures/stores.ts'
 
 /** A seller with every field. */
 export const seller = {

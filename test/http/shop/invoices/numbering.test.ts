@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { buyLamps, configure } from '../../../fixtures/invoices.ts'
-import { stockedShop } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
-import { createClient, listErrors, readFields } from '../quotes/clients.ts'
+import { buyLamps, configure } from '#test/fixtures/invoices.ts'
+import { stockedShop } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { createClient, listErrors, readFields } from '#test/http/shop/quotes/clients.ts'
 
 const page = '/admin/checkout/invoice-numbers'
 

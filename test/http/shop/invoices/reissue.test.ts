@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { buyerContact, buyLamps, configure, returnLamp } from '../../../fixtures/invoices.ts'
-import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
+import { buyerContact, buyLamps, configure, returnLamp } from '#test/fixtures/invoices.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 
 function reissue(app: TestNode, number: string) {
   return fetchFrom(app, `/api/admin/invoices/${number}/reissue`, { method: 'POST', headers: asAdmin })

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { I18n } from '../../../../http/core/ui/i18n/messages.ts'
-import { formatInvoiceTotal } from '../../../../http/shop/invoices/document.ts'
-import { toSheet } from '../../../../http/shop/invoices/sheet.ts'
-import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
-import { buyer } from '../../../fixtures/invoices.ts'
+import { I18n } from '#http/core/ui/i18n/messages.ts'
+import { formatInvoiceTotal } from '#http/shop/invoices/document.ts'
+import { toSheet } from '#http/shop/invoices/sheet.ts'
+import type { Invoice } from '#node/shop/invoices/invoice.ts'
+import { buyer } from '#test/fixtures/invoices.ts'
 import { company, issueInvoice, transfer } from './documents.ts'
 
 const { exemption: _exemption, ...base } = issueInvoice()

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { buyer, buyerContact, buyLamps, configure, returnLamp, setBrand } from '../../../fixtures/invoices.ts'
-import { asAdmin, fetchFrom, stockedShop, type TestNode, type TestResponse } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
+import { buyer, buyerContact, buyLamps, configure, returnLamp, setBrand } from '#test/fixtures/invoices.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode, type TestResponse } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 
 /** Returns the text of the documents on a page. */
 function readDocuments({ text }: TestResponse): string[] {

@@ -1,8 +1,8 @@
 /** The email pages and endpoints, with the real e-mails and a simulated SMTP server. */
 
 import { expect, test, vi } from 'vitest'
-import { asAdmin, fetchFrom, stockedShop, type TestNode, type TestShop } from '../../../fixtures/shop.ts'
-import { AdminClient, placeGuestOrder, readFormFields } from '../../admin-client.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode, type TestShop } from '#test/fixtures/shop.ts'
+import { AdminClient, placeGuestOrder, readFormFields } from '#test/http/admin-client.ts'
 
 const waitMs = 30_000
 const addresses = { senderAddress: 'shop@example.org', merchantAddress: 'owner@example.org' }

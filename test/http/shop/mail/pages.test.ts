@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { fetchFrom, guest } from '../../../fixtures/shop.ts'
+import { fetchFrom, guest } from '#test/fixtures/shop.ts'
 import { contact, mailingShop } from './mailbox.ts'
 
 test.each([false, true])('pages promise an e-mail only if the shop sends them: %s', async (isConfigured) => {

@@ -4,10 +4,10 @@
  */
 
 import { expect, test } from 'vitest'
-import type { Budgets } from '../../../../http/core/server/rate-limits/budgets.ts'
-import { putCode, setStock } from '../../../fixtures/checkout.ts'
-import { fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
-import { ada } from '../../../fixtures/shopper.ts'
+import type { Budgets } from '#http/core/server/rate-limits/budgets.ts'
+import { putCode, setStock } from '#test/fixtures/checkout.ts'
+import { fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { ada } from '#test/fixtures/shopper.ts'
 
 const only = (burst: number) => ({ perSecond: 1e-6, burst })
 

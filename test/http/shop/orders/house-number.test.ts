@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { splitStreet } from '../../../../http/shop/orders/shipping/house-number.ts'
+import { splitStreet } from '#http/shop/orders/shipping/house-number.ts'
 
 function split(text: string): string | null {
   const parts = splitStreet(text.slice(3).split('\n'), text.slice(0, 2))

@@ -1,12 +1,12 @@
 /** What somebody sees who knows only an order's number and e-mail address. */
 
 import { expect, test, vi } from 'vitest'
-import { toPublicOrder } from '../../../../http/shop/orders/public-order.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { buyer, buyerContact, buyLamps, configure } from '../../../fixtures/invoices.ts'
-import { withGateway } from '../../../fixtures/paypal/connection.ts'
-import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
-import { Shopper } from '../../../fixtures/shopper.ts'
+import { toPublicOrder } from '#http/shop/orders/public-order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { buyer, buyerContact, buyLamps, configure } from '#test/fixtures/invoices.ts'
+import { withGateway } from '#test/fixtures/paypal/connection.ts'
+import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
 
 const { email } = buyerContact
 const secrets = /secret[-\w]*|Mustermann|Heidestraße|\b51147\b/g

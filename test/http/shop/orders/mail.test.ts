@@ -1,12 +1,12 @@
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
-import type { ShopEvent } from '../../../../node/api.ts'
-import { featureParts } from '../../../../node/lifecycle/features.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { configure, putCode } from '../../../fixtures/checkout.ts'
-import { withGateway } from '../../../fixtures/paypal/connection.ts'
-import { asAdmin, fetchFrom, followLink, type TestNode } from '../../../fixtures/shop.ts'
-import { contact, mailingShop, order, readMails } from '../mail/mailbox.ts'
+import type { ShopEvent } from '#node/api.ts'
+import { featureParts } from '#node/lifecycle/features.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { configure, putCode } from '#test/fixtures/checkout.ts'
+import { withGateway } from '#test/fixtures/paypal/connection.ts'
+import { asAdmin, fetchFrom, followLink, type TestNode } from '#test/fixtures/shop.ts'
+import { contact, mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
 
 function expectTexts(text: string | undefined, ...parts: string[]): void {
   for (const part of parts) expect(text).toContain(part)

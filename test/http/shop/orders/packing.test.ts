@@ -4,9 +4,9 @@
  */
 
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, guest, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
-import { contact, mailingShop, readMails } from '../mail/mailbox.ts'
+import { asAdmin, fetchFrom, guest, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { contact, mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
 
 async function start() {
   const app = await mailingShop()

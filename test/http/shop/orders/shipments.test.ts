@@ -2,9 +2,9 @@
 
 import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
-import { contact, mailingShop, order, readMails } from '../mail/mailbox.ts'
+import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { contact, mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
 
 const one = [{ line: 0, quantity: 1 }]
 const onDelivery = { paymentMethod: 'on-delivery' } as const

@@ -2,10 +2,10 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { findCarrier, splitTracking, trackingUrl } from '../../../../http/shop/orders/carriers.ts'
-import { asAdmin, fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
-import { mailingShop, order, readMails } from '../mail/mailbox.ts'
+import { findCarrier, splitTracking, trackingUrl } from '#http/shop/orders/carriers.ts'
+import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
 
 const onDelivery = { paymentMethod: 'on-delivery' } as const
 const link = `https://parcels.example/track?ids=1,2&key=${'k'.repeat(100)}`

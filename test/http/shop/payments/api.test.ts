@@ -1,10 +1,10 @@
 /** An order that awaits an online payment, and the API with which integrations record payments. */
 
 import { describe, expect, test, vi } from 'vitest'
-import { paymentLinkLifetimeMs, OrderLinks } from '../../../../http/shop/orders/order-links.ts'
-import { Keyring } from '../../../../node/process/secrets/keyring.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
-import { withGateway } from '../../../fixtures/paypal/connection.ts'
+import { paymentLinkLifetimeMs, OrderLinks } from '#http/shop/orders/order-links.ts'
+import { Keyring } from '#node/process/secrets/keyring.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { withGateway } from '#test/fixtures/paypal/connection.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -12,9 +12,9 @@ import {
   stockedShop,
   type TestRequest,
   type TestNode,
-} from '../../../fixtures/shop.ts'
-import { Shopper, ada } from '../../../fixtures/shopper.ts'
-import { AdminClient, placeGuestOrder } from '../../admin-client.ts'
+} from '#test/fixtures/shop.ts'
+import { Shopper, ada } from '#test/fixtures/shopper.ts'
+import { AdminClient, placeGuestOrder } from '#test/http/admin-client.ts'
 
 async function atPayment() {
   const { app } = await stockedShop(withGateway())

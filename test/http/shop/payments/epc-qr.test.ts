@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { createEpcMatrix, createEpcPayload } from '../../../../http/shop/orders/payment/epc-qr.ts'
+import { createEpcMatrix, createEpcPayload } from '#http/shop/orders/payment/epc-qr.ts'
 
 const account = { holder: 'Töpferei Müller', iban: 'DE89370400440532013000', bic: '', bank: 'Commerzbank' }
 

@@ -1,12 +1,12 @@
 /** Signed links that open an order without its session. */
 
 import { expect, test } from 'vitest'
-import { orderLinkLifetimeMs, OrderLinks } from '../../../../http/shop/orders/order-links.ts'
-import { buyLamps, buyerContact, configure } from '../../../fixtures/invoices.ts'
-import { withGateway } from '../../../fixtures/paypal/connection.ts'
-import { asAdmin, fetchFrom, followLink, signer, stockedShop } from '../../../fixtures/shop.ts'
-import { Shopper } from '../../../fixtures/shopper.ts'
-import { readMails } from '../mail/mailbox.ts'
+import { orderLinkLifetimeMs, OrderLinks } from '#http/shop/orders/order-links.ts'
+import { buyLamps, buyerContact, configure } from '#test/fixtures/invoices.ts'
+import { withGateway } from '#test/fixtures/paypal/connection.ts'
+import { asAdmin, fetchFrom, followLink, signer, stockedShop } from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
+import { readMails } from '#test/http/shop/mail/mailbox.ts'
 
 async function placeOrder() {
   const { app } = await stockedShop(withGateway())

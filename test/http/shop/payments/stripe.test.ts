@@ -1,7 +1,7 @@
 /** Stripe through the storefront, the admin and the API. */
 
 import { expect, test } from 'vitest'
-import type { OrderId } from '../../../../node/util/ids.ts'
+import type { OrderId } from '#node/util/ids.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -10,11 +10,11 @@ import {
   stockedShop,
   type ShopOptions,
   type TestRequest,
-} from '../../../fixtures/shop.ts'
-import { errorResponse } from '../../../fixtures/stripe/account.ts'
-import { StripeConnection, signEvent } from '../../../fixtures/stripe/connection.ts'
-import { AdminClient } from '../../admin-client.ts'
-import { readMails } from '../mail/mailbox.ts'
+} from '#test/fixtures/shop.ts'
+import { errorResponse } from '#test/fixtures/stripe/account.ts'
+import { StripeConnection, signEvent } from '#test/fixtures/stripe/connection.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { readMails } from '#test/http/shop/mail/mailbox.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 

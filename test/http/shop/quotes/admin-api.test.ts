@@ -1,7 +1,7 @@
 /** The admin API for checkout settings. */
 
 import { describe, expect, test } from 'vitest'
-import { fetchFrom, guest, startShop, stockedShop } from '../../../fixtures/shop.ts'
+import { fetchFrom, guest, startShop, stockedShop } from '#test/fixtures/shop.ts'
 import { createClient, readEvents } from './clients.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })

@@ -1,8 +1,8 @@
 /** Clients for the pages and endpoints of checkout settings and discount codes. */
 
-import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import { asAdmin, fetchFrom, startShop, type TestNode, type TestResponse } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { asAdmin, fetchFrom, startShop, type TestNode, type TestResponse } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
 /** The values of a form. */
 export type Fields = { readonly [name: string]: string }

@@ -1,11 +1,11 @@
 /** Shipping by region, pickups, the order of methods, and the limits of a free-shipping code. */
 
 import { expect, test } from 'vitest'
-import { configure, shippingRate } from '../../../fixtures/checkout.ts'
-import { fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
-import { Shopper, ada } from '../../../fixtures/shopper.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
-import { contact, startPricedShop } from '../../priced-shop.ts'
+import { configure, shippingRate } from '#test/fixtures/checkout.ts'
+import { fetchFrom, guest, stockedShop } from '#test/fixtures/shop.ts'
+import { Shopper, ada } from '#test/fixtures/shopper.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { contact, startPricedShop } from '#test/http/priced-shop.ts'
 import { createClient, listErrors, openAdmin } from './clients.ts'
 
 const path = '/admin/shipping'

@@ -4,9 +4,9 @@
  */
 
 import { describe, expect, test } from 'vitest'
-import { configure, putCode, setStock, taxRate } from '../../../fixtures/checkout.ts'
-import { asAdmin, fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
-import { ada } from '../../../fixtures/shopper.ts'
+import { configure, putCode, setStock, taxRate } from '#test/fixtures/checkout.ts'
+import { asAdmin, fetchFrom, guest, stockedShop } from '#test/fixtures/shop.ts'
+import { ada } from '#test/fixtures/shopper.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD', digits: 2 })
 

@@ -1,4 +1,4 @@
-import { asAdmin, fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
 
 /** Returns functions that call a node's admin API, and that tell where URLs lead. */
 export function createMover(app: TestNode) {

@@ -2,8 +2,8 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { fetchFrom } from '../../../fixtures/shop.ts'
-import { startImportingShop } from '../imports/importing-shop.ts'
+import { fetchFrom } from '#test/fixtures/shop.ts'
+import { startImportingShop } from '#test/http/shop/imports/importing-shop.ts'
 import { createMover } from './moved-shop.ts'
 
 function read(name: string): string {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { legalSetting } from '../../../../node/shop/content/legal.ts'
-import { lamp, stockedShop } from '../../../fixtures/shop.ts'
-import { startImportingShop } from '../imports/importing-shop.ts'
+import { legalSetting } from '#node/shop/content/legal.ts'
+import { lamp, stockedShop } from '#test/fixtures/shop.ts'
+import { startImportingShop } from '#test/http/shop/imports/importing-shop.ts'
 import { createMover } from './moved-shop.ts'
 
 async function begin() {

@@ -2,12 +2,12 @@
 
 import sharp from 'sharp'
 import { expect, test, vi } from 'vitest'
-import { resizeImage } from '../../../../http/shop/images/resize.ts'
-import { imageUploadSizeBytesMax } from '../../../../http/shop/images/uploads.ts'
-import { createDownloader } from '../../../../node/process/network/downloader.ts'
-import { startServer } from '../../../fixtures/local-server.ts'
-import { asAdmin, fetchFrom, startShop, type Json, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
+import { resizeImage } from '#http/shop/images/resize.ts'
+import { imageUploadSizeBytesMax } from '#http/shop/images/uploads.ts'
+import { createDownloader } from '#node/process/network/downloader.ts'
+import { startServer } from '#test/fixtures/local-server.ts'
+import { asAdmin, fetchFrom, startShop, type Json, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 
 async function waitUntilIdle(app: TestNode): Promise<Json> {
   const read = async (): Promise<Json> => {

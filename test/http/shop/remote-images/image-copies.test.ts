@@ -1,10 +1,10 @@
 /** The product form while the product's remote images are copied in the background. */
 
 import { expect, test, vi } from 'vitest'
-import { startShop } from '../../../fixtures/shop.ts'
-import { handle, merge, replace, variant } from '../../../fixtures/stores.ts'
-import { photo } from '../../../sim/machines/image-hosts.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { startShop } from '#test/fixtures/shop.ts'
+import { handle, merge, replace, variant } from '#test/fixtures/stores.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { photo } from '#test/sim/machines/image-hosts.ts'
 
 const path = '/admin/products/hat'
 const src = 'https://old.example/hat.jpg'

@@ -1,12 +1,12 @@
 /** The list index is built in the background, and list requests wait for it. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { stepRows } from '../../../../node/shop/search/columns.ts'
-import { segmentRows } from '../../../../node/shop/search/index/segment.ts'
-import { listenLocally } from '../../../fixtures/listen.ts'
-import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
-import { product, put, variant } from '../../../fixtures/stores.ts'
-import { AdminClient } from '../../admin-client.ts'
+import { stepRows } from '#node/shop/search/columns.ts'
+import { segmentRows } from '#node/shop/search/index/segment.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
+import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
+import { product, put, variant } from '#test/fixtures/stores.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 
 test('a list request during indexing waits instead of indexing the rest synchronously', async () => {
   const { app } = await startShop()

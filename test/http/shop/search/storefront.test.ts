@@ -1,12 +1,12 @@
 /** Storefront search, filters and variant selection. */
 
 import { expect, test } from 'vitest'
-import { parseFilterParams } from '../../../../http/shop/catalog/storefront/filters.ts'
-import { listPhotos } from '../../../../http/shop/catalog/storefront/gallery.ts'
-import { selectVariant } from '../../../../http/shop/catalog/storefront/options.ts'
-import { parseSynonyms, formatSynonyms } from '../../../../http/shop/search/admin.ts'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
+import { parseFilterParams } from '#http/shop/catalog/storefront/filters.ts'
+import { listPhotos } from '#http/shop/catalog/storefront/gallery.ts'
+import { selectVariant } from '#http/shop/catalog/storefront/options.ts'
+import { parseSynonyms, formatSynonyms } from '#http/shop/search/admin.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { SoukError } from '#node/util/errors.ts'
 import {
   adminToken,
   asAdmin,
@@ -14,8 +14,8 @@ import {
   stockedShop,
   type TestResponse,
   type TestNode,
-} from '../../../fixtures/shop.ts'
-import { product, put, variant } from '../../../fixtures/stores.ts'
+} from '#test/fixtures/shop.ts'
+import { product, put, variant } from '#test/fixtures/stores.ts'
 
 const form = 'application/x-www-form-urlencoded'
 const pages = { accept: 'text/html', 'sec-fetch-site': 'same-origin' }

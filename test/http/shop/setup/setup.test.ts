@@ -1,13 +1,13 @@
 /** The setup checklist, and the removal of the sample shop. */
 
 import { expect, test } from 'vitest'
-import type { Checklist } from '../../../../http/shop/setup/checklist.ts'
-import { legalPageKinds, legalSetting } from '../../../../node/shop/content/legal.ts'
-import { sampleCollections, sampleHome } from '../../../../scripts/cluster/sample-collections.ts'
-import { createSampleSettings, samplePaymentMethods } from '../../../../scripts/cluster/sample-shop.ts'
-import { taxRate } from '../../../fixtures/checkout.ts'
-import { asAdmin, fetchFrom, lamp, startShop } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
+import type { Checklist } from '#http/shop/setup/checklist.ts'
+import { legalPageKinds, legalSetting } from '#node/shop/content/legal.ts'
+import { sampleCollections, sampleHome } from '#scripts/cluster/sample-collections.ts'
+import { createSampleSettings, samplePaymentMethods } from '#scripts/cluster/sample-shop.ts'
+import { taxRate } from '#test/fixtures/checkout.ts'
+import { asAdmin, fetchFrom, lamp, startShop } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
 const code = { value: { type: 'percent', percent: '10' } }
 const untaxedElsewhere = taxRate('*', '0', { exemption: { reason: 'not-registered', note: '' } })

@@ -1,11 +1,11 @@
 /** The amounts and ids of the e-commerce events. */
 
 import { expect, test } from 'vitest'
-import { toFeedId } from '../../../../http/shop/catalog/storefront/structured-data.ts'
-import { putCode } from '../../../fixtures/checkout.ts'
-import { buyerContact, configure, invoicingSettings } from '../../../fixtures/invoices.ts'
-import { asAdmin, fetchFrom, guest, startShop } from '../../../fixtures/shop.ts'
-import { putSnippets } from '../../../fixtures/snippets.ts'
+import { toFeedId } from '#http/shop/catalog/storefront/structured-data.ts'
+import { putCode } from '#test/fixtures/checkout.ts'
+import { buyerContact, configure, invoicingSettings } from '#test/fixtures/invoices.ts'
+import { asAdmin, fetchFrom, guest, startShop } from '#test/fixtures/shop.ts'
+import { putSnippets } from '#test/fixtures/snippets.ts'
 
 const id = 'jacket-with-an-id-that-is-longer-than-google-allows-it-to-be'
 

@@ -2,13 +2,13 @@
 
 import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
-import { toOrder } from '../../../../http/ops/extensions/shop.ts'
-import type { OrderId, Sku } from '../../../../node/util/ids.ts'
-import { configure } from '../../../fixtures/checkout.ts'
-import { asAdmin, fetchFrom, followLink, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
-import { ada } from '../../../fixtures/shopper.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
-import { contact, mailingShop, readMails } from '../mail/mailbox.ts'
+import { toOrder } from '#http/ops/extensions/shop.ts'
+import type { OrderId, Sku } from '#node/util/ids.ts'
+import { configure } from '#test/fixtures/checkout.ts'
+import { asAdmin, fetchFrom, followLink, type TestNode, type TestRequest } from '#test/fixtures/shop.ts'
+import { ada } from '#test/fixtures/shopper.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { contact, mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 

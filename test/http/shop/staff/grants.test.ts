@@ -1,9 +1,9 @@
 /** What a credential made ends with it. */
 
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
-import { createKey, hire, invite, staffPath } from '../../staff.ts'
+import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { createKey, hire, invite, staffPath } from '#test/http/staff.ts'
 
 const listKeys = (app: TestNode): string[] => app.node.apiKeys.list().map(({ name }) => name)
 const openLink = async (app: TestNode, { token }: { token: string }) =>

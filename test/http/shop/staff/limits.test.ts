@@ -2,9 +2,9 @@
 
 import { strToU8, zipSync } from 'fflate'
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
-import { contact, startPricedShop } from '../../priced-shop.ts'
-import { hire } from '../../staff.ts'
+import { asAdmin, fetchFrom, type TestNode, type TestRequest } from '#test/fixtures/shop.ts'
+import { contact, startPricedShop } from '#test/http/priced-shop.ts'
+import { hire } from '#test/http/staff.ts'
 
 async function createKey(app: TestNode, role: string) {
   const request = { method: 'PUT', headers: asAdmin, json: { role } }

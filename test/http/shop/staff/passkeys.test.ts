@@ -1,9 +1,9 @@
 /** Passkeys, with an authenticator that can misbehave. `test/browser/staff.test.ts` uses that of Chromium. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { createTestNode, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
-import { hire, isLoggedIn, logIn, readToken, SoftwarePasskey, toEmail } from '../../staff.ts'
+import { createTestNode, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { hire, isLoggedIn, logIn, readToken, SoftwarePasskey, toEmail } from '#test/http/staff.ts'
 
 const http = { publicUrl: SoftwarePasskey.origin }
 const path = '/admin/login/passkey'

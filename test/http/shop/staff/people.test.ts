@@ -1,13 +1,13 @@
 /** Invitations, passwords and sessions of staff. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { adminCookie } from '../../../../http/core/auth/auth.ts'
-import { staffSessionLifetimeMs } from '../../../../http/core/auth/staff-sessions.ts'
-import { loginFailuresMax } from '../../../../http/core/server/rate-limits/attempt-limiter.ts'
-import { resetMailsPerHourMax } from '../../../../http/shop/staff/links.ts'
-import { mailSetting } from '../../../../node/shop/mail/mail.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
-import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
+import { adminCookie } from '#http/core/auth/auth.ts'
+import { staffSessionLifetimeMs } from '#http/core/auth/staff-sessions.ts'
+import { loginFailuresMax } from '#http/core/server/rate-limits/attempt-limiter.ts'
+import { resetMailsPerHourMax } from '#http/shop/staff/links.ts'
+import { mailSetting } from '#node/shop/mail/mail.ts'
+import { dayMs } from '#node/util/durations.ts'
+import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import {
   adminToken,
   asAdmin,
@@ -16,8 +16,8 @@ import {
   followLink,
   startShop,
   type TestNode,
-} from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
+} from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 import {
   createKey,
   skip,
@@ -29,7 +29,7 @@ import {
   readToken,
   staffPath,
   toEmail,
-} from '../../staff.ts'
+} from '#test/http/staff.ts'
 
 const waitMs = 30_000
 const call = (app: TestNode, method: string, path: string, json?: object) =>

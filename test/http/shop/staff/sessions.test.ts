@@ -1,14 +1,14 @@
 /** Idle sessions, their list, fresh logins, and what owners and the audit log learn. */
 
 import { expect, test, vi } from 'vitest'
-import { entriesPerDayMax } from '../../../../http/core/auth/access-log.ts'
-import { freshLoginMs, idleTimeoutsMs } from '../../../../http/core/auth/staff-sessions.ts'
-import { promptLifetimeMs } from '../../../../http/core/routes/fresh-login.ts'
-import { features } from '../../../../node/lifecycle/features.ts'
-import { brandSetting } from '../../../../node/shop/theme/settings.ts'
-import { hourMs } from '../../../../node/util/durations.ts'
-import { adminToken, asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { entriesPerDayMax } from '#http/core/auth/access-log.ts'
+import { freshLoginMs, idleTimeoutsMs } from '#http/core/auth/staff-sessions.ts'
+import { promptLifetimeMs } from '#http/core/routes/fresh-login.ts'
+import { features } from '#node/lifecycle/features.ts'
+import { brandSetting } from '#node/shop/theme/settings.ts'
+import { hourMs } from '#node/util/durations.ts'
+import { adminToken, asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import {
   createKey,
   hire,
@@ -19,7 +19,7 @@ import {
   SoftwarePasskey,
   staffPath,
   toEmail,
-} from '../../staff.ts'
+} from '#test/http/staff.ts'
 
 const waitMs = 20_000
 const prompt = 'Confirm it’s you'

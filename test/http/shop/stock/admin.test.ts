@@ -1,8 +1,8 @@
 /** The admin pages for stock. */
 
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient, placeGuestOrder, readFormFields } from '../../admin-client.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, placeGuestOrder, readFormFields } from '#test/http/admin-client.ts'
 
 const path = '/admin/stock'
 const readFields = ({ text }: { text: string }) => readFormFields(text, 'stock-form')

@@ -1,7 +1,7 @@
 /** The admin API for stock. */
 
 import { expect, test, vi } from 'vitest'
-import { asAdmin, fetchFrom, lamp, startShop, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, lamp, startShop, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 
 const get = (app: TestNode, path: string) => fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin })
 

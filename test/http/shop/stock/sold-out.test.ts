@@ -1,8 +1,8 @@
 /** Sold-out variants in the product API and on the storefront. */
 
 import { expect, test } from 'vitest'
-import { listenLocally } from '../../../fixtures/listen.ts'
-import { asAdmin, fetchFrom, shirt, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
+import { asAdmin, fetchFrom, shirt, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 
 async function setStock(app: TestNode, sku: string, quantity: number): Promise<void> {
   const json = { quantity, expectedQuantity: '*' }

@@ -1,13 +1,13 @@
 /** The mailing list, as shoppers, staff and campaign tools use it. */
 
 import { expect, test, vi } from 'vitest'
-import { mailingListSetting } from '../../../../http/shop/subscribers/schemas.ts'
-import { mailRunSetting } from '../../../../node/shop/mail/mail.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { asAdmin, fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
-import { Shopper, ada } from '../../../fixtures/shopper.ts'
-import { createKey } from '../../staff.ts'
-import { mailingShop, readMails } from '../mail/mailbox.ts'
+import { mailingListSetting } from '#http/shop/subscribers/schemas.ts'
+import { mailRunSetting } from '#node/shop/mail/mail.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
+import { Shopper, ada } from '#test/fixtures/shopper.ts'
+import { mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
+import { createKey } from '#test/http/staff.ts'
 
 const { email } = ada
 const wording = 'Email me news and offers from Souk. I can unsubscribe at any time.'

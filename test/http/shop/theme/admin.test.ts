@@ -1,10 +1,10 @@
 /** The theme's forms, as a browser without JavaScript submits them. */
 
 import { expect, test } from 'vitest'
-import { presets } from '../../../../node/shop/theme/schema/presets.ts'
-import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
-import { createPhoto, put } from '../collections/client.ts'
+import { presets } from '#node/shop/theme/schema/presets.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { createPhoto, put } from '#test/http/shop/collections/client.ts'
 import { createFullTheme, page, patchDraft, publishTheme, read } from './client.ts'
 
 async function openEditor() {

@@ -2,11 +2,11 @@
 
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
-import { snippetRecords } from '../../../../http/shop/snippets/schemas.ts'
-import { pageRecords } from '../../../../node/shop/content/content-page.ts'
-import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient } from '../../admin-client.ts'
-import { put } from '../collections/client.ts'
+import { snippetRecords } from '#http/shop/snippets/schemas.ts'
+import { pageRecords } from '#node/shop/content/content-page.ts'
+import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { put } from '#test/http/shop/collections/client.ts'
 import { font, page, patchDraft, publishTheme, read, themedShop } from './client.ts'
 
 const listSections = (text: string) => Array.from(text.matchAll(/id="section-([\w-]+)"/g), ([, id]) => id)

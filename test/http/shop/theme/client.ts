@@ -1,6 +1,6 @@
 import { expect } from 'vitest'
-import { asAdmin, fetchFrom, stockedShop, type TestNode, type TestResponse } from '../../../fixtures/shop.ts'
-import { createPhoto, put } from '../collections/client.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode, type TestResponse } from '#test/fixtures/shop.ts'
+import { createPhoto, put } from '#test/http/shop/collections/client.ts'
 
 /** An uploaded font. */
 export const font = { name: 'own.woff2', base64: btoa('wOF2 own') }

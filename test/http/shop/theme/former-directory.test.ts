@@ -1,14 +1,10 @@
 /** A shop in which the flag `--theme` of 1.0.0-rc.3 has stored a directory's files. */
 
 import { expect, test } from 'vitest'
-import {
-  brandDefaultsSetting,
-  brandSetting,
-  themeDefaultsSetting,
-} from '../../../../node/shop/theme/settings.ts'
-import { createPngLogo } from '../../../fixtures/logos.ts'
-import { fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { brandDefaultsSetting, brandSetting, themeDefaultsSetting } from '#node/shop/theme/settings.ts'
+import { createPngLogo } from '#test/fixtures/logos.ts'
+import { fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { page, publishTheme, read } from './client.ts'
 
 const logo = await createPngLogo('black')

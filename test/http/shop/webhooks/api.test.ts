@@ -8,9 +8,9 @@ import {
   type TestRequest,
   type TestNode,
   type TestShop,
-} from '../../../fixtures/shop.ts'
-import { WebhookReceiver } from '../../../sim/clients/webhook-receiver.ts'
-import { AdminClient } from '../../admin-client.ts'
+} from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { WebhookReceiver } from '#test/sim/clients/webhook-receiver.ts'
 
 const path = '/api/admin/webhooks'
 const call = (app: TestNode, address: string, options: TestRequest = {}): Promise<TestResponse> =>

@@ -1,12 +1,12 @@
 /** The withdrawal function and the legal pages, as shoppers, staff and integrations use them. */
 
 import { expect, test, vi } from 'vitest'
-import { mailSetting } from '../../../../node/shop/mail/mail.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { buyerContact, buyLamps, configure, invoicingSettings, setBrand } from '../../../fixtures/invoices.ts'
-import { asAdmin, fetchFrom, startShop, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
-import { ada, Shopper } from '../../../fixtures/shopper.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { mailSetting } from '#node/shop/mail/mail.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { buyerContact, buyLamps, configure, invoicingSettings, setBrand } from '#test/fixtures/invoices.ts'
+import { asAdmin, fetchFrom, startShop, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { ada, Shopper } from '#test/fixtures/shopper.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
 const statement = { name: 'Erika <b>', order: 'Bestellung s-1 vom 3. Mai', email: buyerContact.email }
 const confirmed = { ...statement, key: 'k', step: 'confirm' }

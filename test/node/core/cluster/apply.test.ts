@@ -1,10 +1,10 @@
 /** The state machine of the cluster and member commands. */
 
 import { describe, expect, test } from 'vitest'
-import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import type { MemberId } from '../../../../node/util/ids.ts'
-import { TestStateMachine, createStateMachine, memberJoin, memoryStores } from '../../../fixtures/stores.ts'
+import type { MemberRecord } from '#node/core/cluster/member.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import type { MemberId } from '#node/util/ids.ts'
+import { TestStateMachine, createStateMachine, memberJoin, memoryStores } from '#test/fixtures/stores.ts'
 
 const id = (text: string): MemberId => text as MemberId
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readTablePage } from '../../../../node/core/cluster/changes.ts'
+import { readTablePage } from '#node/core/cluster/changes.ts'
 
 /** Returns the revisions of each page that a member pulls from a table with these rows. */
 function pullAll(revisions: readonly number[], pageSize: number): number[][] {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import { MessageFields, fields, withFields } from '../../../../node/core/cluster/fields.ts'
+import { MessageFields, fields, withFields } from '#node/core/cluster/fields.ts'
 
 const ping = z.object({ from: z.string() })
 const pong = z.object({})

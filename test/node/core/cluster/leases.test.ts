@@ -1,9 +1,9 @@
 /** Primary transfers, pauses, partitions and flapping links, with simulated nodes. */
 
 import { expect, test } from 'vitest'
-import { accountByEmail } from '../../../../node/shop/accounts/queries.ts'
-import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { accountByEmail } from '#node/shop/accounts/queries.ts'
+import { changeCatalog, startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 async function threeVoters(cluster: SimulatedCluster): Promise<{ primary: Host; others: Host[] }> {
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)

@@ -4,9 +4,9 @@
 
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import type { Setting } from '../../../../node/shop/settings/setting.ts'
-import { startCluster, stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
+import { startCluster, stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 /** A stand-in for the list of API keys. */
 const counter: Setting<number> = { name: 'counter', schema: z.int(), initial: 0 }

@@ -5,11 +5,11 @@ import {
   OverloadDetector,
   effectiveCapacity,
   type WeightChange,
-} from '../../../../node/core/cluster/capacity/overload.ts'
-import { serverSet } from '../../../../node/core/homes/placement.ts'
-import { minuteMs } from '../../../../node/util/durations.ts'
-import type { MemberId, UserId } from '../../../../node/util/ids.ts'
-import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
+} from '#node/core/cluster/capacity/overload.ts'
+import { serverSet } from '#node/core/homes/placement.ts'
+import { minuteMs } from '#node/util/durations.ts'
+import type { MemberId, UserId } from '#node/util/ids.ts'
+import { changeCatalog, startCluster } from '#test/fixtures/simulated-cluster.ts'
 
 const id = (text: string): MemberId => text as MemberId
 const secondMs = 1_000

@@ -1,11 +1,11 @@
 /** Every kind of data reports its backlog, and the status derives from the reports. */
 
 import { expect, test } from 'vitest'
-import { findReplicationIssues } from '../../../../node/ops/monitoring/replication-issues.ts'
-import type { Clock } from '../../../../node/util/clock.ts'
-import { LagTracker } from '../../../../node/util/lag.ts'
-import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { findReplicationIssues } from '#node/ops/monitoring/replication-issues.ts'
+import type { Clock } from '#node/util/clock.ts'
+import { LagTracker } from '#node/util/lag.ts'
+import { changeCatalog, stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 test('a replica is behind until it first catches up and when it stalls, not while it keeps up', () => {
   let nowMs = 0

@@ -1,8 +1,8 @@
 /** A node that is shutting down fails its readiness probe, but still serves the requests that arrive. */
 
 import { expect, test } from 'vitest'
-import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { changeCatalog, startCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const stopping = { ready: false, reason: 'this node is being stopped', isRemoved: false }
 

@@ -1,10 +1,10 @@
 /** Voter selection as members join, die and are removed, with simulated nodes. */
 
 import { expect, test } from 'vitest'
-import { productionLimits } from '../../../../node/core/log/limits.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { productionLimits } from '#node/core/log/limits.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { changeCatalog, startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const replaceVoterAfterMs = 20_000
 

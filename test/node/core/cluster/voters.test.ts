@@ -9,11 +9,11 @@ import {
   targetVoterCount,
   type VoterCandidate,
   type VoterDecision,
-} from '../../../../node/core/cluster/voters.ts'
-import { isAllowedChange } from '../../../../node/core/raft/config.ts'
-import type { RaftConfig } from '../../../../node/core/raft/types.ts'
-import { memberId } from '../raft/cluster.ts'
-import { randomFrom } from '../raft/simulation.ts'
+} from '#node/core/cluster/voters.ts'
+import { isAllowedChange } from '#node/core/raft/config.ts'
+import type { RaftConfig } from '#node/core/raft/types.ts'
+import { memberId } from '#test/node/core/raft/cluster.ts'
+import { randomFrom } from '#test/node/core/raft/simulation.ts'
 
 const replaceVoterAfterMs = 60_000
 type Traits = Partial<Omit<VoterCandidate, 'id'>>

@@ -1,8 +1,8 @@
 /** A draining voter avoids leadership, unless no other voter can lead. */
 
 import { expect, test } from 'vitest'
-import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { changeCatalog, startCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 test('a draining voter with the only complete log is elected, and yields once one catches up', async () => {
   const cluster = await startCluster({ nodes: 3 })

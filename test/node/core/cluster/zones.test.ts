@@ -1,9 +1,9 @@
 /** Zones affect cart placement and voter selection. */
 
 import { expect, test } from 'vitest'
-import { startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { replace, variant } from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { replace, variant } from '#test/fixtures/stores.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 /** Returns one letter per member for its zone as all nodes see it, or `-` for none. */
 function zones({ up }: SimulatedCluster): string {

@@ -1,12 +1,12 @@
 /** Users are spread in proportion to capacity, after many arrivals and after a node is replaced. */
 
 import { describe, expect, test } from 'vitest'
-import type { HomeAssignment } from '../../../../node/core/homes/messages.ts'
-import { maxAssignment } from '../../../../node/core/homes/selection.ts'
-import type { MemberId, UserId } from '../../../../node/util/ids.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { cases } from '../../../harness/settings.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import type { HomeAssignment } from '#node/core/homes/messages.ts'
+import { maxAssignment } from '#node/core/homes/selection.ts'
+import type { MemberId, UserId } from '#node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { cases } from '#test/harness/settings.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const guests = cases(5_000, 1_500)
 const activeGuests = 500

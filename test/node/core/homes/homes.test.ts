@@ -10,10 +10,10 @@ import {
   hasReadQuorum,
   type LookupResponse,
   type SelectionInput,
-} from '../../../../node/core/homes/selection.ts'
-import type { MemberId, UserId } from '../../../../node/util/ids.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+} from '#node/core/homes/selection.ts'
+import type { MemberId, UserId } from '#node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'] as unknown as [MemberId, MemberId, MemberId, MemberId]
 const assignment = (epoch: number, home: MemberId): { epoch: number; home: MemberId } => ({ epoch, home })

@@ -6,8 +6,8 @@ import {
   leastLoaded,
   serverSet,
   type Load,
-} from '../../../../node/core/homes/placement.ts'
-import type { MemberId, UserId } from '../../../../node/util/ids.ts'
+} from '#node/core/homes/placement.ts'
+import type { MemberId, UserId } from '#node/util/ids.ts'
 
 const user = (number: number): UserId => `g20000-${number.toString(16).padStart(24, '0')}` as UserId
 const members = (count: number, capacity = 1): { id: MemberId; capacity: number }[] =>

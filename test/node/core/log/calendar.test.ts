@@ -1,13 +1,8 @@
 /** Which jumps of the wall clocks the calendar follows. */
 
 import { expect, test } from 'vitest'
-import {
-  checkCalendar,
-  initialCalendar,
-  type Calendar,
-  type ClockReadings,
-} from '../../../../node/core/log/calendar.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
+import { checkCalendar, initialCalendar, type Calendar, type ClockReadings } from '#node/core/log/calendar.ts'
+import { dayMs } from '#node/util/durations.ts'
 
 const starting = { uptimeMs: 0 }
 

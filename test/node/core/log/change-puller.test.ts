@@ -1,8 +1,8 @@
 /** A node that has missed many changes catches up without blocking its event loop. */
 
 import { expect, test } from 'vitest'
-import { ChangePuller } from '../../../../node/core/log/change-puller.ts'
-import { systemClock } from '../../../../node/process/runtime/system.ts'
+import { ChangePuller } from '#node/core/log/change-puller.ts'
+import { systemClock } from '#node/process/runtime/system.ts'
 
 type Context = ConstructorParameters<typeof ChangePuller>[0]
 

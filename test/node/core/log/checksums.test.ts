@@ -3,10 +3,10 @@
 /** A log entry that has changed on disk is never applied or replicated. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { LogStore } from '../../../../node/core/log/store.ts'
-import { CorruptDatabaseError } from '../../../../node/util/errors.ts'
-import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { LogStore } from '#node/core/log/store.ts'
+import { CorruptDatabaseError } from '#node/util/errors.ts'
+import { changeCatalog, startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 async function begin(nodes: number): Promise<SimulatedCluster> {
   const cluster = await startCluster({ nodes })

@@ -6,8 +6,8 @@ import {
   initialClusterTimeMs,
   followClusterTimeMs,
   nextTimestampMs,
-} from '../../../../node/core/log/cluster-time.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
+} from '#node/core/log/cluster-time.ts'
+import { dayMs } from '#node/util/durations.ts'
 
 const startMs = Date.UTC(2026, 0, 1)
 /** Steps of a few seconds, each with an arbitrary wall clock reading. */

@@ -2,8 +2,8 @@
 
 import { expect, expectTypeOf, test } from 'vitest'
 import { z } from 'zod'
-import { defineApplication } from '../../../../node/core/application.ts'
-import { command, defineModule, succeeded, type Module } from '../../../../node/core/module.ts'
+import { defineApplication } from '#node/core/application.ts'
+import { command, defineModule, succeeded, type Module } from '#node/core/module.ts'
 
 const read = command('tally.read', {
   level: 2,

@@ -12,8 +12,8 @@ import {
   stepSizeBytesMax,
   compactionIndex,
   type LogExtent,
-} from '../../../../node/core/log/compaction.ts'
-import { logEntriesMax, stepEntriesMax } from '../../../../node/core/log/limits.ts'
+} from '#node/core/log/compaction.ts'
+import { logEntriesMax, stepEntriesMax } from '#node/core/log/limits.ts'
 
 const extent = (more: Partial<LogExtent>): LogExtent => ({
   snapshotIndex: 0,

@@ -2,14 +2,14 @@
 
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { DeduplicationTable } from '../../../../node/core/log/deduplication.ts'
-import { Connection } from '../../../../node/core/sqlite/connection.ts'
-import { openFile } from '../../../../node/core/sqlite/open.ts'
-import { runCommand } from '../../../../node/core/state/apply.ts'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
-import { hourMs } from '../../../../node/util/durations.ts'
-import type { CommandId } from '../../../../node/util/ids.ts'
+import { DeduplicationTable } from '#node/core/log/deduplication.ts'
+import { Connection } from '#node/core/sqlite/connection.ts'
+import { openFile } from '#node/core/sqlite/open.ts'
+import { runCommand } from '#node/core/state/apply.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import type { AccountRecord } from '#node/shop/accounts/account.ts'
+import { hourMs } from '#node/util/durations.ts'
+import type { CommandId } from '#node/util/ids.ts'
 import {
   createStateMachine,
   handle,
@@ -25,7 +25,7 @@ import {
   type TestStateMachine,
   type CommandBody,
   variantId,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 /** More entries than a result without an idempotency key is retained for. */
 const manyEntries = 210_000

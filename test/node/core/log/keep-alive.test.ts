@@ -1,11 +1,11 @@
 /** Heartbeats while the Raft driver waits for a slow disk. */
 
 import { expect, test } from 'vitest'
-import { keepAliveMessages } from '../../../../node/core/log/keep-alive.ts'
-import type { RaftInput } from '../../../../node/core/raft/types.ts'
-import type { Sku } from '../../../../node/util/ids.ts'
-import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { keepAliveMessages } from '#node/core/log/keep-alive.ts'
+import type { RaftInput } from '#node/core/raft/types.ts'
+import type { Sku } from '#node/util/ids.ts'
+import { changeCatalog, stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 import { DriverCluster, toCommand, type DriverNode } from './drivers.ts'
 
 test.for(['primary', 'followers', 'all'])(

@@ -1,8 +1,8 @@
 /** Proposals that arrive while earlier entries are being replicated share one append. */
 
 import { expect, test } from 'vitest'
-import { holdMaxMs } from '../../../../node/core/log/proposal-batcher.ts'
-import { decodeEntry } from '../../../../node/core/state/entry.ts'
+import { holdMaxMs } from '#node/core/log/proposal-batcher.ts'
+import { decodeEntry } from '#node/core/state/entry.ts'
 import { DriverCluster, toCommand, type DriverNode } from './drivers.ts'
 
 /** Returns a primary that has just appended a command, and the index of that command. */

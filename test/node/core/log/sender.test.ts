@@ -1,10 +1,10 @@
 /** Messages are sent at once, except for commit heartbeats that the next append may make redundant. */
 
 import { expect, test } from 'vitest'
-import { RaftSender } from '../../../../node/core/log/sender.ts'
-import type { Transport } from '../../../../node/core/network/port.ts'
-import type { RaftMessage } from '../../../../node/core/raft/types.ts'
-import type { MemberId } from '../../../../node/util/ids.ts'
+import { RaftSender } from '#node/core/log/sender.ts'
+import type { Transport } from '#node/core/network/port.ts'
+import type { RaftMessage } from '#node/core/raft/types.ts'
+import type { MemberId } from '#node/util/ids.ts'
 
 const [one, other] = ['one', 'other'] as unknown as [MemberId, MemberId]
 

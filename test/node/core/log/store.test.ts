@@ -1,18 +1,18 @@
 /** Tests `LogStore` and `LocalDatabase`, both on disk and in memory. */
 
 import { describe, expect, test } from 'vitest'
-import type { LogEntry } from '../../../../node/core/raft/types.ts'
-import type { RevokedToken } from '../../../../node/shop/accounts/account.ts'
-import type { CartRow } from '../../../../node/shop/carts/carts-table.ts'
-import type { OutboxRow } from '../../../../node/shop/orders/placing/outbox-table.ts'
-import { SoukError, InvariantError } from '../../../../node/util/errors.ts'
+import type { LogEntry } from '#node/core/raft/types.ts'
+import type { RevokedToken } from '#node/shop/accounts/account.ts'
+import type { CartRow } from '#node/shop/carts/carts-table.ts'
+import type { OutboxRow } from '#node/shop/orders/placing/outbox-table.ts'
+import { SoukError, InvariantError } from '#node/util/errors.ts'
 import {
   createAccountId,
   createGuestId,
   type IncarnationId,
   type MemberId,
   type UserId,
-} from '../../../../node/util/ids.ts'
+} from '#node/util/ids.ts'
 import {
   clusterId,
   intent,
@@ -23,8 +23,8 @@ import {
   storageBackends,
   type OpenedStores,
   type LocalDatabase,
-} from '../../../fixtures/stores.ts'
-import { seededRandom } from '../../../sim/machines/random.ts'
+} from '#test/fixtures/stores.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
 
 function entry(index: number, term: number, data = `{"n":${index}}`): LogEntry {
   return { index, term, kind: 'command', data }

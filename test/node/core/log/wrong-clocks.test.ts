@@ -1,11 +1,11 @@
 /** Wall clocks that are weeks off, tested on whole nodes with their HTTP apps in virtual time. */
 
 import { expect, test } from 'vitest'
-import { clusterTimePersistIntervalMs } from '../../../../node/core/log/cluster-clock.ts'
-import type { UserId, VariantId } from '../../../../node/util/ids.ts'
-import { fetchFrom, createTestNode, type TestResponse } from '../../../fixtures/shop.ts'
-import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { clusterTimePersistIntervalMs } from '#node/core/log/cluster-clock.ts'
+import type { UserId, VariantId } from '#node/util/ids.ts'
+import { fetchFrom, createTestNode, type TestResponse } from '#test/fixtures/shop.ts'
+import { changeCatalog, startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const weeksMs = 40 * 86_400_000
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { DnsResolver, resolveAll, type Lookup } from '../../../../node/core/network/address.ts'
+import { DnsResolver, resolveAll, type Lookup } from '#node/core/network/address.ts'
 
 const noTimers = { timer: () => () => undefined }
 const hosts: { readonly [name: string]: readonly string[] } = {

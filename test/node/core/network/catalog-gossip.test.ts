@@ -1,10 +1,10 @@
 /** Catalog versions travel by gossipsub, whatever their size, and never on the lanes. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { Link } from '../../../../node/core/network/link.ts'
-import type { CatalogVersionRecord } from '../../../../node/shop/catalog/product.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { createStateMachine, replace } from '../../../fixtures/stores.ts'
+import { Link } from '#node/core/network/link.ts'
+import type { CatalogVersionRecord } from '#node/shop/catalog/product.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { createStateMachine, replace } from '#test/fixtures/stores.ts'
 import { Libp2pFixture } from './libp2p-fixture.ts'
 import { mesh, type TestNode } from './transport-fixture.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { parseAddress, toMultiaddr } from '../../../../node/core/network/address.ts'
+import { parseAddress, toMultiaddr } from '#node/core/network/address.ts'
 import {
   FrameReader,
   encodeFrame,
@@ -8,18 +8,13 @@ import {
   parseFrame,
   frameSizeBytesMax,
   type Frame,
-} from '../../../../node/core/network/frames.ts'
-import { checkCluster, checkProof, makeProof, peerProtocol } from '../../../../node/core/network/handshake.ts'
-import {
-  createIdentity,
-  toMemberId,
-  toPeerId,
-  decodePrivateKey,
-} from '../../../../node/core/network/identity.ts'
-import { Keyring } from '../../../../node/process/secrets/keyring.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { parseMemberId } from '../../../../node/util/ids.ts'
-import { seededRandom } from '../../../sim/machines/random.ts'
+} from '#node/core/network/frames.ts'
+import { checkCluster, checkProof, makeProof, peerProtocol } from '#node/core/network/handshake.ts'
+import { createIdentity, toMemberId, toPeerId, decodePrivateKey } from '#node/core/network/identity.ts'
+import { Keyring } from '#node/process/secrets/keyring.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { parseMemberId } from '#node/util/ids.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
 import { clusterA, clusterB, buildHello } from './transport-fixture.ts'
 
 describe('frames', () => {

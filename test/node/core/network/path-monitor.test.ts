@@ -4,10 +4,10 @@
  */
 
 import { expect, test } from 'vitest'
-import { PathMonitor } from '../../../../node/core/network/path-monitor.ts'
-import type { ProbeResult } from '../../../../node/core/network/port.ts'
-import { pause } from '../../../../node/util/timing.ts'
-import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+import { PathMonitor } from '#node/core/network/path-monitor.ts'
+import type { ProbeResult } from '#node/core/network/port.ts'
+import { pause } from '#node/util/timing.ts'
+import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
 
 const probeTimeoutMs = 500
 

@@ -5,8 +5,8 @@
 import { once } from 'node:events'
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
-import { DnsResolver } from '../../../../node/core/network/address.ts'
-import { probe } from '../../../../node/core/network/probe.ts'
+import { DnsResolver } from '#node/core/network/address.ts'
+import { probe } from '#node/core/network/probe.ts'
 
 const names = new DnsResolver({ timer: () => () => undefined })
 

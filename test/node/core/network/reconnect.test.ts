@@ -1,10 +1,10 @@
 /** `Reconnector` in isolation, on virtual time. */
 
 import { expect, test } from 'vitest'
-import { Reconnector } from '../../../../node/core/network/reconnect.ts'
-import { parseMemberId, type MemberId } from '../../../../node/util/ids.ts'
-import { seededRandom } from '../../../sim/machines/random.ts'
-import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+import { Reconnector } from '#node/core/network/reconnect.ts'
+import { parseMemberId, type MemberId } from '#node/util/ids.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
+import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
 import { collectingLogger } from './transport-fixture.ts'
 
 const low = parseMemberId('aaa')

@@ -1,10 +1,10 @@
 /** Relays carry frames only between members whose link has failed, and senders can't be spoofed. */
 
 import { expect, test } from 'vitest'
-import { makeProof } from '../../../../node/core/network/handshake.ts'
-import { pingAfterTicks } from '../../../../node/core/network/peer-connection.ts'
-import type { MemberId } from '../../../../node/util/ids.ts'
-import { SimKeyring } from '../../../sim/machines/network.ts'
+import { makeProof } from '#node/core/network/handshake.ts'
+import { pingAfterTicks } from '#node/core/network/peer-connection.ts'
+import type { MemberId } from '#node/util/ids.ts'
+import { SimKeyring } from '#test/sim/machines/network.ts'
 import { SimulatedFixture } from './simulated-fixture.ts'
 import { introduce, mesh, type TestNode } from './transport-fixture.ts'
 

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import { defineApplication } from '../../../../node/core/application.ts'
-import { defineModule } from '../../../../node/core/module.ts'
-import { rpc } from '../../../../node/core/network/messages.ts'
-import { RpcRouter } from '../../../../node/core/network/rpc.ts'
-import type { Logger } from '../../../../node/util/clock.ts'
-import type { MemberId } from '../../../../node/util/ids.ts'
+import { defineApplication } from '#node/core/application.ts'
+import { defineModule } from '#node/core/module.ts'
+import { rpc } from '#node/core/network/messages.ts'
+import { RpcRouter } from '#node/core/network/rpc.ts'
+import type { Logger } from '#node/util/clock.ts'
+import type { MemberId } from '#node/util/ids.ts'
 
 const schemas = { request: z.object({}), response: z.object({}) }
 

@@ -1,10 +1,10 @@
 import type { Stream } from '@libp2p/interface'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import { encodeFrame, frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
-import { GossipTrafficCounter } from '../../../../node/core/network/gossip/traffic.ts'
-import { PendingRequests } from '../../../../node/core/network/requests.ts'
-import { StreamPipe } from '../../../../node/core/network/stream.ts'
+import { encodeFrame, frameSizeBytesMax } from '#node/core/network/frames.ts'
+import { GossipTrafficCounter } from '#node/core/network/gossip/traffic.ts'
+import { PendingRequests } from '#node/core/network/requests.ts'
+import { StreamPipe } from '#node/core/network/stream.ts'
 import { SimulatedFixture } from './simulated-fixture.ts'
 
 /** Returns a pipe that writes to `stream`, which stands in for a libp2p stream. */

@@ -3,10 +3,10 @@
  * `node transport-child.ts LISTEN SECRET PEER_ID PEER_P2P`.
  */
 
-import { createIdentity, createTransport } from '../../../../node/core/network/transport.ts'
-import { systemClock, systemRandom } from '../../../../node/process/runtime/system.ts'
-import { Keyring } from '../../../../node/process/secrets/keyring.ts'
-import { parseMemberId } from '../../../../node/util/ids.ts'
+import { createIdentity, createTransport } from '#node/core/network/transport.ts'
+import { systemClock, systemRandom } from '#node/process/runtime/system.ts'
+import { Keyring } from '#node/process/secrets/keyring.ts'
+import { parseMemberId } from '#node/util/ids.ts'
 import { RecordingHandlers, collectingLogger, buildHello } from './transport-fixture.ts'
 
 const [listen = '', secret = '', peer = '', p2p = ''] = process.argv.slice(2)

@@ -1,8 +1,8 @@
 /** Checks Raft's safety properties (Figure 3) after every step of every member. */
 
-import { quorumSize } from '../../../../node/core/raft/quorum.ts'
-import type { LogEntry, RaftEffects, RaftMessage } from '../../../../node/core/raft/types.ts'
-import type { LogIndex, MemberId, Term } from '../../../../node/util/ids.ts'
+import { quorumSize } from '#node/core/raft/quorum.ts'
+import type { LogEntry, RaftEffects, RaftMessage } from '#node/core/raft/types.ts'
+import type { LogIndex, MemberId, Term } from '#node/util/ids.ts'
 import type { ClusterNode } from './member.ts'
 
 /** A violated safety property. */

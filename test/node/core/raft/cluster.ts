@@ -3,8 +3,8 @@
  * after every step.
  */
 
-import { emptyConfig } from '../../../../node/core/raft/config.ts'
-import { Raft } from '../../../../node/core/raft/raft.ts'
+import { emptyConfig } from '#node/core/raft/config.ts'
+import { Raft } from '#node/core/raft/raft.ts'
 import type {
   LogEntry,
   RaftConfig,
@@ -12,8 +12,8 @@ import type {
   RaftInput,
   RaftMessage,
   RaftOptions,
-} from '../../../../node/core/raft/types.ts'
-import type { LogIndex, MemberId, Term } from '../../../../node/util/ids.ts'
+} from '#node/core/raft/types.ts'
+import type { LogIndex, MemberId, Term } from '#node/util/ids.ts'
 import { RaftChecks } from './checks.ts'
 import { MemoryLog, type ClusterNode, type Disk } from './member.ts'
 

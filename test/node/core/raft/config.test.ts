@@ -8,9 +8,9 @@ import {
   emptyConfig,
   encodeConfig,
   isAllowedChange,
-} from '../../../../node/core/raft/config.ts'
-import { quorumSize } from '../../../../node/core/raft/quorum.ts'
-import type { RaftConfig } from '../../../../node/core/raft/types.ts'
+} from '#node/core/raft/config.ts'
+import { quorumSize } from '#node/core/raft/quorum.ts'
+import type { RaftConfig } from '#node/core/raft/types.ts'
 import { memberId } from './cluster.ts'
 
 function config(voters: string, learners = ''): RaftConfig {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { describe, expect, test } from 'vitest'
-import { termsAheadMax, type RaftMessage } from '../../../../node/core/raft/types.ts'
+import { termsAheadMax, type RaftMessage } from '#node/core/raft/types.ts'
 import { memberId } from './cluster.ts'
 import { parseConfig, Solo } from './solo.ts'
 

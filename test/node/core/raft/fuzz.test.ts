@@ -5,9 +5,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'vitest'
-import type { RaftInput, RaftMessage } from '../../../../node/core/raft/types.ts'
-import { InvariantError } from '../../../../node/util/errors.ts'
-import { cases, seed as firstSeed } from '../../../harness/settings.ts'
+import type { RaftInput, RaftMessage } from '#node/core/raft/types.ts'
+import { InvariantError } from '#node/util/errors.ts'
+import { cases, seed as firstSeed } from '#test/harness/settings.ts'
 import { memberId } from './cluster.ts'
 import { randomFrom } from './simulation.ts'
 import { parseConfig, Solo } from './solo.ts'

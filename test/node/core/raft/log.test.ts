@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'vitest'
-import { entrySizeBytes, RaftLog, tailEntriesMax } from '../../../../node/core/raft/log.ts'
-import type { LogEntry } from '../../../../node/core/raft/types.ts'
-import { cases, seed as firstSeed } from '../../../harness/settings.ts'
+import { entrySizeBytes, RaftLog, tailEntriesMax } from '#node/core/raft/log.ts'
+import type { LogEntry } from '#node/core/raft/types.ts'
+import { cases, seed as firstSeed } from '#test/harness/settings.ts'
 import { MemoryLog } from './member.ts'
 import { randomFrom } from './simulation.ts'
 

@@ -11,9 +11,9 @@ import {
   quorumSize,
   reachedByMajority,
   voteResult,
-} from '../../../../node/core/raft/quorum.ts'
-import type { MemberId } from '../../../../node/util/ids.ts'
-import { cases } from '../../../harness/settings.ts'
+} from '#node/core/raft/quorum.ts'
+import type { MemberId } from '#node/util/ids.ts'
+import { cases } from '#test/harness/settings.ts'
 import { memberId } from './cluster.ts'
 
 const runs = { numRuns: cases(2_000) }

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { describe, expect, test } from 'vitest'
-import { encodeConfig } from '../../../../node/core/raft/config.ts'
-import { inflightBytesMax, inflightEntriesMax } from '../../../../node/core/raft/progress.ts'
-import { uncommittedEntriesMax } from '../../../../node/core/raft/proposals.ts'
-import { readsWaitingMax } from '../../../../node/core/raft/read-index.ts'
-import { appendBytesMax } from '../../../../node/core/raft/replication.ts'
-import type { RaftInput, RaftMessage } from '../../../../node/core/raft/types.ts'
+import { encodeConfig } from '#node/core/raft/config.ts'
+import { inflightBytesMax, inflightEntriesMax } from '#node/core/raft/progress.ts'
+import { uncommittedEntriesMax } from '#node/core/raft/proposals.ts'
+import { readsWaitingMax } from '#node/core/raft/read-index.ts'
+import { appendBytesMax } from '#node/core/raft/replication.ts'
+import type { RaftInput, RaftMessage } from '#node/core/raft/types.ts'
 import { logOfTerms, memberId } from './cluster.ts'
 import { parseConfig, Solo } from './solo.ts'
 

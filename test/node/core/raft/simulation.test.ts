@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
-import { cases, seed as firstSeed } from '../../../harness/settings.ts'
+import { cases, seed as firstSeed } from '#test/harness/settings.ts'
 import { simulate } from './simulation.ts'
 
 const seeds = cases(400)

@@ -6,7 +6,7 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const folder = new URL('../../../../node/core/sqlite/', import.meta.url).href
 

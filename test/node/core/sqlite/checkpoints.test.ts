@@ -4,12 +4,12 @@ import { existsSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, test, vi } from 'vitest'
-import { Checkpointer } from '../../../../node/core/sqlite/checkpoints.ts'
-import { Connection } from '../../../../node/core/sqlite/connection.ts'
-import { openFile, type Schema } from '../../../../node/core/sqlite/open.ts'
-import { closing } from '../../../../node/util/closing.ts'
-import { StorageError } from '../../../../node/util/errors.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { Checkpointer } from '#node/core/sqlite/checkpoints.ts'
+import { Connection } from '#node/core/sqlite/connection.ts'
+import { openFile, type Schema } from '#node/core/sqlite/open.ts'
+import { closing } from '#node/util/closing.ts'
+import { StorageError } from '#node/util/errors.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const schema: Schema = {
   title: 'test.db',

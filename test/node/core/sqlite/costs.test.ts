@@ -5,9 +5,9 @@
 import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { Connection } from '../../../../node/core/sqlite/connection.ts'
-import { openFile, reopenFile } from '../../../../node/core/sqlite/open.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { Connection } from '#node/core/sqlite/connection.ts'
+import { openFile, reopenFile } from '#node/core/sqlite/open.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 vi.mock(import('node:fs'), { spy: true })
 

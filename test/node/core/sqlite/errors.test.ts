@@ -3,10 +3,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { Connection } from '../../../../node/core/sqlite/connection.ts'
-import { openFile } from '../../../../node/core/sqlite/open.ts'
-import { StorageError } from '../../../../node/util/errors.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { Connection } from '#node/core/sqlite/connection.ts'
+import { openFile } from '#node/core/sqlite/open.ts'
+import { StorageError } from '#node/util/errors.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 describe('disk errors', () => {
   test('a full disk throws disk-full, rolls back fully, and recovers', () => {

@@ -6,13 +6,13 @@ import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { Connection } from '../../../../node/core/sqlite/connection.ts'
-import { FileFlusher } from '../../../../node/core/sqlite/file-flusher.ts'
-import { openFile, reopenFile } from '../../../../node/core/sqlite/open.ts'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import { closing } from '../../../../node/util/closing.ts'
-import { StorageError, UnlinkedFileError } from '../../../../node/util/errors.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { Connection } from '#node/core/sqlite/connection.ts'
+import { FileFlusher } from '#node/core/sqlite/file-flusher.ts'
+import { openFile, reopenFile } from '#node/core/sqlite/open.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { closing } from '#node/util/closing.ts'
+import { StorageError, UnlinkedFileError } from '#node/util/errors.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 /** The asynchronous fsyncs that have begun. Each lasts until the test ends it. */
 const fsyncs = vi.hoisted(() => [] as { descriptor: number; end: (error?: Error) => void }[])
@@ -26,7 +26,7 @@ vi.mock('node:fs', async (load) => {
     fdatasync: (descriptor: number, end: () => void) => void fsyncs.push({ descriptor, end }),
   }
 })
-vi.mock('../../../../node/core/sqlite/fsync-threads.ts', () => ({
+vi.mock('#node/core/sqlite/fsync-threads.ts', () => ({
   fsyncOnOwnThread: (descriptor: number) =>
     new Promise<void>((resolve, reject) => {
       fsyncs.push({ descriptor, end: (error) => (error === undefined ? resolve() : reject(error)) })

@@ -2,11 +2,11 @@
 
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { Connection } from '../../../../node/core/sqlite/connection.ts'
-import { countMigrations, type Migrations } from '../../../../node/core/sqlite/migrations.ts'
-import { openFile } from '../../../../node/core/sqlite/open.ts'
-import { closing } from '../../../../node/util/closing.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { Connection } from '#node/core/sqlite/connection.ts'
+import { countMigrations, type Migrations } from '#node/core/sqlite/migrations.ts'
+import { openFile } from '#node/core/sqlite/open.ts'
+import { closing } from '#node/util/closing.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const createA = 'CREATE TABLE a (b INTEGER); INSERT INTO a VALUES (1);'
 const addColumn = 'ALTER TABLE a ADD COLUMN c INTEGER DEFAULT 2'

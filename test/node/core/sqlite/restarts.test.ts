@@ -4,11 +4,11 @@ import * as fs from 'node:fs'
 import { basename, join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { Checkpointer } from '../../../../node/core/sqlite/checkpoints.ts'
-import { Connection } from '../../../../node/core/sqlite/connection.ts'
-import { FileFlusher } from '../../../../node/core/sqlite/file-flusher.ts'
-import { openFile } from '../../../../node/core/sqlite/open.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { Checkpointer } from '#node/core/sqlite/checkpoints.ts'
+import { Connection } from '#node/core/sqlite/connection.ts'
+import { FileFlusher } from '#node/core/sqlite/file-flusher.ts'
+import { openFile } from '#node/core/sqlite/open.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const schema = { title: 'notes', applicationId: 7, migrations: { test: ['CREATE TABLE notes (text BLOB)'] } }
 

@@ -5,9 +5,9 @@
 import type * as fs from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { Connection } from '../../../../node/core/sqlite/connection.ts'
-import { openFile } from '../../../../node/core/sqlite/open.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { Connection } from '#node/core/sqlite/connection.ts'
+import { openFile } from '#node/core/sqlite/open.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const reads = vi.hoisted(() => ({
   pageSizeBytes: 4_096,

@@ -5,12 +5,12 @@ import { closeSync, fstatSync, openSync, readFileSync, readSync, writeSync } fro
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, onTestFinished, test } from 'vitest'
-import { Connection } from '../../../../node/core/sqlite/connection.ts'
-import { openFile } from '../../../../node/core/sqlite/open.ts'
-import { zeroUnusedBytes } from '../../../../node/core/sqlite/unused-bytes.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
-import { cases, seed } from '../../../harness/settings.ts'
-import { seededRandom } from '../../../sim/machines/random.ts'
+import { Connection } from '#node/core/sqlite/connection.ts'
+import { openFile } from '#node/core/sqlite/open.ts'
+import { zeroUnusedBytes } from '#node/core/sqlite/unused-bytes.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { cases, seed } from '#test/harness/settings.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
 
 const tables = `
   CREATE TABLE people (id INTEGER PRIMARY KEY, email TEXT UNIQUE, more TEXT);

@@ -1,7 +1,7 @@
 /** Shows that the core works without the shop, by running a counter module on it. */
 
 import { expect, test } from 'vitest'
-import { analyzeFile } from '../../../repository/sources.ts'
+import { analyzeFile } from '#test/repository/sources.ts'
 import { CounterCluster, logEntriesMax, type CounterNode } from './cluster.ts'
 
 async function startVoters(): Promise<{

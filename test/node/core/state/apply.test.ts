@@ -6,12 +6,12 @@
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { OrderIntent } from '../../../../crdt/types.ts'
-import { applyVersion } from '../../../../node/shop/catalog/apply-broadcast.ts'
-import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
-import { orderStepSchema } from '../../../../node/shop/orders/order.ts'
-import type { MemberId, UserId } from '../../../../node/util/ids.ts'
-import { computeCatalogDigest } from '../../../fixtures/catalog-digest.ts'
+import type { OrderIntent } from '#crdt/types.ts'
+import { applyVersion } from '#node/shop/catalog/apply-broadcast.ts'
+import type { ProductChange } from '#node/shop/catalog/product.ts'
+import { orderStepSchema } from '#node/shop/orders/order.ts'
+import type { MemberId, UserId } from '#node/util/ids.ts'
+import { computeCatalogDigest } from '#test/fixtures/catalog-digest.ts'
 import {
   TestStateMachine,
   copySnapshot,
@@ -27,9 +27,9 @@ import {
   type CommandBody,
   type ShopDatabase,
   variantId,
-} from '../../../fixtures/stores.ts'
-import { cases } from '../../../harness/settings.ts'
-import { computeOrdersDigest } from '../../shop/orders/digest.ts'
+} from '#test/fixtures/stores.ts'
+import { cases } from '#test/harness/settings.ts'
+import { computeOrdersDigest } from '#test/node/shop/orders/digest.ts'
 
 const name = fc.constantFrom('a', 'b', 'c', 'd')
 const price = fc.record({

@@ -3,13 +3,13 @@
 import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { openStores } from '../../../../node/core/state/databases.ts'
-import { findDamage } from '../../../../node/core/state/scrubber/integrity.ts'
-import { CorruptShopError } from '../../../../node/core/state/storage-monitor.ts'
-import { storeNames } from '../../../../node/core/state/storage.ts'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import { CorruptDatabaseError, type StorageError } from '../../../../node/util/errors.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
+import { openStores } from '#node/core/state/databases.ts'
+import { findDamage } from '#node/core/state/scrubber/integrity.ts'
+import { CorruptShopError } from '#node/core/state/storage-monitor.ts'
+import { storeNames } from '#node/core/state/storage.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { CorruptDatabaseError, type StorageError } from '#node/util/errors.ts'
+import type { UserId } from '#node/util/ids.ts'
 import {
   TestStateMachine,
   options,
@@ -17,7 +17,7 @@ import {
   setCluster,
   temporaryDirectory,
   user,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 const pageSizeBytes = 4_096
 

@@ -15,10 +15,10 @@ import {
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { describe, expect, test } from 'vitest'
-import { formatVersion } from '../../../../node/core/sqlite/format.ts'
-import { openFile, type Schema } from '../../../../node/core/sqlite/open.ts'
-import { openStores } from '../../../../node/core/state/databases.ts'
-import { CorruptDatabaseError, StorageError } from '../../../../node/util/errors.ts'
+import { formatVersion } from '#node/core/sqlite/format.ts'
+import { openFile, type Schema } from '#node/core/sqlite/open.ts'
+import { openStores } from '#node/core/state/databases.ts'
+import { CorruptDatabaseError, StorageError } from '#node/util/errors.ts'
 import {
   TestStateMachine,
   clusterId,
@@ -29,7 +29,7 @@ import {
   replace,
   setCluster,
   temporaryDirectory,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 const files = ['log.db', 'shop.db', 'local.db']
 

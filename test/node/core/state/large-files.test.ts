@@ -8,14 +8,14 @@ import * as fs from 'node:fs'
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { beforeEach, expect, test, vi } from 'vitest'
-import { openStores } from '../../../../node/core/state/databases.ts'
+import { openStores } from '#node/core/state/databases.ts'
 import {
   createFlushCounter,
   flushWhile,
   removeInSteps,
   removeInStepsSync,
   stepSizeBytes,
-} from '../../../../node/core/state/large-files.ts'
+} from '#node/core/state/large-files.ts'
 import {
   TestStateMachine,
   copySnapshot,
@@ -23,7 +23,7 @@ import {
   options,
   setCluster,
   temporaryDirectory,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 const disk = vi.hoisted(() => ({ flushedSizes: [] as number[], failure: null as Error | null }))
 

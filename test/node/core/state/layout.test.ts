@@ -1,18 +1,13 @@
 /** What modules declare about their storage, and the mistakes that keep a node from starting. */
 
 import { expect, test } from 'vitest'
-import { defineApplication } from '../../../../node/core/application.ts'
-import { defineModule } from '../../../../node/core/module.ts'
-import { coreStorage } from '../../../../node/core/state/core-schema.ts'
-import { openStores } from '../../../../node/core/state/databases.ts'
-import {
-  createLayout,
-  select,
-  type Declaration,
-  type StorageDefinition,
-} from '../../../../node/core/state/layout.ts'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import { options } from '../../../fixtures/stores.ts'
+import { defineApplication } from '#node/core/application.ts'
+import { defineModule } from '#node/core/module.ts'
+import { coreStorage } from '#node/core/state/core-schema.ts'
+import { openStores } from '#node/core/state/databases.ts'
+import { createLayout, select, type Declaration, type StorageDefinition } from '#node/core/state/layout.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { options } from '#test/fixtures/stores.ts'
 
 const createNotes = 'CREATE TABLE notes (id INTEGER PRIMARY KEY)'
 

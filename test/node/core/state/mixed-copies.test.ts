@@ -4,11 +4,11 @@ import { copyFileSync, cpSync, existsSync, readFileSync, readdirSync, rmSync, wr
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { describe, expect, test } from 'vitest'
-import { openStores } from '../../../../node/core/state/databases.ts'
-import { openForRecovery } from '../../../../node/core/state/recovery.ts'
-import { findDirectoryRefusal, peekClusterId, storeNames } from '../../../../node/core/state/storage.ts'
-import { closing } from '../../../../node/util/closing.ts'
-import { clusterId, options, setCluster, temporaryDirectory } from '../../../fixtures/stores.ts'
+import { openStores } from '#node/core/state/databases.ts'
+import { openForRecovery } from '#node/core/state/recovery.ts'
+import { findDirectoryRefusal, peekClusterId, storeNames } from '#node/core/state/storage.ts'
+import { closing } from '#node/util/closing.ts'
+import { clusterId, options, setCluster, temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const refusal = 'it has files of an earlier copy'
 

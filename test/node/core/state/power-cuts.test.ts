@@ -6,12 +6,12 @@ import { cpSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
-import { productionLimits } from '../../../../node/core/log/limits.ts'
-import { openStores } from '../../../../node/core/state/databases.ts'
-import { LocalDatabase } from '../../../../node/core/state/local.ts'
-import { appendCommands, applyLog } from '../../../fixtures/log-entries.ts'
-import { hashReplicatedRows } from '../../../fixtures/replicated-rows.ts'
-import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
+import { productionLimits } from '#node/core/log/limits.ts'
+import { openStores } from '#node/core/state/databases.ts'
+import { LocalDatabase } from '#node/core/state/local.ts'
+import { appendCommands, applyLog } from '#test/fixtures/log-entries.ts'
+import { hashReplicatedRows } from '#test/fixtures/replicated-rows.ts'
+import { changeCatalog, startCluster } from '#test/fixtures/simulated-cluster.ts'
 import {
   memberJoin,
   memoryStores,
@@ -20,8 +20,8 @@ import {
   setCluster,
   temporaryDirectory,
   type OpenedStores,
-} from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+} from '#test/fixtures/stores.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 /** Applies one entry per transaction, as under light load. */
 function changeProduct(stores: OpenedStores, index: number): void {

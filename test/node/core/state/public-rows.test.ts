@@ -2,7 +2,7 @@
 
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { createChunkReader, decompressBlocks } from '../../../../node/core/state/snapshots/format.ts'
+import { createChunkReader, decompressBlocks } from '#node/core/state/snapshots/format.ts'
 import {
   TestStateMachine,
   copySnapshot,
@@ -10,7 +10,7 @@ import {
   replace,
   setCluster,
   storageBackends,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 test.each(storageBackends)(
   'an undeclared table or key leaves no byte in a catalog snapshot (%s)',

@@ -7,9 +7,9 @@ import {
   decompressFile,
   splitSizeBytesMin,
   toSecondHalfPath,
-} from '../../../../node/core/state/snapshots/compression.ts'
-import { compressBlocks, createChunkReader } from '../../../../node/core/state/snapshots/format.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+} from '#node/core/state/snapshots/compression.ts'
+import { compressBlocks, createChunkReader } from '#node/core/state/snapshots/format.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 /** Writes a file in which no two pages are alike. */
 function prepare(sizeBytes: number) {

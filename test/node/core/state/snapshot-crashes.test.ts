@@ -8,8 +8,8 @@ import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
-import { openStores } from '../../../../node/core/state/databases.ts'
-import { stepSizeBytes } from '../../../../node/core/state/large-files.ts'
+import { openStores } from '#node/core/state/databases.ts'
+import { stepSizeBytes } from '#node/core/state/large-files.ts'
 import {
   TestStateMachine,
   memoryStores,
@@ -17,7 +17,7 @@ import {
   replace,
   setCluster,
   temporaryDirectory,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 /** Copies the directory as a crash image. Files may vanish during the copy. */
 function copyCrashImage(directory: string): string {

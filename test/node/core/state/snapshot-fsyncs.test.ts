@@ -5,9 +5,9 @@
 import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { openStores } from '../../../../node/core/state/databases.ts'
-import { prepareSnapshotFile } from '../../../../node/core/state/snapshots/jobs.ts'
-import { SnapshotThreads } from '../../../../node/core/state/snapshots/thread.ts'
+import { openStores } from '#node/core/state/databases.ts'
+import { prepareSnapshotFile } from '#node/core/state/snapshots/jobs.ts'
+import { SnapshotThreads } from '#node/core/state/snapshots/thread.ts'
 import {
   TestStateMachine,
   copySnapshot,
@@ -15,7 +15,7 @@ import {
   options,
   setCluster,
   temporaryDirectory,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 vi.mock(import('node:fs'), { spy: true })
 

@@ -6,10 +6,10 @@ import {
   compressBlocks,
   createChunkReader,
   decompressBlocks,
-} from '../../../../node/core/state/snapshots/format.ts'
-import type { SnapshotSource } from '../../../../node/core/state/snapshots/source.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { computeCatalogDigest } from '../../../fixtures/catalog-digest.ts'
+} from '#node/core/state/snapshots/format.ts'
+import type { SnapshotSource } from '#node/core/state/snapshots/source.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { computeCatalogDigest } from '#test/fixtures/catalog-digest.ts'
 import {
   TestStateMachine,
   copySnapshot,
@@ -27,7 +27,7 @@ import {
   variant,
   type StorageBackend,
   type OpenedStores,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 const pairs: [string, () => StorageBackend, () => StorageBackend][] = [
   ['file to file', fileBackend, fileBackend],

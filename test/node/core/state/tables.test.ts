@@ -1,13 +1,13 @@
 /** The other tables of `shop.db`, on files and in memory. */
 
 import { describe, expect, test } from 'vitest'
-import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
-import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
-import { encodeProduct } from '../../../../node/shop/catalog/canonical.ts'
-import type { CatalogHistoryEntry } from '../../../../node/shop/catalog/product.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import type { CommandId, Digest, MemberId, Sku, UserId } from '../../../../node/util/ids.ts'
+import type { MemberRecord } from '#node/core/cluster/member.ts'
+import type { AccountRecord } from '#node/shop/accounts/account.ts'
+import { encodeProduct } from '#node/shop/catalog/canonical.ts'
+import type { CatalogHistoryEntry } from '#node/shop/catalog/product.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { SoukError } from '#node/util/errors.ts'
+import type { CommandId, Digest, MemberId, Sku, UserId } from '#node/util/ids.ts'
 import {
   handle,
   intent,
@@ -20,7 +20,7 @@ import {
   variant,
   storageBackends,
   variantId,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) => {
   test('keeps products exactly, with variants by id', () => {

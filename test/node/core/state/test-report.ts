@@ -1,5 +1,5 @@
 import { threadId } from 'node:worker_threads'
-import type { Report } from '../../../../node/core/state/reports/report.ts'
+import type { Report } from '#node/core/state/reports/report.ts'
 
 /**
  * Runs a statement in each of `steps` steps, or until overdue. Returns its last result and the thread's id.

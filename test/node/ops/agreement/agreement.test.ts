@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { SharedSettings } from '../../../../node/ops/agreement/agreement.ts'
-import { newCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SharedSettings } from '#node/ops/agreement/agreement.ts'
+import { newCluster } from '#test/fixtures/simulated-cluster.ts'
 
 const usual: SharedSettings = { 'public-url': ['https://shop.example'], 'order-wait': ['5000', 'default'] }
 

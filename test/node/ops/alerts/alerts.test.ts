@@ -1,11 +1,11 @@
 /** Who sends alerts and heartbeats while hosts, links and the SMTP server fail. */
 
 import { expect, test } from 'vitest'
-import { mailSetting } from '../../../../node/shop/mail/mail.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { sell } from '../backup/bucket-shop.ts'
+import { mailSetting } from '#node/shop/mail/mail.ts'
+import { dayMs } from '#node/util/durations.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { sell } from '#test/node/ops/backup/bucket-shop.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const afterMs = 10_000
 /** Long enough for any e-mail that a change causes, or that must not come. */

@@ -1,12 +1,12 @@
 /** When the owners get an e-mail, for troubles that come and go as a script says. */
 
 import { expect, test } from 'vitest'
-import type { Notice } from '../../../../node/ops/alerts/messages.ts'
-import { createNotice, isNoticeDue, type Situation } from '../../../../node/ops/alerts/notice.ts'
-import { renderNotice } from '../../../../node/ops/alerts/text.ts'
-import { toTroubles, TroubleTracker } from '../../../../node/ops/alerts/troubles.ts'
-import type { HealthIssue } from '../../../../node/ops/monitoring/health.ts'
-import { minuteMs } from '../../../../node/util/durations.ts'
+import type { Notice } from '#node/ops/alerts/messages.ts'
+import { createNotice, isNoticeDue, type Situation } from '#node/ops/alerts/notice.ts'
+import { renderNotice } from '#node/ops/alerts/text.ts'
+import { toTroubles, TroubleTracker } from '#node/ops/alerts/troubles.ts'
+import type { HealthIssue } from '#node/ops/monitoring/health.ts'
+import { minuteMs } from '#node/util/durations.ts'
 
 const afterMs = 5 * minuteMs
 const tickMs = 15_000

@@ -1,13 +1,13 @@
 /** Online backups, and restoring a shop from them. */
 
 import { expect, test } from 'vitest'
-import { createChunkReader } from '../../../../node/core/state/snapshots/format.ts'
-import { verifyBackup } from '../../../../node/ops/backup/file.ts'
-import { backupOpenRpc } from '../../../../node/ops/backup/messages.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
-import { restoredCluster, extractShopDatabase, takeBackup } from '../../../fixtures/backups.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { createChunkReader } from '#node/core/state/snapshots/format.ts'
+import { verifyBackup } from '#node/ops/backup/file.ts'
+import { backupOpenRpc } from '#node/ops/backup/messages.ts'
+import type { UserId } from '#node/util/ids.ts'
+import { restoredCluster, extractShopDatabase, takeBackup } from '#test/fixtures/backups.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const password = 'correct horse'
 

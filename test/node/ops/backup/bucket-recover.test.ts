@@ -1,9 +1,9 @@
 /** `souk recover` compares a survivor with the bucket, and a restore follows the takeovers in it. */
 
 import { expect, test } from 'vitest'
-import { recoverHost } from '../../../fixtures/recovered-host.ts'
-import { changeCatalog, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { recoverHost } from '#test/fixtures/recovered-host.ts'
+import { changeCatalog, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 import {
   addPoster,
   bootFromBucket,

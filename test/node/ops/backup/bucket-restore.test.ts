@@ -4,20 +4,15 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
-import type { LogEntry } from '../../../../node/core/raft/types.ts'
-import { createKey } from '../../../../node/ops/backup/bucket/keys.ts'
-import { listBucket } from '../../../../node/ops/backup/bucket/listing.ts'
-import {
-  decodeObject,
-  encodeBlock,
-  encodeObject,
-  entrySchema,
-} from '../../../../node/ops/backup/bucket/objects.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { bootFromBackup, takeBackup } from '../../../fixtures/backups.ts'
-import { newCluster } from '../../../fixtures/simulated-cluster.ts'
-import { SimBucket } from '../../../sim/machines/bucket.ts'
-import { wallStartMs } from '../../../sim/machines/scheduler.ts'
+import type { LogEntry } from '#node/core/raft/types.ts'
+import { createKey } from '#node/ops/backup/bucket/keys.ts'
+import { listBucket } from '#node/ops/backup/bucket/listing.ts'
+import { decodeObject, encodeBlock, encodeObject, entrySchema } from '#node/ops/backup/bucket/objects.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { bootFromBackup, takeBackup } from '#test/fixtures/backups.ts'
+import { newCluster } from '#test/fixtures/simulated-cluster.ts'
+import { SimBucket } from '#test/sim/machines/bucket.ts'
+import { wallStartMs } from '#test/sim/machines/scheduler.ts'
 import {
   addPoster,
   bootFromBucket,

@@ -1,11 +1,11 @@
 /** The rules of retention that take too long to reach in a cluster. */
 
 import { expect, test, vi } from 'vitest'
-import { createEmptyTimeline, type StoredTimeline } from '../../../../node/ops/backup/bucket/keys.ts'
-import { findExpired, findExpiredImages } from '../../../../node/ops/backup/bucket/retention.ts'
-import { dayMs, hourMs } from '../../../../node/util/durations.ts'
-import type { ImageName } from '../../../../node/util/image.ts'
-import { clusterId } from '../../../fixtures/stores.ts'
+import { createEmptyTimeline, type StoredTimeline } from '#node/ops/backup/bucket/keys.ts'
+import { findExpired, findExpiredImages } from '#node/ops/backup/bucket/retention.ts'
+import { dayMs, hourMs } from '#node/util/durations.ts'
+import type { ImageName } from '#node/util/image.ts'
+import { clusterId } from '#test/fixtures/stores.ts'
 
 /** Returns a timeline with a full backup at each of these log indexes, which are also their times. */
 function createTimeline(...indexes: number[]): StoredTimeline {

@@ -2,24 +2,24 @@
 
 import { onTestFinished } from 'vitest'
 import { z } from 'zod'
-import { decodeObject } from '../../../../node/ops/backup/bucket/objects.ts'
-import type { RestoreChoice } from '../../../../node/ops/backup/restore/bucket-restore.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { formatImageUrl, type ImageName } from '../../../../node/util/image.ts'
-import { extractShopDatabase } from '../../../fixtures/backups.ts'
-import { isCopied, restoreInMemory, type BucketSpec } from '../../../fixtures/buckets.ts'
+import { decodeObject } from '#node/ops/backup/bucket/objects.ts'
+import type { RestoreChoice } from '#node/ops/backup/restore/bucket-restore.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { formatImageUrl, type ImageName } from '#node/util/image.ts'
+import { extractShopDatabase } from '#test/fixtures/backups.ts'
+import { isCopied, restoreInMemory, type BucketSpec } from '#test/fixtures/buckets.ts'
 import {
   newCluster,
   stockedCluster,
   waitTimeoutMs,
   type ClusterSpec,
   type SimulatedCluster,
-} from '../../../fixtures/simulated-cluster.ts'
-import { replace, variant } from '../../../fixtures/stores.ts'
-import { SimBucket } from '../../../sim/machines/bucket.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { MemoryImageStorage } from '../../../sim/machines/memory-image-storage.ts'
-import { wallStartMs } from '../../../sim/machines/scheduler.ts'
+} from '#test/fixtures/simulated-cluster.ts'
+import { replace, variant } from '#test/fixtures/stores.ts'
+import { SimBucket } from '#test/sim/machines/bucket.ts'
+import type { Host } from '#test/sim/machines/host.ts'
+import { MemoryImageStorage } from '#test/sim/machines/memory-image-storage.ts'
+import { wallStartMs } from '#test/sim/machines/scheduler.ts'
 
 /** Waits until the bucket has all changes. */
 export async function waitForCopy(cluster: SimulatedCluster): Promise<void> {

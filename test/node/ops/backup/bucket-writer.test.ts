@@ -1,13 +1,13 @@
 /** What reaches the bucket, when, and what leaves it. */
 
 import { expect, test } from 'vitest'
-import { productionLimits } from '../../../../node/core/log/limits.ts'
-import { saveMailProgress } from '../../../../node/shop/mail/commands.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { replace, variant } from '../../../fixtures/stores.ts'
-import { SimBucket } from '../../../sim/machines/bucket.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { wallStartMs } from '../../../sim/machines/scheduler.ts'
+import { productionLimits } from '#node/core/log/limits.ts'
+import { saveMailProgress } from '#node/shop/mail/commands.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { replace, variant } from '#test/fixtures/stores.ts'
+import { SimBucket } from '#test/sim/machines/bucket.ts'
+import type { Host } from '#test/sim/machines/host.ts'
+import { wallStartMs } from '#test/sim/machines/scheduler.ts'
 import {
   addPoster,
   findText,

@@ -1,10 +1,10 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { openStores } from '../../../../node/core/state/databases.ts'
-import { createSnapshotFile } from '../../../../node/core/state/snapshots/jobs.ts'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import { options, temporaryDirectory } from '../../../fixtures/stores.ts'
+import { openStores } from '#node/core/state/databases.ts'
+import { createSnapshotFile } from '#node/core/state/snapshots/jobs.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { options, temporaryDirectory } from '#test/fixtures/stores.ts'
 
 test('a backup leaves the last free disk space to the log, but a member’s snapshot may use it', async () => {
   const directory = temporaryDirectory()

@@ -1,11 +1,11 @@
 /** Backups that upload only the carts that have changed. */
 
 import { expect, test } from 'vitest'
-import type { ShopStores } from '../../../../node/modules.ts'
-import { isDifferentialEnough } from '../../../../node/ops/backup/bucket/backup-plan.ts'
-import { listBucket } from '../../../../node/ops/backup/bucket/listing.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
-import { wallStartMs } from '../../../sim/machines/scheduler.ts'
+import type { ShopStores } from '#node/modules.ts'
+import { isDifferentialEnough } from '#node/ops/backup/bucket/backup-plan.ts'
+import { listBucket } from '#node/ops/backup/bucket/listing.ts'
+import { dayMs } from '#node/util/durations.ts'
+import { wallStartMs } from '#test/sim/machines/scheduler.ts'
 import { findText, listKeys, restore, sell, sellAndCopy, startShop } from './bucket-shop.ts'
 
 const everyMs = 10_000

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { createChunkReader } from '../../../../node/core/state/snapshots/format.ts'
-import { verifyBackup } from '../../../../node/ops/backup/file.ts'
-import { takeBackup } from '../../../fixtures/backups.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { createChunkReader } from '#node/core/state/snapshots/format.ts'
+import { verifyBackup } from '#node/ops/backup/file.ts'
+import { takeBackup } from '#test/fixtures/backups.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 
 test('a backup file that was modified, truncated or extended is rejected', async () => {
   const cluster = await stockedCluster(1)

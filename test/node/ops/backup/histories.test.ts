@@ -1,14 +1,14 @@
 /** How the bucket keeps two histories apart, and how a takeover stops the shop. */
 
 import { expect, test } from 'vitest'
-import { createKey, formatStem } from '../../../../node/ops/backup/bucket/keys.ts'
-import { listBucket } from '../../../../node/ops/backup/bucket/listing.ts'
-import { encodeBlock, encodeObject } from '../../../../node/ops/backup/bucket/objects.ts'
-import { splitHistories } from '../../../../node/ops/backup/history/histories.ts'
-import { fenceShop } from '../../../../node/ops/backup/history/takeover.ts'
-import { extendGenerations, findForkIndex } from '../../../../node/util/generations.ts'
-import type { ClusterId } from '../../../../node/util/ids.ts'
-import { SimKeyring } from '../../../sim/machines/network.ts'
+import { createKey, formatStem } from '#node/ops/backup/bucket/keys.ts'
+import { listBucket } from '#node/ops/backup/bucket/listing.ts'
+import { encodeBlock, encodeObject } from '#node/ops/backup/bucket/objects.ts'
+import { splitHistories } from '#node/ops/backup/history/histories.ts'
+import { fenceShop } from '#node/ops/backup/history/takeover.ts'
+import { extendGenerations, findForkIndex } from '#node/util/generations.ts'
+import type { ClusterId } from '#node/util/ids.ts'
+import { SimKeyring } from '#test/sim/machines/network.ts'
 import { listKeys, restore, sell, sellAndCopy, startShop, takeSnapshot } from './bucket-shop.ts'
 
 test.for([

@@ -1,8 +1,8 @@
 /** Runs each of the simulator's stories about snapshots and clones of hosts once (P29). */
 
 import { expect, test } from 'vitest'
-import { seed } from '../../../harness/settings.ts'
-import { copyFaults, runHostCopies, type CopyFault } from '../../../sim/faults/host-copies.ts'
+import { seed } from '#test/harness/settings.ts'
+import { copyFaults, runHostCopies, type CopyFault } from '#test/sim/faults/host-copies.ts'
 
 test.for(Object.keys(copyFaults) as CopyFault[])(
   'no order is lost and no number is repeated after this fault: %s',

@@ -3,28 +3,28 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { formatFolder, type TimelineId } from '../../../../node/ops/backup/bucket/keys.ts'
-import { extendLog, listBucket, listChangesAfter } from '../../../../node/ops/backup/bucket/listing.ts'
-import { deleteSegments } from '../../../../node/ops/backup/bucket/log-pruning.ts'
-import { isRefused, type Bucket } from '../../../../node/ops/backup/bucket/port.ts'
-import { findReach } from '../../../../node/ops/backup/bucket/retention.ts'
-import { listHistories } from '../../../../node/ops/backup/history/histories.ts'
-import type { RestoreChoice } from '../../../../node/ops/backup/restore/bucket-restore.ts'
-import { openBucket } from '../../../../node/process/backup/backup-target.ts'
-import { discardTimeline } from '../../../../node/process/backup/discard.ts'
-import { verifyRestorable } from '../../../../node/process/recovery/restore.ts'
-import { memoryReplayPorts, restoreInMemory } from '../../../fixtures/buckets.ts'
-import { startServer } from '../../../fixtures/local-server.ts'
+import { formatFolder, type TimelineId } from '#node/ops/backup/bucket/keys.ts'
+import { extendLog, listBucket, listChangesAfter } from '#node/ops/backup/bucket/listing.ts'
+import { deleteSegments } from '#node/ops/backup/bucket/log-pruning.ts'
+import { isRefused, type Bucket } from '#node/ops/backup/bucket/port.ts'
+import { findReach } from '#node/ops/backup/bucket/retention.ts'
+import { listHistories } from '#node/ops/backup/history/histories.ts'
+import type { RestoreChoice } from '#node/ops/backup/restore/bucket-restore.ts'
+import { openBucket } from '#node/process/backup/backup-target.ts'
+import { discardTimeline } from '#node/process/backup/discard.ts'
+import { verifyRestorable } from '#node/process/recovery/restore.ts'
+import { memoryReplayPorts, restoreInMemory } from '#test/fixtures/buckets.ts'
+import { startServer } from '#test/fixtures/local-server.ts'
 import {
   S3StandIn,
   createManifestKey,
   createSegmentKey,
   fillerBytes,
   type StandInOptions,
-} from '../../../fixtures/s3-stand-in.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { clusterId, temporaryDirectory } from '../../../fixtures/stores.ts'
-import type { SimBucket } from '../../../sim/machines/bucket.ts'
+} from '#test/fixtures/s3-stand-in.ts'
+import type { SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { clusterId, temporaryDirectory } from '#test/fixtures/stores.ts'
+import type { SimBucket } from '#test/sim/machines/bucket.ts'
 import { bootFromBucket, listKeys, sellAndCopy, startShop } from './bucket-shop.ts'
 
 const id: TimelineId = { origin: clusterId, cluster: clusterId }

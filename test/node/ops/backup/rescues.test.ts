@@ -3,8 +3,8 @@
 /** No restore, recovery or rehearsal does new harm (P28). */
 
 import { expect, test } from 'vitest'
-import { seed } from '../../../harness/settings.ts'
-import { rescues } from '../../../sim/faults/rescues.ts'
+import { seed } from '#test/harness/settings.ts'
+import { rescues } from '#test/sim/faults/rescues.ts'
 
 test.each(Object.entries(rescues))('%s', async (_name, rescue) => {
   expect(await rescue(seed)).toEqual([])

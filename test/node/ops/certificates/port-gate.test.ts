@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
-import { SimulatedDomain, withOwnCertificate } from '../../../fixtures/simulated-domain.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
+import { SimulatedDomain, withOwnCertificate } from '#test/fixtures/simulated-domain.ts'
 
 async function start(nodes = 3) {
   const domain = new SimulatedDomain()

@@ -2,16 +2,16 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
-import { subscriptions } from '../../../../node/ops/extensions/channel.ts'
-import { failingForMs } from '../../../../node/ops/extensions/extensions.ts'
-import type { ExtensionPorts } from '../../../../node/ops/extensions/port.ts'
-import { defineRecords } from '../../../../node/shop/records/kind.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
-import { formatImageUrl } from '../../../../node/util/image.ts'
-import { bootFromBackup, restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { newCluster, stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { replace, variant } from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { subscriptions } from '#node/ops/extensions/channel.ts'
+import { failingForMs } from '#node/ops/extensions/extensions.ts'
+import type { ExtensionPorts } from '#node/ops/extensions/port.ts'
+import { defineRecords } from '#node/shop/records/kind.ts'
+import { dayMs } from '#node/util/durations.ts'
+import { formatImageUrl } from '#node/util/image.ts'
+import { bootFromBackup, restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
+import { newCluster, stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { replace, variant } from '#test/fixtures/stores.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 type Handle = NonNullable<ExtensionPorts['extensionCode']>['handleEvent']
 

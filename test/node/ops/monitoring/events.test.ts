@@ -1,13 +1,10 @@
 /** Every node lists cluster events with their causes, including events from while it was down. */
 
 import { expect, test } from 'vitest'
-import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
-import {
-  describeMemberChanges,
-  describeReportChanges,
-} from '../../../../node/ops/monitoring/event-messages.ts'
-import { startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import type { MemberRecord } from '#node/core/cluster/member.ts'
+import { describeMemberChanges, describeReportChanges } from '#node/ops/monitoring/event-messages.ts'
+import { startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const getEventSentences = (host: Host): string[] =>
   host.api.clusterEvents.after().map(({ sentence }) => sentence)

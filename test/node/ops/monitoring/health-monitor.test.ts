@@ -1,8 +1,8 @@
 /** Every node detects that orders are blocked, and logs it once with the remedy. */
 
 import { expect, test } from 'vitest'
-import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { changeCatalog, startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const getSummary = (host: Host): string => host.api.cluster.view().condition.sentence
 const findLogLines = (cluster: SimulatedCluster, host: Host, text: string): string[] =>

@@ -1,12 +1,7 @@
 /** The health summary for each situation. */
 
 import { describe, expect, test } from 'vitest'
-import {
-  computeHealth,
-  type MemberState,
-  type HealthInput,
-  type Voter,
-} from '../../../../node/ops/monitoring/health.ts'
+import { computeHealth, type MemberState, type HealthInput, type Voter } from '#node/ops/monitoring/health.ts'
 
 const known = {
   self: 'n1',

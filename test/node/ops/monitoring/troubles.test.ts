@@ -3,14 +3,14 @@
 /** The troubles that modules register: who sees them, and when they end. */
 
 import { expect, test, vi } from 'vitest'
-import { mailSetting } from '../../../../node/shop/mail/mail.ts'
-import { minuteMs } from '../../../../node/util/durations.ts'
-import { noPrimary } from '../../../../node/util/timing.ts'
-import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { StripeConnection } from '../../../fixtures/stripe/connection.ts'
-import { listKinds, expectKinds } from '../../../fixtures/troubles.ts'
-import { Customer } from '../../shop/orders/customer.ts'
-import { sell } from '../backup/bucket-shop.ts'
+import { mailSetting } from '#node/shop/mail/mail.ts'
+import { minuteMs } from '#node/util/durations.ts'
+import { noPrimary } from '#node/util/timing.ts'
+import { changeCatalog, stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
+import { listKinds, expectKinds } from '#test/fixtures/troubles.ts'
+import { sell } from '#test/node/ops/backup/bucket-shop.ts'
+import { Customer } from '#test/node/shop/orders/customer.ts'
 
 const alertAfterMs = 5_000
 const webhook = { url: 'https://books.test/secret-path', events: [], isOn: true }

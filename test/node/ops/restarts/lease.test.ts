@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const acquire = (host: Host): Promise<string> =>
   host.api.restartLease.acquire().then(

@@ -6,22 +6,18 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
-import { checkEncryption, listObjects } from '../../../../node/ops/backup/bucket/keys.ts'
-import { listBucket } from '../../../../node/ops/backup/bucket/listing.ts'
-import { listCompleteBackups } from '../../../../node/ops/backup/bucket/retention.ts'
-import { BackupKey, createBackupKey, toPlainSize } from '../../../../node/process/backup/backup-key.ts'
-import { encryptBucket } from '../../../../node/process/backup/encrypted-bucket.ts'
-import {
-  formatRecoveryFile,
-  readRecoveryCode,
-  readRecoveryFile,
-} from '../../../../node/process/backup/recovery-file.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { restoreInMemory } from '../../../fixtures/buckets.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
-import { needs, program } from '../../../harness/requirements.ts'
-import { SimBucket } from '../../../sim/machines/bucket.ts'
-import { sellAndCopy, startShop } from '../../ops/backup/bucket-shop.ts'
+import { checkEncryption, listObjects } from '#node/ops/backup/bucket/keys.ts'
+import { listBucket } from '#node/ops/backup/bucket/listing.ts'
+import { listCompleteBackups } from '#node/ops/backup/bucket/retention.ts'
+import { BackupKey, createBackupKey, toPlainSize } from '#node/process/backup/backup-key.ts'
+import { encryptBucket } from '#node/process/backup/encrypted-bucket.ts'
+import { formatRecoveryFile, readRecoveryCode, readRecoveryFile } from '#node/process/backup/recovery-file.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { restoreInMemory } from '#test/fixtures/buckets.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { needs, program } from '#test/harness/requirements.ts'
+import { sellAndCopy, startShop } from '#test/node/ops/backup/bucket-shop.ts'
+import { SimBucket } from '#test/sim/machines/bucket.ts'
 
 const key = new BackupKey(await createBackupKey())
 const otherKey = new BackupKey(await createBackupKey())

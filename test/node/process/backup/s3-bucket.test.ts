@@ -4,11 +4,11 @@ import { writeFileSync } from 'node:fs'
 import type { RequestListener } from 'node:http'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import { S3Bucket, locateBucket } from '../../../../node/process/backup/s3-bucket.ts'
-import { readS3Credentials } from '../../../../node/process/backup/s3-credentials.ts'
-import { parseBucketUrl, restoreFlags } from '../../../../node/process/flags/backup-flags.ts'
-import { startServer } from '../../../fixtures/local-server.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { S3Bucket, locateBucket } from '#node/process/backup/s3-bucket.ts'
+import { readS3Credentials } from '#node/process/backup/s3-credentials.ts'
+import { parseBucketUrl, restoreFlags } from '#node/process/flags/backup-flags.ts'
+import { startServer } from '#test/fixtures/local-server.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const credentials = { accessKeyId: 'id', secretAccessKey: 'a/b+c=' }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseCommandLine, toVariables } from '../../../../node/process/flags/command-line.ts'
+import { parseCommandLine, toVariables } from '#node/process/flags/command-line.ts'
 
 const flags = { 'disable-budgets': { help: '' } }
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { UsageError, environmentName } from '../../../../node/process/flags/command-line.ts'
-import { parseFlags } from '../../../../node/process/flags/flags.ts'
+import { UsageError, environmentName } from '#node/process/flags/command-line.ts'
+import { parseFlags } from '#node/process/flags/flags.ts'
 
 const needed = [
   '--name=n1',

@@ -3,20 +3,16 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { loadCommands } from '../../../../cli/commands.ts'
-import { bashScript } from '../../../../cli/completion.ts'
-import { formatCommandHelp } from '../../../../cli/help.ts'
-import { Host } from '../../../../cli/host/host.ts'
-import type { Machine } from '../../../../cli/host/machine.ts'
-import {
-  environmentName,
-  parseCommandLine,
-  toVariables,
-} from '../../../../node/process/flags/command-line.ts'
-import { parseFlags } from '../../../../node/process/flags/flags.ts'
-import { refuseRemovedFlags, removedFlags } from '../../../../node/process/flags/removed-flags.ts'
-import { isShared } from '../../../../node/process/hosts/host-settings.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { loadCommands } from '#cli/commands.ts'
+import { bashScript } from '#cli/completion.ts'
+import { formatCommandHelp } from '#cli/help.ts'
+import { Host } from '#cli/host/host.ts'
+import type { Machine } from '#cli/host/machine.ts'
+import { environmentName, parseCommandLine, toVariables } from '#node/process/flags/command-line.ts'
+import { parseFlags } from '#node/process/flags/flags.ts'
+import { refuseRemovedFlags, removedFlags } from '#node/process/flags/removed-flags.ts'
+import { isShared } from '#node/process/hosts/host-settings.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const commands = await loadCommands()
 const configure = commands.get('configure')!

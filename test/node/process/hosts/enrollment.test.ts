@@ -1,16 +1,16 @@
 /** Who gets a member's settings, and whom a new host believes. */
 
 import { expect, test } from 'vitest'
-import { UsageError } from '../../../../node/process/flags/command-line.ts'
+import { UsageError } from '#node/process/flags/command-line.ts'
 import {
   createEnrollmentHandler,
   EnrollmentClient,
   formatJoinToken,
   parseJoinToken,
-} from '../../../../node/process/hosts/enrollment.ts'
-import { systemLogger } from '../../../../node/process/runtime/system.ts'
-import { Keyring } from '../../../../node/process/secrets/keyring.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+} from '#node/process/hosts/enrollment.ts'
+import { systemLogger } from '#node/process/runtime/system.ts'
+import { Keyring } from '#node/process/secrets/keyring.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 
 const toKey = (id: string): string => `${id}:${Buffer.alloc(32, id).toString('base64')}\n`
 const keyring = new Keyring(toKey('k1'))

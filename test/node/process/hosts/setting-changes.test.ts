@@ -5,10 +5,10 @@ import { createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
-import { ChangeClient, createChangeHandler } from '../../../../node/process/hosts/setting-changes.ts'
-import { systemLogger } from '../../../../node/process/runtime/system.ts'
-import { Keyring } from '../../../../node/process/secrets/keyring.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { ChangeClient, createChangeHandler } from '#node/process/hosts/setting-changes.ts'
+import { systemLogger } from '#node/process/runtime/system.ts'
+import { Keyring } from '#node/process/secrets/keyring.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const toKeyring = (id: string): Keyring => new Keyring(`${id}:${Buffer.alloc(32, id).toString('base64')}`)
 const member = { p2p: 'b:9080', peerId: 'member' }

@@ -1,12 +1,12 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import type { SharedSettings } from '../../../../node/ops/agreement/agreement.ts'
-import type { Variables } from '../../../../node/process/flags/command-line.ts'
-import { parseFlags } from '../../../../node/process/flags/flags.ts'
-import { toPortable } from '../../../../node/process/hosts/host-settings.ts'
-import { createSettingsReader } from '../../../../node/process/hosts/shared-settings.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import type { SharedSettings } from '#node/ops/agreement/agreement.ts'
+import type { Variables } from '#node/process/flags/command-line.ts'
+import { parseFlags } from '#node/process/flags/flags.ts'
+import { toPortable } from '#node/process/hosts/host-settings.ts'
+import { createSettingsReader } from '#node/process/hosts/shared-settings.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const toKey = (id: string): string => `${id}:${Buffer.alloc(32, id).toString('base64')}\n`
 

@@ -4,10 +4,10 @@ import { execFileSync } from 'node:child_process'
 import type { RequestListener } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { beforeAll, describe, expect, test, vi } from 'vitest'
-import { createAcmeClient } from '../../../../node/process/https/acme.ts'
-import { startServer } from '../../../fixtures/local-server.ts'
-import { watchTimers } from '../../../fixtures/timers.ts'
-import { needs, program } from '../../../harness/requirements.ts'
+import { createAcmeClient } from '#node/process/https/acme.ts'
+import { startServer } from '#test/fixtures/local-server.ts'
+import { watchTimers } from '#test/fixtures/timers.ts'
+import { needs, program } from '#test/harness/requirements.ts'
 
 /** Orders from a CA that has a directory and nonces, and passes the signed requests to `handle`. */
 async function order(handle: RequestListener, timeoutMs = 60_000) {

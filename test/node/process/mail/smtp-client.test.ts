@@ -8,12 +8,12 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import { expect, onTestFinished, test } from 'vitest'
-import { createSmtpClient } from '../../../../node/process/mail/smtp-client.ts'
-import { parseSmtpUrl } from '../../../../node/process/mail/smtp-url.ts'
-import { makeCertificate } from '../../../fixtures/certificate.ts'
-import { TestSmtpServer } from '../../../fixtures/smtp-server.ts'
-import { watchTimers } from '../../../fixtures/timers.ts'
-import { needs, program } from '../../../harness/requirements.ts'
+import { createSmtpClient } from '#node/process/mail/smtp-client.ts'
+import { parseSmtpUrl } from '#node/process/mail/smtp-url.ts'
+import { makeCertificate } from '#test/fixtures/certificate.ts'
+import { TestSmtpServer } from '#test/fixtures/smtp-server.ts'
+import { watchTimers } from '#test/fixtures/timers.ts'
+import { needs, program } from '#test/harness/requirements.ts'
 
 const parse = (url: string) => parseSmtpUrl(url, 'smtp-url')
 const mail = {

@@ -1,9 +1,9 @@
 /** Downloads obey the address policy at every hop, and are bounded in size, time and redirects. */
 
 import { expect, test } from 'vitest'
-import { createDownloader } from '../../../../node/process/network/downloader.ts'
-import { startServer } from '../../../fixtures/local-server.ts'
-import { inEnglish } from '../../../fixtures/messages.ts'
+import { createDownloader } from '#node/process/network/downloader.ts'
+import { startServer } from '#test/fixtures/local-server.ts'
+import { inEnglish } from '#test/fixtures/messages.ts'
 
 const options = { toPrivate: true, sizeBytesMax: 2 ** 20 }
 const resolve = async (host: string) => [

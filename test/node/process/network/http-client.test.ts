@@ -1,8 +1,8 @@
 /** Webhook posts reach their receivers, and SSRF attempts are blocked. */
 
 import { expect, test } from 'vitest'
-import { createUrlCheck, isPrivate, createHttpPoster } from '../../../../node/process/network/http-client.ts'
-import { startServer } from '../../../fixtures/local-server.ts'
+import { createUrlCheck, isPrivate, createHttpPoster } from '#node/process/network/http-client.ts'
+import { startServer } from '#test/fixtures/local-server.ts'
 
 const message = { headers: { 'webhook-id': '1' }, body: '{}' }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { parseFlags } from '../../../../node/process/flags/flags.ts'
-import { OwnAddress } from '../../../../node/process/network/own-address.ts'
-import { systemLogger } from '../../../../node/process/runtime/system.ts'
+import { parseFlags } from '#node/process/flags/flags.ts'
+import { OwnAddress } from '#node/process/network/own-address.ts'
+import { systemLogger } from '#node/process/runtime/system.ts'
 
 type Network = { given: string; interfaces: string[]; domain?: string[]; natAddress?: string }
 

@@ -3,19 +3,19 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { prepareStores } from '../../../../node/core/cluster/joining/crash-recovery.ts'
-import { skipAhead } from '../../../../node/core/cluster/timelines/timeline.ts'
-import { openStores } from '../../../../node/core/state/databases.ts'
-import { openForRecovery } from '../../../../node/core/state/recovery.ts'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import { skipOrderNumbers } from '../../../../node/ops/backup/fork.ts'
-import { runRecovery, type RecoveryStores } from '../../../../node/process/recovery/recover.ts'
-import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import type { Logger, Random } from '../../../../node/util/clock.ts'
-import { StorageError, isSoukError } from '../../../../node/util/errors.ts'
-import type { ClusterId, MemberId } from '../../../../node/util/ids.ts'
-import { memoryReplayPorts } from '../../../fixtures/buckets.ts'
-import { appendCommands, applyLog } from '../../../fixtures/log-entries.ts'
+import { prepareStores } from '#node/core/cluster/joining/crash-recovery.ts'
+import { skipAhead } from '#node/core/cluster/timelines/timeline.ts'
+import { openStores } from '#node/core/state/databases.ts'
+import { openForRecovery } from '#node/core/state/recovery.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { skipOrderNumbers } from '#node/ops/backup/fork.ts'
+import { runRecovery, type RecoveryStores } from '#node/process/recovery/recover.ts'
+import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import type { Logger, Random } from '#node/util/clock.ts'
+import { StorageError, isSoukError } from '#node/util/errors.ts'
+import type { ClusterId, MemberId } from '#node/util/ids.ts'
+import { memoryReplayPorts } from '#test/fixtures/buckets.ts'
+import { appendCommands, applyLog } from '#test/fixtures/log-entries.ts'
 import {
   clusterId,
   intent,
@@ -31,7 +31,7 @@ import {
   user,
   type CommandBody,
   type OpenedStores,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 const random = { bytes: (size: number) => new Uint8Array(size).fill(7) } as unknown as Random

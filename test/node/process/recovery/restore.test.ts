@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Summary } from '../../../../node/ops/backup/file.ts'
-import { describeBackup } from '../../../../node/process/recovery/restore.ts'
+import type { Summary } from '#node/ops/backup/file.ts'
+import { describeBackup } from '#node/process/recovery/restore.ts'
 
 test.for([
   [0, '0 minutes'],

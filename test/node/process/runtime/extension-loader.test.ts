@@ -6,12 +6,12 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 // Vite would import the extensions itself.
 const { loadExtensions } = createRequire(import.meta.url)(
   '../../../../node/process/runtime/extension-loader.ts',
-) as typeof import('../../../../node/process/runtime/extension-loader.ts')
+) as typeof import('#node/process/runtime/extension-loader.ts')
 
 const project = {
   'main.ts': `import { a } from './lib/a.ts'; import b from 'b'; export default (a as number) + b`,

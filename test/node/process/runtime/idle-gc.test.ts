@@ -1,7 +1,7 @@
 // @module-tag isolated
 
 import { expect, test } from 'vitest'
-import { createIdleCollector, processHeap } from '../../../../node/process/runtime/idle-gc.ts'
+import { createIdleCollector, processHeap } from '#node/process/runtime/idle-gc.ts'
 
 const mebibyte = 1024 * 1024
 

@@ -5,8 +5,8 @@ import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
-import { linux, needs, program } from '../../../harness/requirements.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { linux, needs, program } from '#test/harness/requirements.ts'
 
 const system = new URL('../../../../node/process/runtime/system.ts', import.meta.url)
 /** With 1 kB for each line, this is more than the log's buffer and the kernel's buffers hold together. */

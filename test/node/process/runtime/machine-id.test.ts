@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { readMachineId } from '../../../../node/process/runtime/machine-id.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { readMachineId } from '#node/process/runtime/machine-id.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 test('the id is the UUID in the first file that can be read, in lower case', () => {
   const directory = temporaryDirectory()

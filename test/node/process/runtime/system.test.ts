@@ -4,8 +4,8 @@ import {
   systemLogger,
   systemPasswordHasher,
   systemRandom,
-} from '../../../../node/process/runtime/system.ts'
-import { isSoukError } from '../../../../node/util/errors.ts'
+} from '#node/process/runtime/system.ts'
+import { isSoukError } from '#node/util/errors.ts'
 
 const lowCost = { N: 2 ** 8, r: 8, p: 1 }
 

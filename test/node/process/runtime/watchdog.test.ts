@@ -1,8 +1,8 @@
 /** The notifications themselves. `npm run test:production` shows what systemd does with them. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { systemClock, systemLogger } from '../../../../node/process/runtime/system.ts'
-import { Watchdog } from '../../../../node/process/runtime/watchdog.ts'
+import { systemClock, systemLogger } from '#node/process/runtime/system.ts'
+import { Watchdog } from '#node/process/runtime/watchdog.ts'
 
 const alive = 'WATCHDOG=1'
 const relaxed = 'WATCHDOG_USEC=3600000000'

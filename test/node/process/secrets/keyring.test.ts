@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { Keyring } from '../../../../node/process/secrets/keyring.ts'
+import { Keyring } from '#node/process/secrets/keyring.ts'
 
 const keyA = Buffer.alloc(32, 1).toString('base64')
 const keyB = Buffer.alloc(32, 2).toString('base64')

@@ -5,8 +5,8 @@ import { open, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { writeAtomically } from '../../../../node/process/storage/atomic-write.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { writeAtomically } from '#node/process/storage/atomic-write.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 test('the file is fsynced before its rename, and the directory before the write resolves', async () => {
   const directory = temporaryDirectory()

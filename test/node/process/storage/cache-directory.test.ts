@@ -1,8 +1,8 @@
 import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { CacheDirectory } from '../../../../node/process/storage/cache-directory.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { CacheDirectory } from '#node/process/storage/cache-directory.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 test('a file replaces crash leftovers, and is read into more buffers than a system call takes', async () => {
   const directory = temporaryDirectory()

@@ -3,8 +3,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { CheckSchedule } from '../../../../node/process/storage/check-schedule.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { CheckSchedule } from '#node/process/storage/check-schedule.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const large = { durationMs: 60_000, sizeBytes: 2 ** 30, isClean: true }
 const startAt = (wallMs: number, directory: string) => new CheckSchedule({ wallMs: () => wallMs }, directory)

@@ -6,8 +6,8 @@ import {
   ImageDirectory,
   getImageDirectory,
   createImageWriter,
-} from '../../../../node/process/storage/image-directory.ts'
-import type { ImageName } from '../../../../node/util/image.ts'
+} from '#node/process/storage/image-directory.ts'
+import type { ImageName } from '#node/util/image.ts'
 
 const name = 'a'.repeat(32) as ImageName
 const other = 'b'.repeat(32) as ImageName

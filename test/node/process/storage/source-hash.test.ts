@@ -1,8 +1,8 @@
 import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { hashSources } from '../../../../node/process/storage/source-hash.ts'
-import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { hashSources } from '#node/process/storage/source-hash.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const files = {
   'package.json': '{ "imports": { "#own/*": "./*" } }',

@@ -1,18 +1,12 @@
 import { describe, expect, test, vi } from 'vitest'
-import type { NodeApi } from '../../../../node/api.ts'
-import { revocationsTopic } from '../../../../node/shop/accounts/messages.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import {
-  createGuestId,
-  isGuest,
-  type CommandId,
-  type MemberId,
-  type UserId,
-} from '../../../../node/util/ids.ts'
-import { startCluster, stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { wallStartMs } from '../../../sim/machines/scheduler.ts'
+import type { NodeApi } from '#node/api.ts'
+import { revocationsTopic } from '#node/shop/accounts/messages.ts'
+import { dayMs } from '#node/util/durations.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { createGuestId, isGuest, type CommandId, type MemberId, type UserId } from '#node/util/ids.ts'
+import { startCluster, stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
+import { wallStartMs } from '#test/sim/machines/scheduler.ts'
 
 const email = 'ada@example.test'
 const password = 'correct horse'

@@ -1,9 +1,9 @@
 /** Saved addresses, and the orders of linked guests. */
 
 import { describe, expect, test } from 'vitest'
-import { addressesMax } from '../../../../node/shop/accounts/account.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
-import type { Address } from '../../../../node/util/postal-address.ts'
+import { addressesMax } from '#node/shop/accounts/account.ts'
+import type { UserId } from '#node/util/ids.ts'
+import type { Address } from '#node/util/postal-address.ts'
 import {
   createStateMachine,
   orderId,
@@ -12,9 +12,9 @@ import {
   user,
   variant,
   type CommandBody,
-} from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { newCustomer } from '../orders/customer.ts'
+} from '#test/fixtures/stores.ts'
+import { newCustomer } from '#test/node/shop/orders/customer.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
 const address: Address = {

@@ -1,11 +1,11 @@
 /** A node reports the true outcome of a change to an account. */
 
 import { expect, test, vi } from 'vitest'
-import { noHome } from '../../../../node/core/homes/retry-policy.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { noHome } from '#node/core/homes/retry-policy.ts'
+import { dayMs } from '#node/util/durations.ts'
+import type { UserId } from '#node/util/ids.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const email = 'ada@example.test'
 const password = 'correct horse'

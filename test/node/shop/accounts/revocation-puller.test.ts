@@ -1,8 +1,8 @@
 /** Counts what a node that catches up on revocations pulls. */
 
 import { expect, test } from 'vitest'
-import { revocationChanges } from '../../../../node/shop/accounts/messages.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+import { revocationChanges } from '#node/shop/accounts/messages.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 
 test('an erasure is sent once, however many pages of logouts precede it', async () => {
   const cluster = await startCluster({ nodes: 1 })

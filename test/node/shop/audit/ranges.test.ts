@@ -1,11 +1,11 @@
 /** The summaries of the audit log change no result, and spare a search most entries. */
 
 import { expect, test, vi } from 'vitest'
-import { rangeLengthMax } from '../../../../node/shop/audit/audit-table.ts'
-import type { AuditEntry, AuditQuery } from '../../../../node/shop/audit/entry.ts'
-import { readAuditPage } from '../../../fixtures/reports.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { memoryStores, type ShopDatabase } from '../../../fixtures/stores.ts'
+import { rangeLengthMax } from '#node/shop/audit/audit-table.ts'
+import type { AuditEntry, AuditQuery } from '#node/shop/audit/entry.ts'
+import { readAuditPage } from '#test/fixtures/reports.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { memoryStores, type ShopDatabase } from '#test/fixtures/stores.ts'
 
 const count = 5 * rangeLengthMax + 10
 /** The first and last entries of a range, one in the middle of another, and one in the tail. */

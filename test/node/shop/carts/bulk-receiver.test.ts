@@ -1,12 +1,12 @@
 /** A copied row becomes a replica only if it is intact and wanted, and it never changes one. */
 
 import { expect, test } from 'vitest'
-import { homeTakeoversRpc } from '../../../../node/core/homes/messages.ts'
-import type { CartContent } from '../../../../node/shop/carts/carts-table.ts'
-import { cartCopyRpc, type CartCopy } from '../../../../node/shop/carts/messages.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { homeTakeoversRpc } from '#node/core/homes/messages.ts'
+import type { CartContent } from '#node/shop/carts/carts-table.ts'
+import { cartCopyRpc, type CartCopy } from '#node/shop/carts/messages.ts'
+import type { UserId } from '#node/util/ids.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 /**
  * Returns two nodes, the copy of a cart with one appended edit, and a function that sends copies to `node`.

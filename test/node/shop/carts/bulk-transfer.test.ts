@@ -1,18 +1,18 @@
 /** Many carts move directly and in bulk, in bounded memory: to a new member, and to one that was down. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { CartDocument } from '../../../../crdt/cart.ts'
-import { CartTable, type CartContent } from '../../../../node/shop/carts/carts-table.ts'
-import { cartCopyRpc, cartPushRpc, type CartCopy } from '../../../../node/shop/carts/messages.ts'
-import { CartBacklog, entriesPerMemberMax } from '../../../../node/shop/carts/replication/backlog.ts'
-import { secondVoterWaitMsMax } from '../../../../node/shop/carts/replication/bulk-transfer.ts'
-import { CartStore } from '../../../../node/shop/carts/store.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
-import { pause } from '../../../../node/util/timing.ts'
-import { startRejectingCarts } from '../../../fixtures/rejected-carts.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { CartDocument } from '#crdt/cart.ts'
+import { CartTable, type CartContent } from '#node/shop/carts/carts-table.ts'
+import { cartCopyRpc, cartPushRpc, type CartCopy } from '#node/shop/carts/messages.ts'
+import { CartBacklog, entriesPerMemberMax } from '#node/shop/carts/replication/backlog.ts'
+import { secondVoterWaitMsMax } from '#node/shop/carts/replication/bulk-transfer.ts'
+import { CartStore } from '#node/shop/carts/store.ts'
+import { SoukError } from '#node/util/errors.ts'
+import type { UserId } from '#node/util/ids.ts'
+import { pause } from '#node/util/timing.ts'
+import { startRejectingCarts } from '#test/fixtures/rejected-carts.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 /** Several rounds of anti-entropy on every member. */
 const quietMs = 10_000

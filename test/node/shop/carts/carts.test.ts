@@ -1,12 +1,12 @@
 /** Replicated carts: changes, takeover, concurrent home servers, order outcomes. */
 
 import { describe, expect, test } from 'vitest'
-import type { CartContent } from '../../../../node/shop/carts/carts-table.ts'
-import { cartPushRpc } from '../../../../node/shop/carts/messages.ts'
-import type { OrderId, Sku } from '../../../../node/util/ids.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { slowDown } from '../../../fixtures/slow-disk.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import type { CartContent } from '#node/shop/carts/carts-table.ts'
+import { cartPushRpc } from '#node/shop/carts/messages.ts'
+import type { OrderId, Sku } from '#node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { slowDown } from '#test/fixtures/slow-disk.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 let cluster: SimulatedCluster
 

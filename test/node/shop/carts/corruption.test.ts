@@ -1,9 +1,9 @@
 /** Corruption in `local.db` affects only the unreadable carts, until other replicas restore them. */
 
 import { expect, test } from 'vitest'
-import type { CartContent, CartHead } from '../../../../node/shop/carts/carts-table.ts'
-import type { Sku } from '../../../../node/util/ids.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { CartContent, CartHead } from '#node/shop/carts/carts-table.ts'
+import type { Sku } from '#node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 
 const broken = Buffer.from('damaged')
 

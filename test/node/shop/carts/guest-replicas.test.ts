@@ -4,10 +4,10 @@
  */
 
 import { expect, test } from 'vitest'
-import { dayMs } from '../../../../node/util/durations.ts'
-import type { Sku, UserId } from '../../../../node/util/ids.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { dayMs } from '#node/util/durations.ts'
+import type { Sku, UserId } from '#node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 let cluster: SimulatedCluster
 

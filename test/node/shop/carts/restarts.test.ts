@@ -1,10 +1,10 @@
 /** A node that has just started, or has lost a cart without being told, must not take that cart for empty. */
 
 import { expect, test } from 'vitest'
-import { startupWaitMaxMs } from '../../../../node/core/homes/startup-barrier.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { startupWaitMaxMs } from '#node/core/homes/startup-barrier.ts'
+import type { UserId } from '#node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 /** Longer than rollback detection, a quorum read and a write wait for a peer together. */
 const slowDialMs = 2_800

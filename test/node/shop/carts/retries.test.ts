@@ -1,9 +1,9 @@
 /** Retrying a set, remove or clear that first ran on a home server with an incomplete cart. */
 
 import { expect, test } from 'vitest'
-import type { CartChange, CartView } from '../../../../node/shop/carts/cart.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import type { CartChange, CartView } from '#node/shop/carts/cart.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 let cluster: SimulatedCluster
 

@@ -1,12 +1,12 @@
 /** Background work on carts that are not cached keeps every tick of the event loop short. */
 
 import { expect, test } from 'vitest'
-import type { CartContent } from '../../../../node/shop/carts/carts-table.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
-import { takeBackup } from '../../../fixtures/backups.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import type { CartContent } from '#node/shop/carts/carts-table.ts'
+import { dayMs } from '#node/util/durations.ts'
+import type { UserId } from '#node/util/ids.ts'
+import { takeBackup } from '#test/fixtures/backups.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const cartCount = 250
 const readMs = 2

@@ -1,17 +1,17 @@
 /** A home server's edits travel as one numbered stream, and one watermark confirms them. */
 
 import { expect, test } from 'vitest'
-import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
-import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
-import { cartCopyRpc, cartPushRpc, type CartTransfer } from '../../../../node/shop/carts/messages.ts'
-import type { CartBacklog } from '../../../../node/shop/carts/replication/backlog.ts'
-import type { CartReplicator } from '../../../../node/shop/carts/replication/replicator.ts'
-import { CartStream } from '../../../../node/shop/carts/replication/stream.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
-import { startRejectingCarts } from '../../../fixtures/rejected-carts.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+import { frameSizeBytesMax } from '#node/core/network/frames.ts'
+import type { CartContext } from '#node/shop/carts/carts-table.ts'
+import { cartCopyRpc, cartPushRpc, type CartTransfer } from '#node/shop/carts/messages.ts'
+import type { CartBacklog } from '#node/shop/carts/replication/backlog.ts'
+import type { CartReplicator } from '#node/shop/carts/replication/replicator.ts'
+import { CartStream } from '#node/shop/carts/replication/stream.ts'
+import type { UserId } from '#node/util/ids.ts'
+import { startRejectingCarts } from '#test/fixtures/rejected-carts.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
+import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
 
 /** Several rounds of anti-entropy on every member. */
 const quietMs = 15_000

@@ -1,10 +1,10 @@
 /** A subscriber on any node sees every change of a cart, even across a failover. */
 
 import { expect, test } from 'vitest'
-import type { UserEvent } from '../../../../node/core/cluster/user-events.ts'
-import { cartEvent, type CartView } from '../../../../node/shop/carts/cart.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import type { UserEvent } from '#node/core/cluster/user-events.ts'
+import { cartEvent, type CartView } from '#node/shop/carts/cart.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 let cluster: SimulatedCluster
 

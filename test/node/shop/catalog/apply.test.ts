@@ -1,12 +1,12 @@
 /** Applying `catalog.write`: merges, preconditions, conflicts, digests and version records. */
 
 import { describe, expect, test } from 'vitest'
-import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
-import { catalogVersionSizeBytesMax } from '../../../../node/shop/catalog/apply.ts'
-import type { CatalogChangeResult, ProductChange } from '../../../../node/shop/catalog/product.ts'
-import { emptyDigest } from '../../../../node/util/digest.ts'
-import { formatMessage } from '../../../../node/util/message.ts'
-import { computeCatalogDigest } from '../../../fixtures/catalog-digest.ts'
+import type { ApplyOutcome } from '#node/core/log/outcome.ts'
+import { catalogVersionSizeBytesMax } from '#node/shop/catalog/apply.ts'
+import type { CatalogChangeResult, ProductChange } from '#node/shop/catalog/product.ts'
+import { emptyDigest } from '#node/util/digest.ts'
+import { formatMessage } from '#node/util/message.ts'
+import { computeCatalogDigest } from '#test/fixtures/catalog-digest.ts'
 import {
   TestStateMachine,
   createStateMachine,
@@ -19,7 +19,7 @@ import {
   sku,
   variant,
   variantId,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 function outcomes(outcome: ApplyOutcome): string[] {
   if (!outcome.result.ok) throw new Error(formatMessage(outcome.result.message))

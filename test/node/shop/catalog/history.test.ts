@@ -2,12 +2,12 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { diffProducts } from '../../../../node/shop/catalog/diff.ts'
-import { HistoryTable, historyEntriesMax } from '../../../../node/shop/catalog/history-table.ts'
-import type { CatalogHistoryEntry, ProductChange } from '../../../../node/shop/catalog/product.ts'
-import { fieldChangesMax, type FieldChange } from '../../../../node/util/audit.ts'
-import type { Handle } from '../../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
+import { diffProducts } from '#node/shop/catalog/diff.ts'
+import { HistoryTable, historyEntriesMax } from '#node/shop/catalog/history-table.ts'
+import type { CatalogHistoryEntry, ProductChange } from '#node/shop/catalog/product.ts'
+import { fieldChangesMax, type FieldChange } from '#node/util/audit.ts'
+import type { Handle } from '#node/util/ids.ts'
+import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 import {
   createStateMachine,
   copySnapshot,
@@ -15,7 +15,7 @@ import {
   memoryStores,
   product,
   variant,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 const lampFields = { title: 'Lamp', vendor: 'Brass & Co', variants: [variant('LAMP', 100)] }
 

@@ -1,9 +1,9 @@
 /** Finding a product's remote images, and replacing them with their copies. */
 
 import { expect, test } from 'vitest'
-import { applyImageCopies, findRemoteUrls, hashImageUrl } from '../../../../node/shop/catalog/image-urls.ts'
-import { descriptionLengthMax, type ImageCopy } from '../../../../node/shop/catalog/product.ts'
-import { fields } from '../../../fixtures/stores.ts'
+import { applyImageCopies, findRemoteUrls, hashImageUrl } from '#node/shop/catalog/image-urls.ts'
+import { descriptionLengthMax, type ImageCopy } from '#node/shop/catalog/product.ts'
+import { fields } from '#test/fixtures/stores.ts'
 
 const copy = `/pictures/${'a'.repeat(32)}/160x120.webp`
 const copyOf = (url: string): ImageCopy => [hashImageUrl(url), copy]

@@ -1,11 +1,11 @@
 /** Cluster-wide lookup of import jobs. */
 
 import { expect, test } from 'vitest'
-import { RpcRouter } from '../../../../node/core/network/rpc.ts'
-import { ImportFinder } from '../../../../node/shop/catalog/import-finder.ts'
-import type { Logger } from '../../../../node/util/clock.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import type { MemberId } from '../../../../node/util/ids.ts'
+import { RpcRouter } from '#node/core/network/rpc.ts'
+import { ImportFinder } from '#node/shop/catalog/import-finder.ts'
+import type { Logger } from '#node/util/clock.ts'
+import { SoukError } from '#node/util/errors.ts'
+import type { MemberId } from '#node/util/ids.ts'
 
 type Node = { id: MemberId; finder: ImportFinder; rpc: RpcRouter; isUp: boolean }
 

@@ -1,9 +1,9 @@
 /** The size of the steps in which a non-voter catches up. */
 
 import { expect, test } from 'vitest'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
-import { replace } from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
+import { replace } from '#test/fixtures/stores.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 test('a non-voter pulls large versions one by one, because it applies a pull in one turn', async () => {
   const cluster = await startCluster({ nodes: 2, eligible: 1 })

@@ -13,9 +13,9 @@ import {
   applyVersion,
   classifyVersion,
   type VersionAction,
-} from '../../../../node/shop/catalog/apply-broadcast.ts'
-import type { CatalogVersionRecord } from '../../../../node/shop/catalog/product.ts'
-import type { Digest } from '../../../../node/util/ids.ts'
+} from '#node/shop/catalog/apply-broadcast.ts'
+import type { CatalogVersionRecord } from '#node/shop/catalog/product.ts'
+import type { Digest } from '#node/util/ids.ts'
 import {
   createStateMachine,
   memoryStores,
@@ -23,8 +23,8 @@ import {
   replace,
   variant,
   type ShopDatabase,
-} from '../../../fixtures/stores.ts'
-import { cases } from '../../../harness/settings.ts'
+} from '#test/fixtures/stores.ts'
+import { cases } from '#test/harness/settings.ts'
 
 /** The primary's versions, and its state after each, starting with the empty catalog. */
 type History = { records: CatalogVersionRecord[]; states: { digest: Digest; rows: string[] }[] }

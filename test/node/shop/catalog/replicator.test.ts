@@ -6,10 +6,10 @@ import {
   applyVersion,
   classifyVersion,
   type VersionAction,
-} from '../../../../node/shop/catalog/apply-broadcast.ts'
-import type { CatalogVersionRecord } from '../../../../node/shop/catalog/product.ts'
-import type { Digest } from '../../../../node/util/ids.ts'
-import { computeCatalogDigest } from '../../../fixtures/catalog-digest.ts'
+} from '#node/shop/catalog/apply-broadcast.ts'
+import type { CatalogVersionRecord } from '#node/shop/catalog/product.ts'
+import type { Digest } from '#node/util/ids.ts'
+import { computeCatalogDigest } from '#test/fixtures/catalog-digest.ts'
 import {
   createStateMachine,
   handle,
@@ -18,7 +18,7 @@ import {
   remove,
   replace,
   variant,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 const digest = (character: string): Digest => character.repeat(64) as Digest
 const own = { version: 5, digest: digest('5') }

@@ -2,14 +2,14 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { applyVersion } from '../../../../node/shop/catalog/apply-broadcast.ts'
-import type { ProductChange, ProductStatus } from '../../../../node/shop/catalog/product.ts'
-import { addPastPrice } from '../../../../node/shop/catalog/sales.ts'
-import { pastPricesMax, type PriceHistory, type VariantPatch } from '../../../../node/shop/catalog/variant.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
-import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { createStateMachine, handle, merge, variantId } from '../../../fixtures/stores.ts'
+import { applyVersion } from '#node/shop/catalog/apply-broadcast.ts'
+import type { ProductChange, ProductStatus } from '#node/shop/catalog/product.ts'
+import { addPastPrice } from '#node/shop/catalog/sales.ts'
+import { pastPricesMax, type PriceHistory, type VariantPatch } from '#node/shop/catalog/variant.ts'
+import { dayMs } from '#node/util/durations.ts'
+import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
+import { startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { createStateMachine, handle, merge, variantId } from '#test/fixtures/stores.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 const prices = (price: number, compareAt?: number): VariantPatch => ({

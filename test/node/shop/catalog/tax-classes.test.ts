@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { createStateMachine, handle, merge, variant } from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { createStateMachine, handle, merge, variant } from '#test/fixtures/stores.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const desk = (taxClass: string | null) =>
   merge('desk', { title: 'Desk', variants: [{ ...variant('DESK'), taxClass }] })

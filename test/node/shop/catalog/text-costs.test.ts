@@ -1,13 +1,13 @@
 /** Applying a product takes time linear in its size, so no input can stall the voters. */
 
 import { describe, expect, test } from 'vitest'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import { titleKey } from '../../../../node/shop/catalog/normalize.ts'
-import type { ProductFields, ProductPatch } from '../../../../node/shop/catalog/product.ts'
-import { parseQuery } from '../../../../node/shop/search/query.ts'
-import { visitTerms } from '../../../../node/shop/search/text/analyzer.ts'
-import { stripTags, extractText } from '../../../../node/shop/search/text/html-text.ts'
-import { expectLinear } from '../../../fixtures/linear.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { titleKey } from '#node/shop/catalog/normalize.ts'
+import type { ProductFields, ProductPatch } from '#node/shop/catalog/product.ts'
+import { parseQuery } from '#node/shop/search/query.ts'
+import { visitTerms } from '#node/shop/search/text/analyzer.ts'
+import { stripTags, extractText } from '#node/shop/search/text/html-text.ts'
+import { expectLinear } from '#test/fixtures/linear.ts'
 import {
   createStateMachine,
   fields,
@@ -17,7 +17,7 @@ import {
   sku,
   variant,
   type CommandBody,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 /** Parses and runs a command, as the primary does. */
 function applies(bodyOf: (text: string) => CommandBody): (text: string) => void {

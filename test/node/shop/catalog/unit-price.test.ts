@@ -5,10 +5,10 @@ import {
   toMeasurement,
   type Measurement,
   type Unit,
-} from '../../../../node/shop/catalog/unit-price.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { handle, merge, variant } from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+} from '#node/shop/catalog/unit-price.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { handle, merge, variant } from '#test/fixtures/stores.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 function measure(text: string): Measurement {
   const [value, unit, , reference, referenceUnit] = text.split(' ')

@@ -2,20 +2,20 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { applyVersion } from '../../../../node/shop/catalog/apply-broadcast.ts'
+import { applyVersion } from '#node/shop/catalog/apply-broadcast.ts'
 import {
   catalogChangeSizeBytesMax,
   catalogVersionSchema,
   type CatalogChangeResult,
   type ProductChange,
-} from '../../../../node/shop/catalog/product.ts'
-import { matchVariants } from '../../../../node/shop/catalog/variant-matching.ts'
-import { variantsMax, type Variant, type VariantPatch } from '../../../../node/shop/catalog/variant.ts'
-import { findReferences } from '../../../../node/shop/images/references.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import type { VariantId } from '../../../../node/util/ids.ts'
-import { withValues } from '../../../../node/util/message.ts'
-import { inEnglish } from '../../../fixtures/messages.ts'
+} from '#node/shop/catalog/product.ts'
+import { matchVariants } from '#node/shop/catalog/variant-matching.ts'
+import { variantsMax, type Variant, type VariantPatch } from '#node/shop/catalog/variant.ts'
+import { findReferences } from '#node/shop/images/references.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { VariantId } from '#node/util/ids.ts'
+import { withValues } from '#node/util/message.ts'
+import { inEnglish } from '#test/fixtures/messages.ts'
 import {
   copySnapshot,
   createStateMachine,
@@ -30,9 +30,9 @@ import {
   variantId,
   type TestOutcome,
   type TestStateMachine,
-} from '../../../fixtures/stores.ts'
-import { cases } from '../../../harness/settings.ts'
-import { computeOrdersDigest } from '../orders/digest.ts'
+} from '#test/fixtures/stores.ts'
+import { cases } from '#test/harness/settings.ts'
+import { computeOrdersDigest } from '#test/node/shop/orders/digest.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 

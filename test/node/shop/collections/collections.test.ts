@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { collectionSchema } from '../../../../node/shop/collections/collection.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+import { collectionSchema } from '#node/shop/collections/collection.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 
 const named = (handle: string) => () => collectionSchema.parse({ handle, title: handle, sort: 'manual' })
 

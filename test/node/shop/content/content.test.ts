@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { ContentPage } from '../../../../node/shop/content/content-page.ts'
-import { legalSetting } from '../../../../node/shop/content/legal.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { ContentPage } from '#node/shop/content/content-page.ts'
+import { legalSetting } from '#node/shop/content/legal.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 
 test('a legal text needs a page that exists and is not empty', async () => {
   const cluster = await startCluster({ nodes: 1 })

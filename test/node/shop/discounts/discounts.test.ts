@@ -3,13 +3,13 @@
 /** Discount codes and checkout settings on a simulated cluster. */
 
 import { describe, expect, test } from 'vitest'
-import type { DiscountFields } from '../../../../node/shop/discounts/discount.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
-import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import type { DiscountFields } from '#node/shop/discounts/discount.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import type { UserId } from '#node/util/ids.ts'
+import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const code = 'TEN'
 const password = 'correct horse'

@@ -1,11 +1,11 @@
 /** The effect of erasure commands on orders. */
 
 import { expect, test } from 'vitest'
-import { defineModule } from '../../../../node/core/module.ts'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import { ordersPerCommandMax } from '../../../../node/shop/erasure/erasure.ts'
-import type { OrderStep } from '../../../../node/shop/orders/order.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
+import { defineModule } from '#node/core/module.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { ordersPerCommandMax } from '#node/shop/erasure/erasure.ts'
+import type { OrderStep } from '#node/shop/orders/order.ts'
+import type { UserId } from '#node/util/ids.ts'
 import {
   TestStateMachine,
   createStateMachine,
@@ -16,7 +16,7 @@ import {
   user,
   variant,
   type CommandBody,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
 const contact = { name: 'Ada' }

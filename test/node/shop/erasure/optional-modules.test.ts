@@ -1,12 +1,12 @@
 /** An erasure reaches the personal data of every optional module. */
 
 import { expect, test } from 'vitest'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import { essentialModules } from '../../../../node/modules.ts'
-import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { variantId } from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { essentialModules } from '#node/modules.ts'
+import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { variantId } from '#test/fixtures/stores.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const email = 'ada@example.org'
 

@@ -2,13 +2,13 @@
 
 import { expect, test, vi, onTestFinished } from 'vitest'
 import { z } from 'zod'
-import { defineRecords } from '../../../../node/shop/records/kind.ts'
-import { personalPageLength } from '../../../../node/shop/records/messages.ts'
-import { RecordsTable } from '../../../../node/shop/records/records-table.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
-import { overloaded } from '../../../../node/util/timing.ts'
-import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { defineRecords } from '#node/shop/records/kind.ts'
+import { personalPageLength } from '#node/shop/records/messages.ts'
+import { RecordsTable } from '#node/shop/records/records-table.ts'
+import { dayMs } from '#node/util/durations.ts'
+import { overloaded } from '#node/util/timing.ts'
+import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 
 const email = 'ada@example.org'
 const schema = z.object({ id: z.string(), email: z.string() })

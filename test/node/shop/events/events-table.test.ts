@@ -1,10 +1,10 @@
 /** Which commands append which events. */
 
 import { expect, test } from 'vitest'
-import { defineApplication } from '../../../../node/core/application.ts'
-import { defineModule } from '../../../../node/core/module.ts'
-import { openStores } from '../../../../node/core/state/databases.ts'
-import { eventsModule } from '../../../../node/shop/events/module.ts'
+import { defineApplication } from '#node/core/application.ts'
+import { defineModule } from '#node/core/module.ts'
+import { openStores } from '#node/core/state/databases.ts'
+import { eventsModule } from '#node/shop/events/module.ts'
 import {
   createStateMachine,
   options,
@@ -14,7 +14,7 @@ import {
   user,
   variant,
   type TestStateMachine,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 const listEvents = ({ shop }: TestStateMachine): unknown[] =>
   shop.events

@@ -1,18 +1,18 @@
 /** Scheduling, backoff and checkpoints of the delivery queue. */
 
 import { expect, test } from 'vitest'
-import { deferredChangesMax, type Progress } from '../../../../node/shop/events/delivery/delivery.ts'
-import type { ProgressTable } from '../../../../node/shop/events/delivery/progress-table.ts'
+import { deferredChangesMax, type Progress } from '#node/shop/events/delivery/delivery.ts'
+import type { ProgressTable } from '#node/shop/events/delivery/progress-table.ts'
 import {
   DeliveryQueue,
   longRetryWindowMs,
   retryWindowMs,
   type DeliveryOutcome,
   type QueuePolicy,
-} from '../../../../node/shop/events/delivery/queue.ts'
-import { mailPolicy } from '../../../../node/shop/mail/channel.ts'
-import { webhookPolicy } from '../../../../node/shop/webhooks/channel.ts'
-import { memoryStores } from '../../../fixtures/stores.ts'
+} from '#node/shop/events/delivery/queue.ts'
+import { mailPolicy } from '#node/shop/mail/channel.ts'
+import { webhookPolicy } from '#node/shop/webhooks/channel.ts'
+import { memoryStores } from '#test/fixtures/stores.ts'
 
 const { connectionsMax } = webhookPolicy
 const policies = [

@@ -1,15 +1,15 @@
 /** Other members render and send for the primary, and no failure of theirs breaks P11, P15 or P22. */
 
 import { expect, test } from 'vitest'
-import { SenderChoice } from '../../../../node/shop/events/delivery/sender-choice.ts'
-import { mailSetting } from '../../../../node/shop/mail/mail.ts'
-import { smtpConnections } from '../../../../node/shop/mail/port.ts'
-import type { MemberId, OrderId, UserId } from '../../../../node/util/ids.ts'
-import { pause } from '../../../../node/util/timing.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { WebhookReceiver } from '../../../sim/clients/webhook-receiver.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { composePlainMail } from '../../../sim/machines/mail-server.ts'
+import { SenderChoice } from '#node/shop/events/delivery/sender-choice.ts'
+import { mailSetting } from '#node/shop/mail/mail.ts'
+import { smtpConnections } from '#node/shop/mail/port.ts'
+import type { MemberId, OrderId, UserId } from '#node/util/ids.ts'
+import { pause } from '#node/util/timing.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { WebhookReceiver } from '#test/sim/clients/webhook-receiver.ts'
+import type { Host } from '#test/sim/machines/host.ts'
+import { composePlainMail } from '#test/sim/machines/mail-server.ts'
 
 const addresses = { senderAddress: 'shop@sim.test', merchantAddress: null }
 

@@ -5,8 +5,8 @@ import {
   encodeImageFile,
   readSize,
   type ReadRange,
-} from '../../../../node/shop/images/file.ts'
-import { formatImageUrl, parseImageUrl, findImageNames } from '../../../../node/util/image.ts'
+} from '#node/shop/images/file.ts'
+import { formatImageUrl, parseImageUrl, findImageNames } from '#node/util/image.ts'
 
 const sizes = [160, 320, 640].map((width) => ({
   width,

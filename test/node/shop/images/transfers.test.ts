@@ -1,10 +1,10 @@
 /** Transfers over a link of 512 kbit/s. */
 
 import { expect, test } from 'vitest'
-import { imageGetRpc } from '../../../../node/shop/images/messages.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { degradeLinks } from '../../../sim/faults/slow-hosts.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { imageGetRpc } from '#node/shop/images/messages.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { degradeLinks } from '#test/sim/faults/slow-hosts.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const sizeBytes = 1_200_000
 const sizes = [

@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { getLedger, getRemainder } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
-import { sumGross } from '../../../../node/shop/quotes/totals.ts'
-import { sum } from '../../../../node/util/lists.ts'
-import { invoicingSettings } from '../../../fixtures/invoices.ts'
+import { getLedger, getRemainder } from '#node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import { sumGross } from '#node/shop/quotes/totals.ts'
+import { sum } from '#node/util/lists.ts'
+import { invoicingSettings } from '#test/fixtures/invoices.ts'
 import {
   createStateMachine,
   intent,
@@ -13,8 +13,8 @@ import {
   replace,
   tag,
   variant,
-} from '../../../fixtures/stores.ts'
-import { cases } from '../../../harness/settings.ts'
+} from '#test/fixtures/stores.ts'
+import { cases } from '#test/harness/settings.ts'
 
 const goods = [
   { ...variant('lamp', 999) },

@@ -1,17 +1,17 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
-import { monthReport } from '../../../../node/shop/invoices/month-report.ts'
-import { getWidestRange, toPeriod } from '../../../../node/shop/invoices/periods.ts'
-import { balancePageReport } from '../../../../node/shop/orders/balances/balance-page-report.ts'
-import { balanceReport } from '../../../../node/shop/orders/balances/balance-report.ts'
-import { getAmountDue, getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
-import { sum } from '../../../../node/util/lists.ts'
-import { buyerContact, exportingSettings } from '../../../fixtures/invoices.ts'
-import { indexAllOrders, runReport } from '../../../fixtures/reports.ts'
+import type { Invoice } from '#node/shop/invoices/invoice.ts'
+import { monthReport } from '#node/shop/invoices/month-report.ts'
+import { getWidestRange, toPeriod } from '#node/shop/invoices/periods.ts'
+import { balancePageReport } from '#node/shop/orders/balances/balance-page-report.ts'
+import { balanceReport } from '#node/shop/orders/balances/balance-report.ts'
+import { getAmountDue, getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { sum } from '#node/util/lists.ts'
+import { buyerContact, exportingSettings } from '#test/fixtures/invoices.ts'
+import { indexAllOrders, runReport } from '#test/fixtures/reports.ts'
 import {
   createStateMachine,
   intentLine,
@@ -20,8 +20,8 @@ import {
   tag,
   variant,
   type TestStateMachine,
-} from '../../../fixtures/stores.ts'
-import { cases } from '../../../harness/settings.ts'
+} from '#test/fixtures/stores.ts'
+import { cases } from '#test/harness/settings.ts'
 
 const goods = [
   variant('lamp', 999),

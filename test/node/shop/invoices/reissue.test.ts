@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { buyerContact, invoicingSettings } from '../../../fixtures/invoices.ts'
-import { createStateMachine, orderId, replace } from '../../../fixtures/stores.ts'
+import { buyerContact, invoicingSettings } from '#test/fixtures/invoices.ts'
+import { createStateMachine, orderId, replace } from '#test/fixtures/stores.ts'
 
 test('an order needs an invoice to get a new one, and gets only so many', () => {
   const voter = createStateMachine()

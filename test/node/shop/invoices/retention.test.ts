@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { getRetainedUntil, getRetentionCutoff } from '../../../../node/shop/invoices/retention.ts'
-import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { buyer, buyerContact } from '../../../fixtures/invoices.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { getRetainedUntil, getRetentionCutoff } from '#node/shop/invoices/retention.ts'
+import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
+import { buyer, buyerContact } from '#test/fixtures/invoices.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { listInvoices, place, sell, setInvoicing } from './sales.ts'
 
 /** Waits for the purge, and returns which of the buyer's details are still in the bytes of any database. */

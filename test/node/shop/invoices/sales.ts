@@ -1,10 +1,10 @@
 /** Invoiced sales in a simulated cluster. */
 
-import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
-import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
-import { buyerContact, invoicingSettings } from '../../../fixtures/invoices.ts'
-import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Invoice } from '#node/shop/invoices/invoice.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { buyerContact, invoicingSettings } from '#test/fixtures/invoices.ts'
+import type { SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 
 /** Sets `invoicingSettings` with some changes. */
 export async function setInvoicing(

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { classifyResponse } from '../../../../node/shop/mail/classify.ts'
+import { classifyResponse } from '#node/shop/mail/classify.ts'
 
 test.each([
   ['recipient', '550 5.1.1 <author@a.test>: Recipient address rejected: User unknown', 'recipient'],

@@ -1,10 +1,10 @@
 /** E-mails that the mail server keeps deferring, for example because a mailbox is full. */
 
 import { expect, test } from 'vitest'
-import { mailSetting } from '../../../../node/shop/mail/mail.ts'
-import type { Sku } from '../../../../node/util/ids.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { mailSetting } from '#node/shop/mail/mail.ts'
+import type { Sku } from '#node/util/ids.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 import { addresses, first, order, received, status, switchOn } from './mailing-cluster.ts'
 
 test('hundreds of deferred e-mails delay no other, outlast a failover, and are given up after three days', async () => {

@@ -6,12 +6,12 @@
  */
 
 import { describe, expect, test } from 'vitest'
-import type { OrderIntent } from '../../../../crdt/types.ts'
-import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
-import { formatMessage } from '../../../../node/util/message.ts'
-import { summarize } from '../../../fixtures/reports.ts'
+import type { OrderIntent } from '#crdt/types.ts'
+import type { ApplyOutcome } from '#node/core/log/outcome.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { UserId } from '#node/util/ids.ts'
+import { formatMessage } from '#node/util/message.ts'
+import { summarize } from '#test/fixtures/reports.ts'
 import {
   createStateMachine,
   intent,
@@ -27,7 +27,7 @@ import {
   variantId,
   type CommandBody,
   type TestStateMachine,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 import { computeOrdersDigest } from './digest.ts'
 
 function lampShop(): TestStateMachine {

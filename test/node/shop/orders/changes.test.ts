@@ -1,10 +1,10 @@
 /** Order transitions: no payment is lost, and none is applied twice. */
 
 import { describe, expect, test } from 'vitest'
-import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
-import type { OrderStep } from '../../../../node/shop/orders/order.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { summarize } from '../../../fixtures/reports.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import type { OrderStep } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { summarize } from '#test/fixtures/reports.ts'
 import {
   createStateMachine,
   intent,
@@ -15,7 +15,7 @@ import {
   variant,
   type TestStateMachine,
   type TestOutcome,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 import { computeOrdersDigest } from './digest.ts'
 
 function placed(unitPrice = 1_000): TestStateMachine {

@@ -2,12 +2,12 @@
 
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
-import { runCommand } from '../../../../node/core/state/apply.ts'
-import type { OpenedStores } from '../../../../node/core/state/databases.ts'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import type { CommandId } from '../../../../node/util/ids.ts'
-import { appendCommands, applyLog } from '../../../fixtures/log-entries.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { runCommand } from '#node/core/state/apply.ts'
+import type { OpenedStores } from '#node/core/state/databases.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import type { CommandId } from '#node/util/ids.ts'
+import { appendCommands, applyLog } from '#test/fixtures/log-entries.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import {
   TestStateMachine,
   intent,
@@ -16,10 +16,10 @@ import {
   orderId,
   replace,
   tag,
-} from '../../../fixtures/stores.ts'
-import { drawCheckoutSettings } from '../../../sim/clients/checkout-settings.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { seededRandom } from '../../../sim/machines/random.ts'
+} from '#test/fixtures/stores.ts'
+import { drawCheckoutSettings } from '#test/sim/clients/checkout-settings.ts'
+import type { Host } from '#test/sim/machines/host.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
 import { Customer } from './customer.ts'
 
 /** Starts recording the SQL statements on each node's `shop.db`. Returns a function that lists them. */

@@ -4,8 +4,8 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
-import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import {
   computeCredit,
   computeRemainder,
@@ -13,16 +13,11 @@ import {
   valueKept,
   type Credit,
   type CreditRequest,
-} from '../../../../node/shop/quotes/credits.ts'
-import {
-  computeTotals,
-  sumGross,
-  type TaxLine,
-  type TotalsInput,
-} from '../../../../node/shop/quotes/totals.ts'
-import { sum } from '../../../../node/util/lists.ts'
-import { createStateMachine } from '../../../fixtures/stores.ts'
-import { cases } from '../../../harness/settings.ts'
+} from '#node/shop/quotes/credits.ts'
+import { computeTotals, sumGross, type TaxLine, type TotalsInput } from '#node/shop/quotes/totals.ts'
+import { sum } from '#node/util/lists.ts'
+import { createStateMachine } from '#test/fixtures/stores.ts'
+import { cases } from '#test/harness/settings.ts'
 import { PricedOrder } from './priced-order.ts'
 
 const lamp = { unitPrice: 11_900, quantity: 1, rate: '19' }

@@ -1,14 +1,14 @@
-import type { CartChange } from '../../../../node/shop/carts/cart.ts'
+import type { CartChange } from '#node/shop/carts/cart.ts'
 import {
   orderEvent,
   type PlaceOrderResult,
   type OrderRecord,
   type OrderRequest,
-} from '../../../../node/shop/orders/order.ts'
-import type { OrderId, Sku, UserId } from '../../../../node/util/ids.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { merge, variant } from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+} from '#node/shop/orders/order.ts'
+import type { OrderId, Sku, UserId } from '#node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { merge, variant } from '#test/fixtures/stores.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 /**
  * A shopper on a simulated cluster whose voters are separate from the home servers, so that they can fail

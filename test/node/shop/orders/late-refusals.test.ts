@@ -1,9 +1,9 @@
 /** A refusal is marked as late exactly if the shopper's request ended without it. */
 
 import { expect, test } from 'vitest'
-import type { ShopEvent } from '../../../../node/api.ts'
-import type { OrderRequest } from '../../../../node/shop/orders/order.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import type { ShopEvent } from '#node/api.ts'
+import type { OrderRequest } from '#node/shop/orders/order.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 import { newCustomer, type Customer } from './customer.ts'
 
 const contact = { name: 'Ada', email: 'ada@example.org' }

@@ -4,21 +4,21 @@
  */
 
 import { expect, test } from 'vitest'
-import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
-import { monthReport } from '../../../../node/shop/invoices/month-report.ts'
-import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
+import type { Invoice } from '#node/shop/invoices/invoice.ts'
+import { monthReport } from '#node/shop/invoices/month-report.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import {
   getCashLedger,
   getLedger,
   isOpenStatus,
   isSale,
   omitVoided,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { listShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
-import { sum } from '../../../../node/util/lists.ts'
-import { runReport } from '../../../fixtures/reports.ts'
-import { cases, seed } from '../../../harness/settings.ts'
+} from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderPageQuery, OrderRecord } from '#node/shop/orders/order.ts'
+import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
+import { sum } from '#node/util/lists.ts'
+import { runReport } from '#test/fixtures/reports.ts'
+import { cases, seed } from '#test/harness/settings.ts'
 import { Story, goodsEvents, moneyEvents, otherEvents, supplied } from './ledger-story.ts'
 
 const workLists: Partial<OrderPageQuery>[] = [

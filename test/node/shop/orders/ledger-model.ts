@@ -3,7 +3,7 @@
  * arithmetic with the product, and does not round.
  */
 
-import { prices, type Items } from '../../../fixtures/ledger-shop.ts'
+import { prices, type Items } from '#test/fixtures/ledger-shop.ts'
 
 /** The units of one variant that an order still charges for. `value` includes tax. */
 type Line = { units: number; shipped: number; value: number }

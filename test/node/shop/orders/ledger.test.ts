@@ -4,24 +4,24 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import {
   countReturned,
   getLedger,
   getQuote,
   listCredits,
   listShippedLines,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
-import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { computeRemainder } from '../../../../node/shop/quotes/credits.ts'
-import { allocateTaxes, type TotalsInput } from '../../../../node/shop/quotes/totals.ts'
-import { sum } from '../../../../node/util/lists.ts'
-import { summarize } from '../../../fixtures/reports.ts'
-import { createStateMachine } from '../../../fixtures/stores.ts'
-import { cases } from '../../../harness/settings.ts'
-import { Units } from '../../../sim/checkers/units.ts'
-import { seededRandom, type SeededRandom } from '../../../sim/machines/random.ts'
+} from '#node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { computeRemainder } from '#node/shop/quotes/credits.ts'
+import { allocateTaxes, type TotalsInput } from '#node/shop/quotes/totals.ts'
+import { sum } from '#node/util/lists.ts'
+import { summarize } from '#test/fixtures/reports.ts'
+import { createStateMachine } from '#test/fixtures/stores.ts'
+import { cases } from '#test/harness/settings.ts'
+import { Units } from '#test/sim/checkers/units.ts'
+import { seededRandom, type SeededRandom } from '#test/sim/machines/random.ts'
 import { computeOrdersDigest } from './digest.ts'
 import { PricedOrder } from './priced-order.ts'
 

@@ -4,17 +4,17 @@
  */
 
 import { expect, test, vi } from 'vitest'
-import { personOrdersReport, contactsPerStep } from '../../../../node/shop/erasure/person-orders.ts'
-import { formatOrderNumber } from '../../../../node/shop/orders/order-number.ts'
-import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { paymentMethodSchema } from '../../../../node/shop/orders/payment-methods.ts'
-import { pageReport, sliceLengths } from '../../../../node/shop/orders/reads/order-pages.ts'
-import { rankedOrdersMax } from '../../../../node/shop/orders/reads/order-summary.ts'
-import { scanLengths } from '../../../../node/shop/orders/search/order-search.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
-import { findUnboundedSteps } from '../../../fixtures/query-plans.ts'
-import { indexAllOrders, runReport, summarize } from '../../../fixtures/reports.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { personOrdersReport, contactsPerStep } from '#node/shop/erasure/person-orders.ts'
+import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
+import type { OrderPageQuery, OrderRecord } from '#node/shop/orders/order.ts'
+import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { pageReport, sliceLengths } from '#node/shop/orders/reads/order-pages.ts'
+import { rankedOrdersMax } from '#node/shop/orders/reads/order-summary.ts'
+import { scanLengths } from '#node/shop/orders/search/order-search.ts'
+import type { UserId } from '#node/util/ids.ts'
+import { findUnboundedSteps } from '#test/fixtures/query-plans.ts'
+import { indexAllOrders, runReport, summarize } from '#test/fixtures/reports.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import {
   intentLine,
   memoryStores,
@@ -22,7 +22,7 @@ import {
   otherUser,
   user,
   type ShopDatabase,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 type Filter = Omit<OrderPageQuery, 'limit' | 'cursor'>
 

@@ -1,9 +1,9 @@
 /** Placing orders: exactly one order per key, despite retries, lost messages and crashes. */
 
 import { describe, expect, test } from 'vitest'
-import { encodeCartToken } from '../../../../node/shop/carts/pricing.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import type { Sku, VariantId } from '../../../../node/util/ids.ts'
+import { encodeCartToken } from '#node/shop/carts/pricing.ts'
+import { SoukError } from '#node/util/errors.ts'
+import type { Sku, VariantId } from '#node/util/ids.ts'
 import { newCustomer } from './customer.ts'
 
 describe('placing', () => {

@@ -1,13 +1,9 @@
 // @module-tag quick
 
 import { describe, expect, test } from 'vitest'
-import {
-  planOutbox,
-  sendsInFlightMax,
-  type OutboxEntry,
-} from '../../../../node/shop/orders/placing/outbox-plan.ts'
-import { defaultBackoff, backoffMs } from '../../../../node/util/timing.ts'
-import { orderId } from '../../../fixtures/stores.ts'
+import { planOutbox, sendsInFlightMax, type OutboxEntry } from '#node/shop/orders/placing/outbox-plan.ts'
+import { defaultBackoff, backoffMs } from '#node/util/timing.ts'
+import { orderId } from '#test/fixtures/stores.ts'
 
 const nowMs = 1_000
 

@@ -4,15 +4,15 @@
  */
 
 import { expect, test } from 'vitest'
-import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
-import type { CartHead } from '../../../../node/shop/carts/carts-table.ts'
-import { orderOutcomesRpc } from '../../../../node/shop/orders/messages.ts'
-import type { Tag } from '../../../../node/util/ids.ts'
-import { noPrimary } from '../../../../node/util/timing.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { storedCart } from '../../../fixtures/stored-cart.ts'
-import { orderId, tag } from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { frameSizeBytesMax } from '#node/core/network/frames.ts'
+import type { CartHead } from '#node/shop/carts/carts-table.ts'
+import { orderOutcomesRpc } from '#node/shop/orders/messages.ts'
+import type { Tag } from '#node/util/ids.ts'
+import { noPrimary } from '#node/util/timing.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { storedCart } from '#test/fixtures/stored-cart.ts'
+import { orderId, tag } from '#test/fixtures/stores.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 import { Customer } from './customer.ts'
 
 /** Returns a customer whose cart has one lamp and three replicas. */

@@ -1,15 +1,15 @@
 /** Every scan of orders for a page ends when it is overdue, and its cursor loses and repeats nothing. */
 
 import { expect, test } from 'vitest'
-import type { Reader, Report } from '../../../../node/core/state/reports/report.ts'
-import { customerReport } from '../../../../node/shop/customers/customer-report.ts'
-import { contactsPerStep, personOrdersReport } from '../../../../node/shop/erasure/person-orders.ts'
-import { balancePageReport } from '../../../../node/shop/orders/balances/balance-page-report.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { pageReport, sliceLengths } from '../../../../node/shop/orders/reads/order-pages.ts'
-import { scanLengths } from '../../../../node/shop/orders/search/order-search.ts'
-import { indexAllOrders, runReport } from '../../../fixtures/reports.ts'
-import { intentLine, memoryStores, orderId, user, type ShopDatabase } from '../../../fixtures/stores.ts'
+import type { Reader, Report } from '#node/core/state/reports/report.ts'
+import { customerReport } from '#node/shop/customers/customer-report.ts'
+import { contactsPerStep, personOrdersReport } from '#node/shop/erasure/person-orders.ts'
+import { balancePageReport } from '#node/shop/orders/balances/balance-page-report.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { pageReport, sliceLengths } from '#node/shop/orders/reads/order-pages.ts'
+import { scanLengths } from '#node/shop/orders/search/order-search.ts'
+import { indexAllOrders, runReport } from '#test/fixtures/reports.ts'
+import { intentLine, memoryStores, orderId, user, type ShopDatabase } from '#test/fixtures/stores.ts'
 
 const count = sliceLengths.later + 500
 const createdAt = (second: number): string => new Date(Date.UTC(2026, 0, 1, 0, 0, second)).toISOString()

@@ -2,17 +2,17 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { shownCartLengthMax } from '../../../../node/shop/carts/cart.ts'
+import { shownCartLengthMax } from '#node/shop/carts/cart.ts'
 import {
   atShownPrices,
   cartHash,
   cartTotal,
   decodeCartToken,
   encodeCartToken,
-} from '../../../../node/shop/carts/pricing.ts'
-import { orderTotalMax, priceAmountMax } from '../../../../node/util/money.ts'
-import { createStateMachine, replace, variant } from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+} from '#node/shop/carts/pricing.ts'
+import { orderTotalMax, priceAmountMax } from '#node/util/money.ts'
+import { createStateMachine, replace, variant } from '#test/fixtures/stores.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 import { newCustomer, type Customer } from './customer.ts'
 
 const price = fc.oneof(

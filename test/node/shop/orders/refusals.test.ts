@@ -1,11 +1,11 @@
 /** A refused order leaves little behind, however large its cart is. */
 
 import { expect, test } from 'vitest'
-import { encodeCartToken } from '../../../../node/shop/carts/pricing.ts'
-import type { OrderRequest } from '../../../../node/shop/orders/order.ts'
-import { evidenceLinesMax } from '../../../../node/shop/orders/placing/refusals.ts'
-import { merge, replace, variant } from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { encodeCartToken } from '#node/shop/carts/pricing.ts'
+import type { OrderRequest } from '#node/shop/orders/order.ts'
+import { evidenceLinesMax } from '#node/shop/orders/placing/refusals.ts'
+import { merge, replace, variant } from '#test/fixtures/stores.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 import { newCustomer, type Customer } from './customer.ts'
 
 const skus = Array.from({ length: 60 }, (_, index) => `BULK-${index}`)

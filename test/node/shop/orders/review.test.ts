@@ -1,13 +1,13 @@
 /** After a restore or recovery, the shop does nothing by itself for older orders until staff release them. */
 
 import { expect, test } from 'vitest'
-import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
-import { hourMs } from '../../../../node/util/durations.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
-import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { recoverHost } from '../../../fixtures/recovered-host.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { listInvoices, place, sell, setInvoicing } from '../invoices/sales.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { hourMs } from '#node/util/durations.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
+import { recoverHost } from '#test/fixtures/recovered-host.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { listInvoices, place, sell, setInvoicing } from '#test/node/shop/invoices/sales.ts'
 
 const quietly = { issueDocuments: false, notify: false }
 

@@ -1,15 +1,15 @@
 /** The tables behind the search of orders: they change no result, follow each change, and fill themselves. */
 
 import { expect, test, vi } from 'vitest'
-import { customerReport } from '../../../../node/shop/customers/customer-report.ts'
-import { formatOrderNumber } from '../../../../node/shop/orders/order-number.ts'
-import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { pageReport } from '../../../../node/shop/orders/reads/order-pages.ts'
-import { batchLengthMin } from '../../../../node/shop/orders/search/order-index.ts'
-import { tailLengthMax } from '../../../../node/shop/orders/search/order-search.ts'
-import { listTail } from '../../../../node/shop/orders/search/order-texts.ts'
-import { indexAllOrders, runReport } from '../../../fixtures/reports.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { customerReport } from '#node/shop/customers/customer-report.ts'
+import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
+import type { OrderPageQuery, OrderRecord } from '#node/shop/orders/order.ts'
+import { pageReport } from '#node/shop/orders/reads/order-pages.ts'
+import { batchLengthMin } from '#node/shop/orders/search/order-index.ts'
+import { tailLengthMax } from '#node/shop/orders/search/order-search.ts'
+import { listTail } from '#node/shop/orders/search/order-texts.ts'
+import { indexAllOrders, runReport } from '#test/fixtures/reports.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import {
   intentLine,
   memoryStores,
@@ -17,7 +17,7 @@ import {
   otherUser,
   user,
   type ShopDatabase,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 import { Customer } from './customer.ts'
 
 const at = '2026-01-01T00:00:00.000Z'

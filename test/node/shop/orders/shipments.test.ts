@@ -3,11 +3,11 @@
 /** Orders that go out in parts (P25). */
 
 import { expect, test } from 'vitest'
-import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
-import { getDeadline } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { countUnshipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { countShipped, findShippedAt } from '../../../../node/shop/orders/shipments/shipments.ts'
-import { createStateMachine } from '../../../fixtures/stores.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { getDeadline } from '#node/shop/orders/ledger/ledger.ts'
+import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
+import { countShipped, findShippedAt } from '#node/shop/orders/shipments/shipments.ts'
+import { createStateMachine } from '#test/fixtures/stores.ts'
 import { PricedOrder } from './priced-order.ts'
 
 const units = (quantity: number) => [{ line: 0, quantity }]

@@ -4,10 +4,10 @@
  */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { productionLimits } from '../../../../node/core/log/limits.ts'
-import { OrderTable } from '../../../../node/shop/orders/orders-table.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { productionLimits } from '#node/core/log/limits.ts'
+import { OrderTable } from '#node/shop/orders/orders-table.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 import { Customer } from './customer.ts'
 
 const limits = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }

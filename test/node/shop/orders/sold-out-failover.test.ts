@@ -1,9 +1,9 @@
 /** A shopper who wants a sold-out variant gets `out-of-stock`, even if a node fails during the request. */
 
 import { expect, test } from 'vitest'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { variantId } from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { variantId } from '#test/fixtures/stores.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 import { Customer } from './customer.ts'
 
 async function createLateCustomer(): Promise<Customer> {

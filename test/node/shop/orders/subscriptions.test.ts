@@ -1,9 +1,9 @@
 /** Order events reach shoppers on any node, including non-voters. */
 
 import { describe, expect, test } from 'vitest'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { SoukError } from '#node/util/errors.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 import { Customer, newCustomer } from './customer.ts'
 
 /** Subscribes on one home server and orders on the other. */

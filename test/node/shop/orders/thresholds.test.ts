@@ -1,12 +1,12 @@
 /** Orders on both sides of each threshold of their price, through the state machine. */
 
 import { expect, test } from 'vitest'
-import type { DiscountFields } from '../../../../node/shop/discounts/discount.ts'
-import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import { toPostalLine } from '../../../../node/shop/quotes/postal-rates.ts'
-import type { ShippingRate } from '../../../../node/shop/quotes/shipping.ts'
-import { shippingRate, taxRate } from '../../../fixtures/checkout.ts'
-import { createStateMachine, intentLine, replace, variant } from '../../../fixtures/stores.ts'
+import type { DiscountFields } from '#node/shop/discounts/discount.ts'
+import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { toPostalLine } from '#node/shop/quotes/postal-rates.ts'
+import type { ShippingRate } from '#node/shop/quotes/shipping.ts'
+import { shippingRate, taxRate } from '#test/fixtures/checkout.ts'
+import { createStateMachine, intentLine, replace, variant } from '#test/fixtures/stores.ts'
 
 const price = 1_000
 const weightGrams = 500

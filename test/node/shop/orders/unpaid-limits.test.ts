@@ -3,10 +3,10 @@
 /** What the state machine lets one client reserve without paying (P23). */
 
 import { expect, test, vi } from 'vitest'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { dayMs } from '#node/util/durations.ts'
+import type { UserId } from '#node/util/ids.ts'
 import {
   TestStateMachine,
   intentLine,
@@ -16,7 +16,7 @@ import {
   tag,
   variant,
   variantId,
-} from '../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 const names = Array.from({ length: 20 }, (_, index) => `v${index}`)
 const code = { code: 'FREE', value: { type: 'percent', percent: '100' }, isEnabled: true } as const

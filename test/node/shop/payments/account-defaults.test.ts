@@ -1,7 +1,7 @@
 /** No default of a Stripe account breaks or alters a session, and the fake refuses what Stripe does. */
 
 import { expect, test } from 'vitest'
-import { StripeConnection } from '../../../fixtures/stripe/connection.ts'
+import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { StripeShop } from './stripe-shop.ts'
 
 test('with Managed Payments and Adaptive Pricing, the merchant sells, in the shop’s currency', async () => {

@@ -1,10 +1,10 @@
 /** The books don't depend on when and how the shop learns what has happened at a provider (P21). */
 
 import { describe, expect, test } from 'vitest'
-import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { GatewayClient } from '../../../../node/shop/payments/client.ts'
-import { Reconciler } from '../../../../node/shop/payments/reconciler.ts'
-import { cases } from '../../../harness/settings.ts'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { GatewayClient } from '#node/shop/payments/client.ts'
+import { Reconciler } from '#node/shop/payments/reconciler.ts'
+import { cases } from '#test/harness/settings.ts'
 import { GatewayShop, gatewayIds, type GatewayId, type Provider } from './gateway-shop.ts'
 
 const steps = {

@@ -1,9 +1,9 @@
 /** What holds for every gateway (P21), on a simulated cluster that has all three. */
 
 import { describe, expect, test } from 'vitest'
-import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { checkGateway } from '../../../../node/shop/payments/check.ts'
-import { createEnvironment, recipient } from '../../../fixtures/gateways.ts'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { checkGateway } from '#node/shop/payments/check.ts'
+import { createEnvironment, recipient } from '#test/fixtures/gateways.ts'
 import { GatewayShop, gatewayIds } from './gateway-shop.ts'
 
 describe.for(gatewayIds)('%s', (gateway) => {

@@ -1,14 +1,14 @@
 /** What only one provider does in a dispute, and what Souk does with money that it can't explain. */
 
 import { expect, test } from 'vitest'
-import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { isClosed } from '../../../../node/shop/orders/order.ts'
-import { recordDisputes, recordRefunds } from '../../../../node/shop/payments/commands.ts'
-import { minuteMs } from '../../../../node/util/durations.ts'
-import { problem, signEvent } from '../../../fixtures/paypal/account.ts'
-import type { Dispute } from '../../../fixtures/paypal/disputes.ts'
-import { errorResponse } from '../../../fixtures/stripe/account.ts'
-import { expectKinds } from '../../../fixtures/troubles.ts'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { isClosed } from '#node/shop/orders/order.ts'
+import { recordDisputes, recordRefunds } from '#node/shop/payments/commands.ts'
+import { minuteMs } from '#node/util/durations.ts'
+import { problem, signEvent } from '#test/fixtures/paypal/account.ts'
+import type { Dispute } from '#test/fixtures/paypal/disputes.ts'
+import { errorResponse } from '#test/fixtures/stripe/account.ts'
+import { expectKinds } from '#test/fixtures/troubles.ts'
 import { GatewayShop, gatewayIds } from './gateway-shop.ts'
 import { StripeShop } from './stripe-shop.ts'
 

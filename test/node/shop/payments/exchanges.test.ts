@@ -1,9 +1,9 @@
 /** Edits and exchanges of orders that are paid through Stripe. */
 
 import { expect, test } from 'vitest'
-import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
-import { variantId } from '../../../fixtures/stores.ts'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { variantId } from '#test/fixtures/stores.ts'
 import { StripeShop } from './stripe-shop.ts'
 
 const lamps = (quantity: number) => [{ variant: variantId('LAMP'), quantity }]

@@ -1,14 +1,14 @@
 /** A shop with Stripe, PayPal and Mollie at once, and one interface to their fakes. */
 
-import type { Webhook } from '../../../../node/shop/payments/gateway.ts'
-import type { GatewayPort } from '../../../../node/shop/payments/port.ts'
-import type { CheckoutPage } from '../../../../node/shop/payments/reconciler.ts'
-import { hourMs } from '../../../../node/util/durations.ts'
-import { toCents, type Loss } from '../../../fixtures/gateways.ts'
-import { connectMollie } from '../../../fixtures/mollie.ts'
-import { signEvent } from '../../../fixtures/paypal/account.ts'
-import { connectPayPal } from '../../../fixtures/paypal/connection.ts'
-import { toWebhook } from '../../../fixtures/stripe/connection.ts'
+import type { Webhook } from '#node/shop/payments/gateway.ts'
+import type { GatewayPort } from '#node/shop/payments/port.ts'
+import type { CheckoutPage } from '#node/shop/payments/reconciler.ts'
+import { hourMs } from '#node/util/durations.ts'
+import { toCents, type Loss } from '#test/fixtures/gateways.ts'
+import { connectMollie } from '#test/fixtures/mollie.ts'
+import { signEvent } from '#test/fixtures/paypal/account.ts'
+import { connectPayPal } from '#test/fixtures/paypal/connection.ts'
+import { toWebhook } from '#test/fixtures/stripe/connection.ts'
 import { StripeShop, page } from './stripe-shop.ts'
 
 /** The gateways for which the contract is tested. */

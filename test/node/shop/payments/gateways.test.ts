@@ -1,12 +1,12 @@
 /** Several gateways at once, of which one is left, slow, defective or removed. */
 
 import { expect, test } from 'vitest'
-import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { GatewayHost, GatewayNotice, PaymentGateway } from '../../../../node/shop/payments/gateway.ts'
-import { findDefinitionProblem } from '../../../../node/shop/payments/guard.ts'
-import type { GatewayPort } from '../../../../node/shop/payments/port.ts'
-import { openGateway } from '../../../fixtures/gateways.ts'
-import { connectMollie } from '../../../fixtures/mollie.ts'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import type { GatewayHost, GatewayNotice, PaymentGateway } from '#node/shop/payments/gateway.ts'
+import { findDefinitionProblem } from '#node/shop/payments/guard.ts'
+import type { GatewayPort } from '#node/shop/payments/port.ts'
+import { openGateway } from '#test/fixtures/gateways.ts'
+import { connectMollie } from '#test/fixtures/mollie.ts'
 import { GatewayShop } from './gateway-shop.ts'
 import { page } from './stripe-shop.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { PaymentMethodService } from '../../../../node/shop/payments/methods.ts'
-import { connectPayPal } from '../../../fixtures/paypal/connection.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+import { PaymentMethodService } from '#node/shop/payments/methods.ts'
+import { connectPayPal } from '#test/fixtures/paypal/connection.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 
 test('the checkout offers the enabled methods, and a transfer needs instructions', async () => {
   const cluster = await startCluster({ nodes: 1 })

@@ -7,12 +7,12 @@ import {
   canChargeAtStripe,
   fromStripeAmount,
   toStripeAmount,
-} from '../../../../node/process/payment-gateways/stripe-amounts.ts'
-import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { hourMs } from '../../../../node/util/durations.ts'
-import { recipient } from '../../../fixtures/gateways.ts'
-import { errorResponse } from '../../../fixtures/stripe/account.ts'
-import { toWebhook } from '../../../fixtures/stripe/connection.ts'
+} from '#node/process/payment-gateways/stripe-amounts.ts'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { hourMs } from '#node/util/durations.ts'
+import { recipient } from '#test/fixtures/gateways.ts'
+import { errorResponse } from '#test/fixtures/stripe/account.ts'
+import { toWebhook } from '#test/fixtures/stripe/connection.ts'
 import { StripeShop, page } from './stripe-shop.ts'
 
 test('requests at all nodes, and a retry after a lost response, share one session', async () => {

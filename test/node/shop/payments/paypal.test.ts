@@ -1,13 +1,13 @@
 /** What only a gateway that captures has to get right. */
 
 import { expect, test } from 'vitest'
-import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { checkGateway } from '../../../../node/shop/payments/check.ts'
-import { GuardedGateway, toKey } from '../../../../node/shop/payments/guard.ts'
-import { restoredCluster } from '../../../fixtures/backups.ts'
-import { createEnvironment, openGateway, recipient } from '../../../fixtures/gateways.ts'
-import { problem, signEvent, type PayPalAccount } from '../../../fixtures/paypal/account.ts'
-import { connectPayPal } from '../../../fixtures/paypal/connection.ts'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { checkGateway } from '#node/shop/payments/check.ts'
+import { GuardedGateway, toKey } from '#node/shop/payments/guard.ts'
+import { restoredCluster } from '#test/fixtures/backups.ts'
+import { createEnvironment, openGateway, recipient } from '#test/fixtures/gateways.ts'
+import { problem, signEvent, type PayPalAccount } from '#test/fixtures/paypal/account.ts'
+import { connectPayPal } from '#test/fixtures/paypal/connection.ts'
 import { GatewayShop } from './gateway-shop.ts'
 import { page } from './stripe-shop.ts'
 

@@ -1,11 +1,11 @@
 /** One object that fails must not stop the others, or the cluster. */
 
 import { expect, test, vi } from 'vitest'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { recordSession } from '../../../../node/shop/payments/commands.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { Killed } from '../../../sim/machines/disk.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { recordSession } from '#node/shop/payments/commands.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { Killed } from '#test/sim/machines/disk.ts'
 import { StripeShop } from './stripe-shop.ts'
 
 test('an event that keeps failing blocks no other, and is handled once it works', async () => {

@@ -1,11 +1,11 @@
 /** Refunds at Stripe: the real SDK and a fake account, on a simulated cluster. */
 
 import { expect, test } from 'vitest'
-import { countRestocked, getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { requestRefund } from '../../../../node/shop/payments/commands.ts'
-import { ignoreExpected } from '../../../../node/util/errors.ts'
-import { restoredCluster } from '../../../fixtures/backups.ts'
-import { errorResponse } from '../../../fixtures/stripe/account.ts'
+import { countRestocked, getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { requestRefund } from '#node/shop/payments/commands.ts'
+import { ignoreExpected } from '#node/util/errors.ts'
+import { restoredCluster } from '#test/fixtures/backups.ts'
+import { errorResponse } from '#test/fixtures/stripe/account.ts'
 import { StripeShop } from './stripe-shop.ts'
 
 const oneLamp = { lines: [{ line: 0, quantity: 1 }] }

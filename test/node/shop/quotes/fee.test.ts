@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { computeCredit, computeRemainder, requestAll } from '../../../../node/shop/quotes/credits.ts'
-import { computeTotals } from '../../../../node/shop/quotes/totals.ts'
+import { computeCredit, computeRemainder, requestAll } from '#node/shop/quotes/credits.ts'
+import { computeTotals } from '#node/shop/quotes/totals.ts'
 
 test.each([
   { pricesIncludeTax: true, prices: [11_900, 10_700], fee: 2_260 },

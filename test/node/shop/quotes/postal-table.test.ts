@@ -1,11 +1,11 @@
 /** An imported table of tax rates is by far the largest row of the settings. */
 
 import { expect, test } from 'vitest'
-import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import { toPostalLine } from '../../../../node/shop/quotes/postal-rates.ts'
-import { taxRate } from '../../../fixtures/checkout.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
-import { createStateMachine } from '../../../fixtures/stores.ts'
+import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { toPostalLine } from '#node/shop/quotes/postal-rates.ts'
+import { taxRate } from '#test/fixtures/checkout.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
+import { createStateMachine } from '#test/fixtures/stores.ts'
 
 const count = 80_000
 const table = Array.from({ length: count }, (_, index) =>

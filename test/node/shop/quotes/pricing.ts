@@ -1,9 +1,6 @@
-import type { AppliedDiscount } from '../../../../node/shop/discounts/discount.ts'
-import {
-  initialCheckoutSettings,
-  type CheckoutSettings,
-} from '../../../../node/shop/quotes/checkout-settings.ts'
-import { quote, type QuoteChoices, type QuoteLine } from '../../../../node/shop/quotes/quote.ts'
+import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
+import { initialCheckoutSettings, type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { quote, type QuoteChoices, type QuoteLine } from '#node/shop/quotes/quote.ts'
 
 /** Returns one shipped unit of the standard class, unless `more` says otherwise. */
 export function line(unitPrice: number, more: Partial<QuoteLine> = {}): QuoteLine {

@@ -1,10 +1,10 @@
 /** A shopper can order at a node whose rules differ from the primary's. */
 
 import { expect, test } from 'vitest'
-import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import { taxRate } from '../../../fixtures/checkout.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { changeTaxRule } from '../../../sim/faults/releases.ts'
+import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { taxRate } from '#test/fixtures/checkout.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { changeTaxRule } from '#test/sim/faults/releases.ts'
 
 const contact = { country: 'DE' }
 

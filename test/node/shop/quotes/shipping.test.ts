@@ -1,10 +1,10 @@
 /** Shipping by region and postal code, pickup, the order of methods, and free-shipping codes. */
 
 import { expect, test } from 'vitest'
-import type { Place } from '../../../../node/shop/quotes/places.ts'
-import type { QuoteChoices } from '../../../../node/shop/quotes/quote.ts'
-import type { ShippingRate } from '../../../../node/shop/quotes/shipping.ts'
-import { shippingRate, taxRate } from '../../../fixtures/checkout.ts'
+import type { Place } from '#node/shop/quotes/places.ts'
+import type { QuoteChoices } from '#node/shop/quotes/quote.ts'
+import type { ShippingRate } from '#node/shop/quotes/shipping.ts'
+import { shippingRate, taxRate } from '#test/fixtures/checkout.ts'
 import { code, line, price } from './pricing.ts'
 
 const place = (country: string, more: Partial<Place> = {}): Place => ({

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { startDueRates, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
-import { normalizeSettings } from '../../../../node/shop/quotes/validation.ts'
-import { buyerContact, invoicingSettings } from '../../../fixtures/invoices.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { startDueRates, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
+import { normalizeSettings } from '#node/shop/quotes/validation.ts'
+import { buyerContact, invoicingSettings } from '#test/fixtures/invoices.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 
 const standard = invoicingSettings.taxRates[0]!
 const schedule = (rates: TaxRate[], timeZone = 'Europe/Berlin') =>

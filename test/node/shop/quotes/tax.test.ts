@@ -2,13 +2,13 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import type { Destination } from '../../../../node/shop/quotes/places.ts'
-import { findPostalRates, toPostalLine } from '../../../../node/shop/quotes/postal-rates.ts'
-import type { QuoteLine } from '../../../../node/shop/quotes/quote.ts'
-import type { TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
-import { listNamedTaxes } from '../../../../node/shop/quotes/totals.ts'
-import { shippingRate, taxRate } from '../../../fixtures/checkout.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import type { Destination } from '#node/shop/quotes/places.ts'
+import { findPostalRates, toPostalLine } from '#node/shop/quotes/postal-rates.ts'
+import type { QuoteLine } from '#node/shop/quotes/quote.ts'
+import type { TaxRate } from '#node/shop/quotes/tax-rate.ts'
+import { listNamedTaxes } from '#node/shop/quotes/totals.ts'
+import { shippingRate, taxRate } from '#test/fixtures/checkout.ts'
 import { line, price } from './pricing.ts'
 
 const mug = line(1_190)

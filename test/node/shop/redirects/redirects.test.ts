@@ -4,11 +4,11 @@ import {
   redirectsMax,
   redirectsPerCommandMax,
   toCanonicalPath,
-} from '../../../../node/shop/redirects/redirect.ts'
-import type { Handle } from '../../../../node/util/ids.ts'
-import { inEnglish } from '../../../fixtures/messages.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+} from '#node/shop/redirects/redirect.ts'
+import type { Handle } from '#node/util/ids.ts'
+import { inEnglish } from '#test/fixtures/messages.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 test('redirects, deletions and a command’s most changed handles reach a returning non-voter', async () => {
   const cluster = await startCluster({ nodes: 3, eligible: 1 })

@@ -1,24 +1,20 @@
 /** Copying remote images in simulated clusters. */
 
 import { expect, onTestFinished, test } from 'vitest'
-import { descriptionLengthMax, type ProductChange } from '../../../../node/shop/catalog/product.ts'
-import { attemptsMax, downloadsMax } from '../../../../node/shop/remote-images/copier.ts'
-import { downloadsPerHostMax, hostFailuresMax } from '../../../../node/shop/remote-images/host.ts'
-import type { DownloadResult } from '../../../../node/shop/remote-images/port.ts'
-import type { CopyStatus } from '../../../../node/shop/remote-images/status.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { parseImageUrl } from '../../../../node/util/image.ts'
-import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { inEnglish } from '../../../fixtures/messages.ts'
-import {
-  stockedCluster,
-  type ClusterSpec,
-  type SimulatedCluster,
-} from '../../../fixtures/simulated-cluster.ts'
-import { handle, merge, remove, replace, variant } from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
-import { photo } from '../../../sim/machines/image-hosts.ts'
+import { descriptionLengthMax, type ProductChange } from '#node/shop/catalog/product.ts'
+import { attemptsMax, downloadsMax } from '#node/shop/remote-images/copier.ts'
+import { downloadsPerHostMax, hostFailuresMax } from '#node/shop/remote-images/host.ts'
+import type { DownloadResult } from '#node/shop/remote-images/port.ts'
+import type { CopyStatus } from '#node/shop/remote-images/status.ts'
+import { dayMs } from '#node/util/durations.ts'
+import { SoukError } from '#node/util/errors.ts'
+import { parseImageUrl } from '#node/util/image.ts'
+import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
+import { inEnglish } from '#test/fixtures/messages.ts'
+import { stockedCluster, type ClusterSpec, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { handle, merge, remove, replace, variant } from '#test/fixtures/stores.ts'
+import type { Host } from '#test/sim/machines/host.ts'
+import { photo } from '#test/sim/machines/image-hosts.ts'
 
 const old = (name: string | number): string => `https://old.example/${name}.jpg`
 const withImages = (name: string, ...urls: string[]): ProductChange =>

@@ -2,19 +2,19 @@
 
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
 import {
   cachedRowsMin,
   saveDelayMsMax,
   saveIntervalMs,
   StructureCache,
-} from '../../../../node/shop/search/cache/cache.ts'
-import { encodeFile, readFile } from '../../../../node/shop/search/cache/file.ts'
-import type { Cacheable, Part } from '../../../../node/shop/search/cache/parts.ts'
-import { segmentRows } from '../../../../node/shop/search/index/segment.ts'
-import { loadLanguage } from '../../../../node/shop/search/text/languages.ts'
-import type { Clock } from '../../../../node/util/clock.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+} from '#node/shop/search/cache/cache.ts'
+import { encodeFile, readFile } from '#node/shop/search/cache/file.ts'
+import type { Cacheable, Part } from '#node/shop/search/cache/parts.ts'
+import { segmentRows } from '#node/shop/search/index/segment.ts'
+import { loadLanguage } from '#node/shop/search/text/languages.ts'
+import type { Clock } from '#node/util/clock.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 import {
   copySnapshot,
   createStateMachine,
@@ -25,9 +25,9 @@ import {
   replace,
   variant,
   type ShopDatabase,
-} from '../../../fixtures/stores.ts'
-import { cases } from '../../../harness/settings.ts'
-import { MemoryCacheStorage } from '../../../sim/machines/memory-cache-storage.ts'
+} from '#test/fixtures/stores.ts'
+import { cases } from '#test/harness/settings.ts'
+import { MemoryCacheStorage } from '#test/sim/machines/memory-cache-storage.ts'
 
 /** A clock whose timers fire only in `advance`. */
 class ManualClock implements Clock {

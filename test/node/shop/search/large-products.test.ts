@@ -1,9 +1,9 @@
 /** Lists of products that are close to the size limit. */
 
 import { expect, test } from 'vitest'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { pageLengthMax } from '../../../../node/shop/search/lists.ts'
-import { memoryStores, product, put, variant } from '../../../fixtures/stores.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { pageLengthMax } from '#node/shop/search/lists.ts'
+import { memoryStores, product, put, variant } from '#test/fixtures/stores.ts'
 
 test.each(['', 'lamp'])('a page ends early, and the next one continues it; search text: %j', (q) => {
   const { shop } = memoryStores()

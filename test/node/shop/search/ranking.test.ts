@@ -1,9 +1,9 @@
 /** Search matching and ranking, which must be identical on every node. */
 
 import { expect, test } from 'vitest'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import type { SearchFallback, ProductQuery } from '../../../../node/shop/search/product-query.ts'
-import { memoryStores, product, put, variant, type ShopDatabase } from '../../../fixtures/stores.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import type { SearchFallback, ProductQuery } from '#node/shop/search/product-query.ts'
+import { memoryStores, product, put, variant, type ShopDatabase } from '#test/fixtures/stores.ts'
 
 function openCatalog(...products: readonly Product[]): ShopDatabase {
   const { shop } = memoryStores()

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { ProductLoader } from '../../../../node/shop/search/loader.ts'
-import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { ProductLoader } from '#node/shop/search/loader.ts'
+import { changeCatalog, stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 
 test('loading the products makes a node unready only after a start or a snapshot', async () => {
   const cluster = await stockedCluster(1)

@@ -1,11 +1,11 @@
 /** The quality of the search on the judged set. */
 
 import { expect, test } from 'vitest'
-import { measureQuality } from '../../../cases/search/judged-shop.ts'
-import { loadRetailShop } from '../../../cases/search/retail.ts'
-import { smallShops } from '../../../cases/search/small-shops.ts'
-import { createSoukEngine } from '../../../cases/search/souk-engine.ts'
-import { memoryStores } from '../../../fixtures/stores.ts'
+import { measureQuality } from '#test/cases/search/judged-shop.ts'
+import { loadRetailShop } from '#test/cases/search/retail.ts'
+import { smallShops } from '#test/cases/search/small-shops.ts'
+import { createSoukEngine } from '#test/cases/search/souk-engine.ts'
+import { memoryStores } from '#test/fixtures/stores.ts'
 
 const open = () => memoryStores().shop
 

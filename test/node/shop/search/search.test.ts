@@ -5,13 +5,13 @@
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { openMemory } from '../../../../node/core/sqlite/open.ts'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import { parseProduct } from '../../../../node/shop/catalog/canonical.ts'
-import { titleKey } from '../../../../node/shop/catalog/normalize.ts'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { stepRows } from '../../../../node/shop/search/columns.ts'
-import type { ProductPage, ProductQuery } from '../../../../node/shop/search/product-query.ts'
+import { openMemory } from '#node/core/sqlite/open.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { parseProduct } from '#node/shop/catalog/canonical.ts'
+import { titleKey } from '#node/shop/catalog/normalize.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { stepRows } from '#node/shop/search/columns.ts'
+import type { ProductPage, ProductQuery } from '#node/shop/search/product-query.ts'
 import {
   handle,
   memoryStores,
@@ -20,8 +20,8 @@ import {
   variant,
   type OpenedStores,
   type ShopDatabase,
-} from '../../../fixtures/stores.ts'
-import { cases } from '../../../harness/settings.ts'
+} from '#test/fixtures/stores.ts'
+import { cases } from '#test/harness/settings.ts'
 
 const runs = { numRuns: cases(60) }
 const names = fc.integer({ min: 1, max: 12 }).map((number) => `p${number}`)

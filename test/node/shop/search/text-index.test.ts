@@ -2,12 +2,12 @@
 
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { descriptionLengthMax } from '../../../../node/shop/search/index/fields.ts'
-import { segmentRows } from '../../../../node/shop/search/index/segment.ts'
-import { loadLanguage } from '../../../../node/shop/search/text/languages.ts'
-import { handle, memoryStores, product, put, variant, type ShopDatabase } from '../../../fixtures/stores.ts'
-import { cases } from '../../../harness/settings.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { descriptionLengthMax } from '#node/shop/search/index/fields.ts'
+import { segmentRows } from '#node/shop/search/index/segment.ts'
+import { loadLanguage } from '#node/shop/search/text/languages.ts'
+import { handle, memoryStores, product, put, variant, type ShopDatabase } from '#test/fixtures/stores.ts'
+import { cases } from '#test/harness/settings.ts'
 
 const search = (shop: ShopDatabase, q: string, limit = 50) =>
   shop.lists.page({ q, nearest: true, sort: 'relevance', limit })

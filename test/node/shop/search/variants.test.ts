@@ -2,14 +2,14 @@
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { openMemory } from '../../../../node/core/sqlite/open.ts'
-import { application } from '../../../../node/lifecycle/modules.ts'
-import { parseProduct } from '../../../../node/shop/catalog/canonical.ts'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import type { Variant } from '../../../../node/shop/catalog/variant.ts'
-import { sortNaturally } from '../../../../node/shop/search/natural-order.ts'
-import type { ProductQuery } from '../../../../node/shop/search/product-query.ts'
-import type { VariantId } from '../../../../node/util/ids.ts'
+import { openMemory } from '#node/core/sqlite/open.ts'
+import { application } from '#node/lifecycle/modules.ts'
+import { parseProduct } from '#node/shop/catalog/canonical.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import type { Variant } from '#node/shop/catalog/variant.ts'
+import { sortNaturally } from '#node/shop/search/natural-order.ts'
+import type { ProductQuery } from '#node/shop/search/product-query.ts'
+import type { VariantId } from '#node/util/ids.ts'
 import {
   handle,
   memoryStores,
@@ -18,8 +18,8 @@ import {
   variant,
   variantId,
   type ShopDatabase,
-} from '../../../fixtures/stores.ts'
-import { cases } from '../../../harness/settings.ts'
+} from '#test/fixtures/stores.ts'
+import { cases } from '#test/harness/settings.ts'
 
 const some = <const T>(...values: T[]) => fc.constantFrom(...values)
 const names = some('a', 'b', 'c', 'd')

@@ -2,9 +2,9 @@
 
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import type { Setting } from '../../../../node/shop/settings/setting.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const greeting: Setting<{ text: string }> = {
   name: 'greeting',

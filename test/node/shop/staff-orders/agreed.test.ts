@@ -1,11 +1,11 @@
 /** An edit and an exchange keep what was agreed, and an even one costs nothing. */
 
 import { describe, expect, test } from 'vitest'
-import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
-import { countUnshipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { exportingSettings } from '../../../fixtures/invoices.ts'
-import { LedgerShop, toLines } from '../../../fixtures/ledger-shop.ts'
-import { orderId, remove, replace, variant, variantId } from '../../../fixtures/stores.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
+import { exportingSettings } from '#test/fixtures/invoices.ts'
+import { LedgerShop, toLines } from '#test/fixtures/ledger-shop.ts'
+import { orderId, remove, replace, variant, variantId } from '#test/fixtures/stores.ts'
 
 const free = { shippingPrice: 0 }
 const priced = (name: string, unitPrice: number, quantity = 1) => ({

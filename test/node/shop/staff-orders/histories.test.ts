@@ -1,17 +1,17 @@
 /** Random histories of orders that staff create, edit and exchange, checked by the simulator's books. */
 
 import { expect, test } from 'vitest'
-import { balanceReport } from '../../../../node/shop/orders/balances/balance-report.ts'
-import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import { getLedger, isSale, sumOffset } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
-import { omitPersonalData, type OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { isReadyToComplete } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { sum } from '../../../../node/util/lists.ts'
-import { RandomShop } from '../../../fixtures/random-shop.ts'
-import { runReport, summarize } from '../../../fixtures/reports.ts'
-import { cases, seed } from '../../../harness/settings.ts'
-import { checkBooks, countCoverage } from '../../../sim/checkers/books.ts'
+import { balanceReport } from '#node/shop/orders/balances/balance-report.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { getLedger, isSale, sumOffset } from '#node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
+import { isReadyToComplete } from '#node/shop/orders/shipments/fulfillment.ts'
+import { sum } from '#node/util/lists.ts'
+import { RandomShop } from '#test/fixtures/random-shop.ts'
+import { runReport, summarize } from '#test/fixtures/reports.ts'
+import { cases, seed } from '#test/harness/settings.ts'
+import { checkBooks, countCoverage } from '#test/sim/checkers/books.ts'
 
 function findBroken(order: OrderRecord): string[] {
   const { status, balance, paid, refunded } = getLedger(order)

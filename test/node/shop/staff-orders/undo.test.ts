@@ -1,11 +1,11 @@
 /** The undo of an edit or an exchange restores all that was agreed. */
 
 import { expect, test } from 'vitest'
-import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
-import { sum } from '../../../../node/util/lists.ts'
-import { LedgerShop, toLines, type Items } from '../../../fixtures/ledger-shop.ts'
-import { variantId } from '../../../fixtures/stores.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { sum } from '#node/util/lists.ts'
+import { LedgerShop, toLines, type Items } from '#test/fixtures/ledger-shop.ts'
+import { variantId } from '#test/fixtures/stores.ts'
 
 const printed = (Print: string) => ({ variant: variantId('S'), quantity: 1, metadata: { Print } })
 const reduction = { to: 'refunded' as const, lines: [{ line: 0, quantity: 0, amount: 501 }] }

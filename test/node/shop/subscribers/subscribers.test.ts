@@ -1,13 +1,13 @@
 /** The mailing list on a simulated cluster. */
 
 import { expect, test, vi } from 'vitest'
-import { mailSetting } from '../../../../node/shop/mail/mail.ts'
-import { requestsMax, toLinkToken } from '../../../../node/shop/subscribers/subscriber.ts'
-import { dayMs, hourMs } from '../../../../node/util/durations.ts'
-import { noPrimary } from '../../../../node/util/timing.ts'
-import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { createStateMachine, orderId } from '../../../fixtures/stores.ts'
+import { mailSetting } from '#node/shop/mail/mail.ts'
+import { requestsMax, toLinkToken } from '#node/shop/subscribers/subscriber.ts'
+import { dayMs, hourMs } from '#node/util/durations.ts'
+import { noPrimary } from '#node/util/timing.ts'
+import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { createStateMachine, orderId } from '#test/fixtures/stores.ts'
 
 const email = 'ada@example.org'
 const consent = { source: 'footer', wording: 'Yes, please', client: 'c' } as const

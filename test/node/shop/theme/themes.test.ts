@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { collectionSchema } from '../../../../node/shop/collections/collection.ts'
-import { pageRecords } from '../../../../node/shop/content/content-page.ts'
-import { createSection } from '../../../../node/shop/theme/schema/sections.ts'
-import { brandSetting, themeSetting } from '../../../../node/shop/theme/settings.ts'
-import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+import { collectionSchema } from '#node/shop/collections/collection.ts'
+import { pageRecords } from '#node/shop/content/content-page.ts'
+import { createSection } from '#node/shop/theme/schema/sections.ts'
+import { brandSetting, themeSetting } from '#node/shop/theme/settings.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 
 const editor = { mayChange: () => true, allowPaymentTexts: () => {}, listTextErrors: () => [] }
 

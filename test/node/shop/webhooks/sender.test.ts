@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { postEvent } from '../../../../node/shop/webhooks/sender.ts'
-import type { Webhook } from '../../../../node/shop/webhooks/webhook.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { postEvent } from '#node/shop/webhooks/sender.ts'
+import type { Webhook } from '#node/shop/webhooks/webhook.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const type = 'account.password-forgotten'
 

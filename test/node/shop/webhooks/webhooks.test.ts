@@ -2,12 +2,12 @@
 
 import { Webhook } from 'standardwebhooks'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { webhookRecords } from '../../../../node/shop/webhooks/webhook.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
-import type { OrderId, UserId } from '../../../../node/util/ids.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { WebhookReceiver } from '../../../sim/clients/webhook-receiver.ts'
-import type { Host } from '../../../sim/machines/host.ts'
+import { webhookRecords } from '#node/shop/webhooks/webhook.ts'
+import { dayMs } from '#node/util/durations.ts'
+import type { OrderId, UserId } from '#node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { WebhookReceiver } from '#test/sim/clients/webhook-receiver.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 type Shop = { cluster: SimulatedCluster; receiver: WebhookReceiver; secret: string; user: UserId }
 

@@ -3,13 +3,13 @@
  * current page.
  */
 
-import type { ProductFields } from '../../../../../node/shop/catalog/product.ts'
-import { variantTitle, type Variant } from '../../../../../node/shop/catalog/variant.ts'
-import type { VariantId } from '../../../../../node/util/ids.ts'
-import { formatAmount, type AmountFormat } from '../../../../core/ui/forms/numbers.ts'
-import { t } from '../../../../core/ui/i18n/admin.ts'
-import { toDay, toLastDay } from '../../../../core/ui/i18n/days.ts'
-import type { Image } from '../../../images/admin/section.ts'
+import { formatAmount, type AmountFormat } from '#http/core/ui/forms/numbers.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { toDay, toLastDay } from '#http/core/ui/i18n/days.ts'
+import type { Image } from '#http/shop/images/admin/section.ts'
+import type { ProductFields } from '#node/shop/catalog/product.ts'
+import { variantTitle, type Variant } from '#node/shop/catalog/variant.ts'
+import type { VariantId } from '#node/util/ids.ts'
 import { formatMeasurement } from './measurement.ts'
 import { formatMetadata } from './metadata.ts'
 

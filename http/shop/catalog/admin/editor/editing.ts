@@ -1,24 +1,24 @@
 /** Reads a submitted product form and saves it. */
 
 import { setImmediate } from 'node:timers/promises'
+import type { AppContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { computeCommandId } from '#http/core/routes/input.ts'
+import { requireVersion } from '#http/core/routes/versions.ts'
+import { type FormValues, hasErrors } from '#http/core/ui/forms/fields.ts'
+import { getAmountFormat } from '#http/core/ui/forms/numbers.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { commitProductChange, requireProduct } from '#http/shop/catalog/actions.ts'
+import { readProductForm } from '#http/shop/images/admin/pages.ts'
 import {
   isImageCopy,
   type Product,
   type ProductFields,
   type ProductChange,
-} from '../../../../../node/shop/catalog/product.ts'
-import { hasErrorCode } from '../../../../../node/util/errors.ts'
-import { invalidRequest } from '../../../../../node/util/field-errors.ts'
-import { parseHandle, type Handle } from '../../../../../node/util/ids.ts'
-import type { AppContext } from '../../../../core/context.ts'
-import type { AdminVisit } from '../../../../core/routes/admin-page.ts'
-import { computeCommandId } from '../../../../core/routes/input.ts'
-import { requireVersion } from '../../../../core/routes/versions.ts'
-import { type FormValues, hasErrors } from '../../../../core/ui/forms/fields.ts'
-import { getAmountFormat } from '../../../../core/ui/forms/numbers.ts'
-import { t } from '../../../../core/ui/i18n/admin.ts'
-import { readProductForm } from '../../../images/admin/pages.ts'
-import { commitProductChange, requireProduct } from '../../actions.ts'
+} from '#node/shop/catalog/product.ts'
+import { hasErrorCode } from '#node/util/errors.ts'
+import { invalidRequest } from '#node/util/field-errors.ts'
+import { parseHandle, type Handle } from '#node/util/ids.ts'
 import { toDraft, type Draft } from './draft.ts'
 import { toPatch, type PatchResult } from './patch.ts'
 import { applySteps, type StepResult } from './steps.ts'

@@ -1,16 +1,10 @@
 /** The labeled inputs of the product form, with their errors and hints. */
 
 import { html } from 'hono/html'
-import type { AppContext } from '../../../../core/context.ts'
-import {
-  type Errors,
-  type Field,
-  disclosure,
-  field,
-  type FormValues,
-} from '../../../../core/ui/forms/fields.ts'
-import { t } from '../../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../../core/ui/layouts/layout.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { type Errors, type Field, disclosure, field, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Draft } from './draft.ts'
 import type { Source } from './editing.ts'
 import type { VariantPage } from './paging.ts'

@@ -1,5 +1,8 @@
 /** A variant's measurement as two inputs of the product form, such as `250 g` and `1 kg`. */
 
+import { formatDecimal, readDecimal } from '#http/core/ui/forms/numbers.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { formatUnit, parseUnit } from '#http/shop/catalog/unit-price.ts'
 import {
   measurementSchema,
   toMeasurement,
@@ -7,10 +10,7 @@ import {
   type Measure,
   type Measurement,
   type Unit,
-} from '../../../../../node/shop/catalog/unit-price.ts'
-import { formatDecimal, readDecimal } from '../../../../core/ui/forms/numbers.ts'
-import { msg, t } from '../../../../core/ui/i18n/admin.ts'
-import { formatUnit, parseUnit } from '../../unit-price.ts'
+} from '#node/shop/catalog/unit-price.ts'
 
 type Inputs = { readonly quantity: string; readonly reference: string }
 type InputError = { readonly input: keyof Inputs; readonly message: string }

@@ -1,6 +1,7 @@
 /** Metadata as one input of the product form, with a `key: value` on each line. */
 
-import { tryParseJson } from '../../../../../node/util/json.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { tryParseJson } from '#node/util/json.ts'
 import {
   metadataKeyLengthMax,
   metadataKeysMax,
@@ -8,8 +9,7 @@ import {
   metadataValueLengthMax,
   type Metadata,
   type MetadataPatch,
-} from '../../../../../node/util/metadata.ts'
-import { t } from '../../../../core/ui/i18n/admin.ts'
+} from '#node/util/metadata.ts'
 
 /** Writes a text that a line could not hold as a JSON string. */
 function quote(text: string, isKey: boolean): string {

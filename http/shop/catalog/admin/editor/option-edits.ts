@@ -1,9 +1,9 @@
 /** Carries edits of a draft's options over to its variants. A variant that remains keeps its id. */
 
-import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
-import { type Errors, hasErrors } from '../../../../core/ui/forms/fields.ts'
-import { t } from '../../../../core/ui/i18n/admin.ts'
-import { getSeparators } from '../../../../core/ui/i18n/price.ts'
+import { type Errors, hasErrors } from '#http/core/ui/forms/fields.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { getSeparators } from '#http/core/ui/i18n/price.ts'
+import { variantsMax } from '#node/shop/catalog/variant.ts'
 import {
   blankVariant,
   toCombinationKey,

@@ -1,8 +1,8 @@
 import { html } from 'hono/html'
-import { itemList } from '../../../../core/ui/components.ts'
-import { datalist, disclosure } from '../../../../core/ui/forms/fields.ts'
-import { t } from '../../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../../core/ui/layouts/layout.ts'
+import { itemList } from '#http/core/ui/components.ts'
+import { datalist, disclosure } from '#http/core/ui/forms/fields.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { optionsMax, toOptionDraft, type OptionDraft } from './draft.ts'
 import { stepButton, draftField, type Section } from './inputs.ts'
 

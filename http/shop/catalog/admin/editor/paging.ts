@@ -1,6 +1,6 @@
 /** Selects the variants that the product form shows. */
 
-import type { Errors } from '../../../../core/ui/forms/fields.ts'
+import type { Errors } from '#http/core/ui/forms/fields.ts'
 import type { Draft, VariantDraft } from './draft.ts'
 
 /** The most variants on one page of the form. */

@@ -2,35 +2,35 @@
 
 import { randomUUID } from 'node:crypto'
 import type { z } from 'zod'
-import { mergeFields } from '../../../../../node/shop/catalog/merge.ts'
-import type { ProductFields, ProductPatch } from '../../../../../node/shop/catalog/product.ts'
-import {
-  variantSchema,
-  variantTitle,
-  variantsMax,
-  type Variant,
-  type VariantPatch,
-} from '../../../../../node/shop/catalog/variant.ts'
-import { invalidRequest } from '../../../../../node/util/field-errors.ts'
-import type { Handle, VariantId } from '../../../../../node/util/ids.ts'
-import { indexBy } from '../../../../../node/util/lists.ts'
-import { getIssueMessage } from '../../../../../node/util/message.ts'
-import type { Metadata } from '../../../../../node/util/metadata.ts'
-import { priceAmountMax } from '../../../../../node/util/money.ts'
-import type { AppContext } from '../../../../core/context.ts'
-import { type Errors, hasErrors } from '../../../../core/ui/forms/fields.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { type Errors, hasErrors } from '#http/core/ui/forms/fields.ts'
 import {
   formatAmount,
   getAmountFormat,
   readAmount,
   readDecimal,
   type AmountFormat,
-} from '../../../../core/ui/forms/numbers.ts'
-import { getAdminLanguage, t } from '../../../../core/ui/i18n/admin.ts'
-import { translateMessage } from '../../../../core/ui/i18n/errors.ts'
-import { markdownToHtml, tooComplex } from '../../../../core/ui/markdown.ts'
-import { productPatchBody } from '../../schemas.ts'
-import { readSaleEnd, readSaleStart } from '../sale-end.ts'
+} from '#http/core/ui/forms/numbers.ts'
+import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
+import { translateMessage } from '#http/core/ui/i18n/errors.ts'
+import { markdownToHtml, tooComplex } from '#http/core/ui/markdown.ts'
+import { readSaleEnd, readSaleStart } from '#http/shop/catalog/admin/sale-end.ts'
+import { productPatchBody } from '#http/shop/catalog/schemas.ts'
+import { mergeFields } from '#node/shop/catalog/merge.ts'
+import type { ProductFields, ProductPatch } from '#node/shop/catalog/product.ts'
+import {
+  variantSchema,
+  variantTitle,
+  variantsMax,
+  type Variant,
+  type VariantPatch,
+} from '#node/shop/catalog/variant.ts'
+import { invalidRequest } from '#node/util/field-errors.ts'
+import type { Handle, VariantId } from '#node/util/ids.ts'
+import { indexBy } from '#node/util/lists.ts'
+import { getIssueMessage } from '#node/util/message.ts'
+import type { Metadata } from '#node/util/metadata.ts'
+import { priceAmountMax } from '#node/util/money.ts'
 import { toCombinationKey, type Draft, type VariantDraft } from './draft.ts'
 import { readMeasurement } from './measurement.ts'
 import { formatMetadata, readMetadata } from './metadata.ts'

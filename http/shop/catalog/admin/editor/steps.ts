@@ -2,11 +2,11 @@
  * The edits that the product form makes on the server without saving. The button's value arrives as `step`.
  */
 
-import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
-import type { Errors, FormValues } from '../../../../core/ui/forms/fields.ts'
-import { readAmount, type AmountFormat } from '../../../../core/ui/forms/numbers.ts'
-import { t } from '../../../../core/ui/i18n/admin.ts'
-import { parseTaxClassChoice } from '../tax-classes.ts'
+import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
+import { readAmount, type AmountFormat } from '#http/core/ui/forms/numbers.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { parseTaxClassChoice } from '#http/shop/catalog/admin/tax-classes.ts'
+import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { blankVariant, type Draft } from './draft.ts'
 import {
   addMissingVariants,

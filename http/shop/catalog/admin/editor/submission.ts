@@ -5,14 +5,14 @@
  */
 
 import { z } from 'zod'
-import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
-import { omitUndefined, text, variantIdSchema } from '../../../../../node/util/id-schemas.ts'
-import { tryParseJson } from '../../../../../node/util/json.ts'
-import { indexBy } from '../../../../../node/util/lists.ts'
-import { check } from '../../../../core/routes/input.ts'
-import type { FormValues } from '../../../../core/ui/forms/fields.ts'
-import { moveToPositions, readText } from '../../../../core/ui/forms/form-input.ts'
-import { readImages, type Image } from '../../../images/admin/section.ts'
+import { check } from '#http/core/routes/input.ts'
+import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import { moveToPositions, readText } from '#http/core/ui/forms/form-input.ts'
+import { readImages, type Image } from '#http/shop/images/admin/section.ts'
+import { variantsMax } from '#node/shop/catalog/variant.ts'
+import { omitUndefined, text, variantIdSchema } from '#node/util/id-schemas.ts'
+import { tryParseJson } from '#node/util/json.ts'
+import { indexBy } from '#node/util/lists.ts'
 import {
   blankVariant,
   optionsMax,

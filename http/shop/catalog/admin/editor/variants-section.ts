@@ -1,27 +1,16 @@
 import { html } from 'hono/html'
-import { exceedsPriorPrice, variantsMax } from '../../../../../node/shop/catalog/variant.ts'
-import { priceAmountMax } from '../../../../../node/util/money.ts'
-import { emptyState } from '../../../../core/ui/admin-lists.ts'
-import { notice, hidden, textLink } from '../../../../core/ui/components.ts'
-import {
-  type Errors,
-  type Field,
-  checkable,
-  disclosure,
-  fieldError,
-} from '../../../../core/ui/forms/fields.ts'
-import {
-  readAmount,
-  type AmountFormat,
-  formatMoney,
-  getAmountFormat,
-} from '../../../../core/ui/forms/numbers.ts'
-import { getAdminLanguage, t } from '../../../../core/ui/i18n/admin.ts'
-import { productImage } from '../../../../core/ui/image.ts'
-import type { Html } from '../../../../core/ui/layouts/layout.ts'
-import { needsPriorPrice } from '../../shown-prices.ts'
-import { formatUnitPrice } from '../../storefront/price-notes.ts'
-import { listTaxClassChoices } from '../tax-classes.ts'
+import { emptyState } from '#http/core/ui/admin-lists.ts'
+import { notice, hidden, textLink } from '#http/core/ui/components.ts'
+import { type Errors, type Field, checkable, disclosure, fieldError } from '#http/core/ui/forms/fields.ts'
+import { readAmount, type AmountFormat, formatMoney, getAmountFormat } from '#http/core/ui/forms/numbers.ts'
+import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
+import { productImage } from '#http/core/ui/image.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { listTaxClassChoices } from '#http/shop/catalog/admin/tax-classes.ts'
+import { needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
+import { formatUnitPrice } from '#http/shop/catalog/storefront/price-notes.ts'
+import { exceedsPriorPrice, variantsMax } from '#node/shop/catalog/variant.ts'
+import { priceAmountMax } from '#node/util/money.ts'
 import { checked, nameVariant, type Draft, type VariantDraft, type VariantTexts } from './draft.ts'
 import { stepButton, draftField, metadataField, type Section } from './inputs.ts'
 import { readMeasurement } from './measurement.ts'

@@ -8,10 +8,10 @@ import {
   parseInputs,
   renderInputs,
   type InputValues,
-} from '../../../../../http/core/ui/forms/input.ts'
-import { InputTypes } from '../../../../../http/core/ui/forms/inputs.ts'
-import { priceAmountMax } from '../../../../../node/util/money.ts'
-import { readFormFields } from '../../../admin-client.ts'
+} from '#http/core/ui/forms/input.ts'
+import { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { priceAmountMax } from '#node/util/money.ts'
+import { readFormFields } from '#test/http/admin-client.ts'
 
 const input = new InputTypes({ locale: 'de', code: 'EUR', digits: 2 })
 const seller = input

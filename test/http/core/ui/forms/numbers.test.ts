@@ -2,17 +2,12 @@
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import {
-  formatAmount,
-  readAmount,
-  readDecimal,
-  readPercent,
-} from '../../../../../http/core/ui/forms/numbers.ts'
-import { formatPrice } from '../../../../../http/core/ui/i18n/price.ts'
-import { splitValues } from '../../../../../http/shop/catalog/admin/editor/option-edits.ts'
-import { brandSetting } from '../../../../../node/shop/theme/settings.ts'
-import { asAdmin, fetchFrom, stockedShop } from '../../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../../admin-client.ts'
+import { formatAmount, readAmount, readDecimal, readPercent } from '#http/core/ui/forms/numbers.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import { splitValues } from '#http/shop/catalog/admin/editor/option-edits.ts'
+import { brandSetting } from '#node/shop/theme/settings.ts'
+import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
 test.each([
   [

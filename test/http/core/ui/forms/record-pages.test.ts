@@ -2,13 +2,13 @@
 
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import { defineFeature } from '../../../../../http/core/feature.ts'
-import { recordEndpoints } from '../../../../../http/core/routes/record-endpoints.ts'
-import { recordPages } from '../../../../../http/core/ui/forms/record-pages.ts'
-import { features } from '../../../../../node/lifecycle/features.ts'
-import { defineRecords } from '../../../../../node/shop/records/kind.ts'
-import { asAdmin, fetchFrom, startShop } from '../../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../../admin-client.ts'
+import { defineFeature } from '#http/core/feature.ts'
+import { recordEndpoints } from '#http/core/routes/record-endpoints.ts'
+import { recordPages } from '#http/core/ui/forms/record-pages.ts'
+import { features } from '#node/lifecycle/features.ts'
+import { defineRecords } from '#node/shop/records/kind.ts'
+import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
 const guides = defineRecords({
   name: 'test-guides',

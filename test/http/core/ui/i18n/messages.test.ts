@@ -1,9 +1,9 @@
 import { html } from 'hono/html'
 import { expect, test } from 'vitest'
-import { listLanguageProblems } from '../../../../../http/core/ui/i18n/check.ts'
-import { languageTags, readLanguage } from '../../../../../http/core/ui/i18n/languages.ts'
-import { I18n } from '../../../../../http/core/ui/i18n/messages.ts'
-import en from '../../../../../http/i18n/en.json' with { type: 'json' }
+import { listLanguageProblems } from '#http/core/ui/i18n/check.ts'
+import { languageTags, readLanguage } from '#http/core/ui/i18n/languages.ts'
+import { I18n } from '#http/core/ui/i18n/messages.ts'
+import en from '#http/i18n/en.json' with { type: 'json' }
 
 test('every language has every message, with the same placeholders', () => {
   expect(languageTags).toEqual(expect.arrayContaining(['de', 'es', 'fr', 'it', 'nl']))

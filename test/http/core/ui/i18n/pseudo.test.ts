@@ -4,9 +4,9 @@
  */
 
 import { expect, test } from 'vitest'
-import en from '../../../../../http/i18n/en.json' with { type: 'json' }
-import { brandSetting } from '../../../../../node/shop/theme/settings.ts'
-import { asAdmin, fetchFrom, startShop } from '../../../../fixtures/shop.ts'
+import en from '#http/i18n/en.json' with { type: 'json' }
+import { brandSetting } from '#node/shop/theme/settings.ts'
+import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
 
 const anonymousPages = [
   '/',

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { darkPaper, computePalette, listAdjustments } from '../../../../../http/core/ui/theme/colors.ts'
-import { presets } from '../../../../../node/shop/theme/schema/presets.ts'
-import { cases } from '../../../../harness/settings.ts'
+import { darkPaper, computePalette, listAdjustments } from '#http/core/ui/theme/colors.ts'
+import { presets } from '#node/shop/theme/schema/presets.ts'
+import { cases } from '#test/harness/settings.ts'
 
 const color = fc.integer({ min: 0, max: 0xffffff }).map((value) => `#${value.toString(16).padStart(6, '0')}`)
 

@@ -1,9 +1,9 @@
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
-import { createPngLogo, toSvg } from '../../../../fixtures/logos.ts'
-import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../../fixtures/shop.ts'
-import { AdminClient } from '../../../admin-client.ts'
-import { publishTheme } from '../../../shop/theme/client.ts'
+import { createPngLogo, toSvg } from '#test/fixtures/logos.ts'
+import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { publishTheme } from '#test/http/shop/theme/client.ts'
 
 const logo = await createPngLogo('black')
 const darkLogo = await createPngLogo('white')

@@ -1,11 +1,11 @@
 /** The input with which staff choose products. */
 
 import { expect, test } from 'vitest'
-import type { AppContext } from '../../../../../http/core/context.ts'
-import { Invalid } from '../../../../../http/core/ui/forms/input.ts'
-import { productsInput } from '../../../../../http/shop/catalog/admin/products-input.ts'
-import type { NodeApi } from '../../../../../node/api.ts'
-import { stockedShop } from '../../../../fixtures/shop.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { Invalid } from '#http/core/ui/forms/input.ts'
+import { productsInput } from '#http/shop/catalog/admin/products-input.ts'
+import type { NodeApi } from '#node/api.ts'
+import { stockedShop } from '#test/fixtures/shop.ts'
 
 test('a line names a product by its title, link or handle, and a wrong one is named', async () => {
   const { app } = await stockedShop()

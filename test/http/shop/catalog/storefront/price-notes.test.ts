@@ -1,11 +1,11 @@
 /** Unit prices and the notes on tax and shipping: how they are entered, and where they are shown. */
 
 import { expect, test } from 'vitest'
-import { legalSetting } from '../../../../../node/shop/content/legal.ts'
-import { parseHandle } from '../../../../../node/util/ids.ts'
-import { configure, shippingRate, taxRate } from '../../../../fixtures/checkout.ts'
-import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../../admin-client.ts'
+import { legalSetting } from '#node/shop/content/legal.ts'
+import { parseHandle } from '#node/util/ids.ts'
+import { configure, shippingRate, taxRate } from '#test/fixtures/checkout.ts'
+import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 const grams = (quantityValue: number) => ({

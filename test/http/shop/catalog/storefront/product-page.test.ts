@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { asAdmin, fetchFrom, openShop, type TestShop } from '../../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, openShop, type TestShop } from '#test/fixtures/shop.ts'
 
 const site = 'https://shop.example'
 const usd = (amount: number) => ({ amount, currency: 'USD' })

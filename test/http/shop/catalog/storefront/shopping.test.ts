@@ -1,11 +1,11 @@
 /** What helps a shopper to choose: filters, cards, swatches, delivery, low stock and related products. */
 
 import { expect, test } from 'vitest'
-import { slugify } from '../../../../../http/core/ui/format.ts'
-import { findColors, isColorOption } from '../../../../../http/shop/catalog/storefront/colors.ts'
-import { allowBackorders, configure, setStock, shippingRate } from '../../../../fixtures/checkout.ts'
-import { asAdmin, fetchFrom, startShop } from '../../../../fixtures/shop.ts'
-import { publishTheme } from '../../theme/client.ts'
+import { slugify } from '#http/core/ui/format.ts'
+import { findColors, isColorOption } from '#http/shop/catalog/storefront/colors.ts'
+import { allowBackorders, configure, setStock, shippingRate } from '#test/fixtures/checkout.ts'
+import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
+import { publishTheme } from '#test/http/shop/theme/client.ts'
 
 const price = { amount: 2_000, currency: 'USD' }
 const sized = (handle: string, ...kinds: string[]) =>

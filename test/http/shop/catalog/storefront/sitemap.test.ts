@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { fetchFrom, stockedShop } from '../../../../fixtures/shop.ts'
+import { fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 
 const browser = { accept: 'text/html' }
 

@@ -1,11 +1,11 @@
 /** Canceling orders in bulk, and deleting spam. */
 
 import { expect, test } from 'vitest'
-import type { OrderRecord } from '../../../../../node/shop/orders/order.ts'
-import { setStock } from '../../../../fixtures/checkout.ts'
-import { asAdmin, fetchFrom, type TestNode } from '../../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../../admin-client.ts'
-import { mailingShop, order, readMails } from '../../mail/mailbox.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { setStock } from '#test/fixtures/checkout.ts'
+import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
 
 /** Selects orders for an action, and returns a function that confirms it. */
 async function select(app: TestNode, action: string, orders: readonly OrderRecord[]) {

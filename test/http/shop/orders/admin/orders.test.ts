@@ -1,11 +1,11 @@
 /** The admin order pages: search, bulk shipping, printing and error handling. */
 
 import { describe, expect, test, vi } from 'vitest'
-import { trackingUrl } from '../../../../../http/shop/orders/carriers.ts'
-import { SoukError } from '../../../../../node/util/errors.ts'
-import type { OrderId } from '../../../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../../fixtures/shop.ts'
-import { AdminClient, readFormFields, placeGuestOrder } from '../../../admin-client.ts'
+import { trackingUrl } from '#http/shop/orders/carriers.ts'
+import { SoukError } from '#node/util/errors.ts'
+import type { OrderId } from '#node/util/ids.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields, placeGuestOrder } from '#test/http/admin-client.ts'
 
 async function setUp(...names: string[]) {
   const { app, apps } = await stockedShop()

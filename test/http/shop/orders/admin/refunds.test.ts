@@ -2,9 +2,9 @@
 
 import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, stockedShop } from '../../../../fixtures/shop.ts'
-import { AdminClient, placeGuestOrder, readFormFields } from '../../../admin-client.ts'
-import { startPricedShop, usd } from '../../../priced-shop.ts'
+import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
+import { AdminClient, placeGuestOrder, readFormFields } from '#test/http/admin-client.ts'
+import { startPricedShop, usd } from '#test/http/priced-shop.ts'
 
 type Fields = { readonly [name: string]: string }
 

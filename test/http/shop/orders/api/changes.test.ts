@@ -1,8 +1,8 @@
 /** Payments, refunds, credits, cancellation and corrections through the admin API. */
 
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom } from '../../../../fixtures/shop.ts'
-import { contact, startPricedShop, usd } from '../../../priced-shop.ts'
+import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
+import { contact, startPricedShop, usd } from '#test/http/priced-shop.ts'
 
 const total = 31_089
 const oneLamp = [{ line: 0, quantity: 1 }]

@@ -2,9 +2,9 @@
 
 import { parse } from 'csv-parse/sync'
 import { describe, expect, test } from 'vitest'
-import type { OrderRecord } from '../../../../../node/shop/orders/order.ts'
-import { dayMs } from '../../../../../node/util/durations.ts'
-import type { OrderId } from '../../../../../node/util/ids.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { dayMs } from '#node/util/durations.ts'
+import type { OrderId } from '#node/util/ids.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -12,7 +12,7 @@ import {
   stockedShop,
   type TestResponse,
   type TestNode,
-} from '../../../../fixtures/shop.ts'
+} from '#test/fixtures/shop.ts'
 
 /** Places one order of LAMP per note, as one shopper, a day apart. */
 async function placeOrders(app: TestNode, notes: readonly string[]): Promise<string> {

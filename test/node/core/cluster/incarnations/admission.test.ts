@@ -1,8 +1,8 @@
 /** A member whose disk was rolled back is rejected. */
 
 import { expect, test } from 'vitest'
-import { changeCatalog, startCluster } from '../../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
+import { changeCatalog, startCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const isRefused = (cluster: { events: readonly string[] }): boolean =>
   cluster.events.some((event) => event.includes('went back in time'))

@@ -6,8 +6,8 @@ import {
   changeCatalog,
   startCluster,
   type SimulatedCluster,
-} from '../../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
+} from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const getCatalogVersion = (host: Host): number =>
   host.incarnation?.stores.shop.versions.current().version ?? 0

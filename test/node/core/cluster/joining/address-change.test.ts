@@ -1,8 +1,8 @@
 /** A cluster whose nodes all changed addresses reconnects through `--join`. */
 
 import { expect, test } from 'vitest'
-import { changeCatalog, startCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
+import { changeCatalog, startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 /** Gives all hosts new addresses, which only their new `--join` lists. */
 function moveAll(cluster: SimulatedCluster): void {

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest'
-import { prepareStores } from '../../../../../node/core/cluster/joining/crash-recovery.ts'
-import type { ShopStores } from '../../../../../node/modules.ts'
+import { prepareStores } from '#node/core/cluster/joining/crash-recovery.ts'
+import type { ShopStores } from '#node/modules.ts'
 import {
   TestStateMachine,
   clusterId,
   memberJoin,
   memoryStores,
   memoryBackend,
-} from '../../../../fixtures/stores.ts'
+} from '#test/fixtures/stores.ts'
 
 describe('the initial Raft configuration', () => {
   test('counts as applied, so announcements, snapshots and a compacted log name the first voter', () => {

@@ -7,8 +7,8 @@ import {
   newCluster,
   startCluster,
   type SimulatedCluster,
-} from '../../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
+} from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const runs = 10
 const faultsPerRun = 12

@@ -1,8 +1,8 @@
 /** A node can take over a member's name only with an operator's permission. */
 
 import { expect, test } from 'vitest'
-import { startCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
+import { startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const getReadyReason = (host: Host): string => host.api.cluster.ready().reason
 

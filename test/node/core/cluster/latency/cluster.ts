@@ -1,5 +1,5 @@
-import { stockedCluster } from '../../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 /** Starts a cluster whose primary is n1. */
 export async function startWithPrimary(seed: number, nodes = 3) {

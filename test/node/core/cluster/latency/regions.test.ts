@@ -1,8 +1,8 @@
 /** Three regions, with round trips of 40 ms (a–b), 120 ms (b–c) and 150 ms (a–c). */
 
 import { expect, test } from 'vitest'
-import { stockedCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const roundTripsMs: Record<string, number> = { ab: 40, bc: 120, ac: 150 }
 

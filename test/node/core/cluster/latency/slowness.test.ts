@@ -1,14 +1,10 @@
 /** A slow host steps back and returns, and never makes things worse (P31). */
 
 import { expect, test } from 'vitest'
-import {
-  changeCatalog,
-  stockedCluster,
-  type SimulatedCluster,
-} from '../../../../fixtures/simulated-cluster.ts'
-import { seed } from '../../../../harness/settings.ts'
-import { degradeLinks, slowHosts } from '../../../../sim/faults/slow-hosts.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
+import { changeCatalog, stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { seed } from '#test/harness/settings.ts'
+import { degradeLinks, slowHosts } from '#test/sim/faults/slow-hosts.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 import { startWithPrimary } from './cluster.ts'
 
 const start = (nodes = 3) => startWithPrimary(seed, nodes)

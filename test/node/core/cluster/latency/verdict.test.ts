@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { SlownessVerdict, type Check, type Delays } from '../../../../../node/core/cluster/latency/verdict.ts'
+import { SlownessVerdict, type Check, type Delays } from '#node/core/cluster/latency/verdict.ts'
 
 function toCheck(delays: Partial<Delays>, peerDelaysMs = [5, 5], isBusy = false): Check {
   return { delays: { disk: 2, cpu: 1, network: 1, ...delays }, peerDelaysMs, isBusy }

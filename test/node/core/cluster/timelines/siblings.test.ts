@@ -1,10 +1,10 @@
 /** Two live clusters with a common origin report each other in their status. */
 
 import { expect, test } from 'vitest'
-import { restoredCluster, restoreHost, takeBackup } from '../../../../fixtures/backups.ts'
-import { recoverHost } from '../../../../fixtures/recovered-host.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
+import { restoredCluster, restoreHost, takeBackup } from '#test/fixtures/backups.ts'
+import { recoverHost } from '#test/fixtures/recovered-host.ts'
+import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 const sentence = (host: Host): string => host.api.cluster.view().condition.sentence
 const seesSibling = (host: Host): boolean => sentence(host).startsWith('A second shop')

@@ -1,5 +1,5 @@
 import { expect } from 'vitest'
-import type { Host } from '../../../../sim/machines/host.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 
 /** SQL that changes the title in the stored JSON of every product. */
 export const wrongTitle = `UPDATE products SET json = replace(json, '"title":"', '"title":"?')`

@@ -1,16 +1,12 @@
 /** The scrubber in simulated clusters: detecting corrupt rows, identifying the node, and repairing it. */
 
 import { expect, test } from 'vitest'
-import { scrubIntervalMs } from '../../../../../node/core/state/scrubber/scrubber.ts'
-import { createAccount } from '../../../../../node/shop/accounts/commands.ts'
-import {
-  stockedCluster,
-  type ClusterSpec,
-  type SimulatedCluster,
-} from '../../../../fixtures/simulated-cluster.ts'
-import { merge, variant } from '../../../../fixtures/stores.ts'
-import type { Host } from '../../../../sim/machines/host.ts'
-import { Customer } from '../../../shop/orders/customer.ts'
+import { scrubIntervalMs } from '#node/core/state/scrubber/scrubber.ts'
+import { createAccount } from '#node/shop/accounts/commands.ts'
+import { stockedCluster, type ClusterSpec, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { merge, variant } from '#test/fixtures/stores.ts'
+import { Customer } from '#test/node/shop/orders/customer.ts'
+import type { Host } from '#test/sim/machines/host.ts'
 import { damage, wrongTitle } from './damage.ts'
 
 type Shop = { cluster: SimulatedCluster; customer: Customer; primary: Host; others: [Host, Host, ...Host[]] }

@@ -33,7 +33,7 @@ export default defineConfig({
     sequence: { sequencer: SlowFirstSequencer },
     silent: 'passed-only',
     coverage: {
-      include: ['{cli,crdt,http,node}/**/*.ts'],
+      include: ['{util,crdt,node,http,features,server,cli}/**/*.ts'],
       reporter: ['text-summary', 'html'],
     },
     projects: [...filesByProject].map(

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
-import { UsageError } from '#node/process/flags/command-line.ts'
+import { UsageError } from '#server/flags/command-line.ts'
 import { buildBundle } from '#test/fixtures/bundle.ts'
 import type { Variables } from './cluster.ts'
 import { runLarge, type LargeOptions } from './large/run.ts'

@@ -1,9 +1,4 @@
-import {
-  formatFlagHelp,
-  splitCommandLine,
-  UsageError,
-  type FlagTable,
-} from '#node/process/flags/command-line.ts'
+import { formatFlagHelp, splitCommandLine, UsageError, type FlagTable } from '#server/flags/command-line.ts'
 import { phases } from './large/phases.ts'
 import type { LargeOptions } from './large/run.ts'
 import { scenarios } from './scenarios.ts'

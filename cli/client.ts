@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
-import type { FlagTable, FlagValues } from '#node/process/flags/command-line.ts'
-import { duration, url } from '#node/process/flags/flag-values.ts'
-import { getErrorMessage } from '#node/util/errors.ts'
+import type { FlagTable, FlagValues } from '#server/flags/command-line.ts'
+import { duration, url } from '#server/flags/flag-values.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { CliError, ConfirmationRequiredError, ReplicationPendingError } from './errors.ts'
 
 /** The flags shared by all commands that send requests to a cluster. */

@@ -1,4 +1,4 @@
-import type { FlagTable, FlagValues, Variables } from '#node/process/flags/command-line.ts'
+import type { FlagTable, FlagValues, Variables } from '#server/flags/command-line.ts'
 
 /** The result of a command. The CLI prints `json` with `--json`, otherwise `text`. */
 export type CommandResult = {

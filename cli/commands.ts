@@ -1,4 +1,4 @@
-import { findUnknownVariables, type FlagTable } from '#node/process/flags/command-line.ts'
+import { findUnknownVariables, type FlagTable } from '#server/flags/command-line.ts'
 import type { CliCommand } from './command.ts'
 
 type CommandModule = { readonly command: CliCommand }

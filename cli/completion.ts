@@ -1,4 +1,4 @@
-import { listOfferedFlags, parseChoices, type FlagTable } from '#node/process/flags/command-line.ts'
+import { listOfferedFlags, parseChoices, type FlagTable } from '#server/flags/command-line.ts'
 import type { CliCommand } from './command.ts'
 
 /** Returns the shell code that completes a placeholder such as `NODE` or `FILE`, or null for free text. */

@@ -1,5 +1,5 @@
-import { UsageError } from '#node/process/flags/command-line.ts'
-import { getErrorMessage, SoukError, StorageError } from '#node/util/errors.ts'
+import { UsageError } from '#server/flags/command-line.ts'
+import { getErrorMessage, SoukError, StorageError } from '#util/errors.ts'
 
 /** An expected error. The CLI prints its message without a stack trace. */
 export class CliError extends Error {

@@ -2,7 +2,7 @@
 
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
-import { getErrorMessage } from '#node/util/errors.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { isNetworkError } from './client.ts'
 import { getErrorCode, CliError } from './errors.ts'
 import { Progress, formatSize, standardOutput } from './terminal.ts'

@@ -1,4 +1,4 @@
-import { environmentName, formatFlagHelp } from '#node/process/flags/command-line.ts'
+import { environmentName, formatFlagHelp } from '#server/flags/command-line.ts'
 import type { CliCommand } from './command.ts'
 import { loadCommands, commandGroups } from './commands.ts'
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import type { JoinTokenResponse } from '#http/ops/cluster/api/schemas.ts'
-import { formatJoinToken } from '#node/process/hosts/enrollment.ts'
-import { Keyring } from '#node/process/secrets/keyring.ts'
+import { formatJoinToken } from '#server/hosts/enrollment.ts'
+import { Keyring } from '#server/secrets/keyring.ts'
 import type { ClusterClient } from './client.ts'
 
 /** The API path of the join tokens. */

@@ -1,8 +1,8 @@
 /** Entry point of the `souk` CLI: runs a command and prints its result or error. */
 
 import { readFileSync } from 'node:fs'
-import { parseCommandLine, toVariables, UsageError } from '#node/process/flags/command-line.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
+import { parseCommandLine, toVariables, UsageError } from '#server/flags/command-line.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import type { CliCommand } from './command.ts'
 import { listVariableWarnings, loadCommand, loadCommands } from './commands.ts'
 import { describeError, needsRoot } from './errors.ts'

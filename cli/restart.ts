@@ -1,7 +1,7 @@
 /** Restarts this host's systemd service under the cluster's restart lease (node/ops/restarts). */
 
 import { spawnSync } from 'node:child_process'
-import { seePage } from '#node/util/pages.ts'
+import { seePage } from '#util/pages.ts'
 import { fetchClusterStatus, parseProblem, toCliError, tryFetch, type ClusterClient } from './client.ts'
 import { CliError, RestartRefusedError, getErrorCode } from './errors.ts'
 import { slowPollIntervalMs, waitUntil, waitWithProgress } from './wait.ts'

@@ -1,6 +1,6 @@
 import type { BucketStatus } from '#node/ops/backup/bucket/status.ts'
-import type { BackupDate } from '#node/process/recovery/restore.ts'
-import { formatDuration } from '#node/util/durations.ts'
+import type { BackupDate } from '#server/recovery/restore.ts'
+import { formatDuration } from '#util/durations.ts'
 
 /** What tells whether a backup is recent enough. */
 export type Expectation = {

@@ -2,9 +2,9 @@ import { randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ImportResponse, ImportJobResponse } from '#http/shop/imports/schemas.ts'
-import { getErrorMessage } from '#node/util/errors.ts'
-import { formatCount } from '#node/util/format-count.ts'
+import type { ImportResponse, ImportJobResponse } from '#features/imports/schemas.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { formatCount } from '#util/format-count.ts'
 import {
   tryFetch,
   parseProblem,

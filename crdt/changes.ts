@@ -1,8 +1,8 @@
 /** Translates edits and order outcomes into CRDT operations. */
 
-import { SoukError, assert } from '#node/util/errors.ts'
-import { parseVariantId, type OrderId, type Tag } from '#node/util/ids.ts'
-import { sumMetadataSizeBytes } from '#node/util/metadata.ts'
+import { SoukError, assert } from '#util/errors.ts'
+import { parseVariantId, type OrderId, type Tag } from '#util/ids.ts'
+import { sumMetadataSizeBytes } from '#util/metadata.ts'
 import { hashEdit } from './hash.ts'
 import { compareLines, toLineId, type LineKey } from './lines.ts'
 import { writerPattern } from './names.ts'

@@ -1,7 +1,7 @@
 /** Compaction of a cart document, and merging of replicas that were compacted at different points. */
 
-import { SoukError } from '#node/util/errors.ts'
-import type { Tag } from '#node/util/ids.ts'
+import { SoukError } from '#util/errors.ts'
+import type { Tag } from '#util/ids.ts'
 import { isKeyedTag, splitDot } from './names.ts'
 import { OperationSet } from './operation-set.ts'
 import {

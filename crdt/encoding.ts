@@ -1,4 +1,4 @@
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 import { sha256 } from './hash.ts'
 import { lineagePattern } from './names.ts'
 import { cartDocumentSizeBytesMax } from './types.ts'

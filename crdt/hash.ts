@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import type { UserId } from '#node/util/ids.ts'
+import type { UserId } from '#util/ids.ts'
 import { toLineId } from './lines.ts'
 import type { CartEdit, RequestKey } from './types.ts'
 

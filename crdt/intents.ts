@@ -8,8 +8,8 @@ import {
   parseUserId,
   type OrderId,
   type Tag,
-} from '#node/util/ids.ts'
-import { metadataSchema, type Metadata } from '#node/util/metadata.ts'
+} from '#util/ids.ts'
+import { metadataSchema, type Metadata } from '#util/metadata.ts'
 import { invalidDocument } from './encoding.ts'
 import { dotPattern, tagPattern } from './names.ts'
 import { contactFields, contactSchema, orderDetailFields, type OrderDetails } from './order-details.ts'

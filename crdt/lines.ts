@@ -1,8 +1,8 @@
 /** The identity of a cart line: its variant and its metadata. */
 
 import { hash } from 'node:crypto'
-import type { VariantId } from '#node/util/ids.ts'
-import type { Metadata } from '#node/util/metadata.ts'
+import type { VariantId } from '#util/ids.ts'
+import type { Metadata } from '#util/metadata.ts'
 
 /** What tells one line of a cart from another. */
 export type LineKey = { readonly variant: VariantId; readonly metadata?: Metadata | undefined }

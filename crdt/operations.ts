@@ -1,11 +1,4 @@
-import {
-  parseOrderId,
-  parseVariantId,
-  parseUserId,
-  type OrderId,
-  type Tag,
-  type UserId,
-} from '#node/util/ids.ts'
+import { parseOrderId, parseVariantId, parseUserId, type OrderId, type Tag, type UserId } from '#util/ids.ts'
 import { invalidDocument } from './encoding.ts'
 import { hashEdit, sha256Base64 } from './hash.ts'
 import {

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
-import { metadataSchema } from '#node/util/metadata.ts'
-import { addressSchema, billingAddressSchema, type Address } from '#node/util/postal-address.ts'
+import { text } from '#util/id-schemas.ts'
+import { metadataSchema } from '#util/metadata.ts'
+import { addressSchema, billingAddressSchema, type Address } from '#util/postal-address.ts'
 
 /** An order's contact. Its own address is the destination, which decides shipping and tax. */
 export const contactSchema = addressSchema.extend({

@@ -1,4 +1,4 @@
-import type { OrderId, Sku, VariantId, Tag, UserId } from '#node/util/ids.ts'
+import type { OrderId, Sku, VariantId, Tag, UserId } from '#util/ids.ts'
 import type { LineKey } from './lines.ts'
 import type { LineMetadata, OrderDetails } from './order-details.ts'
 

@@ -4,8 +4,8 @@
  */
 
 import * as Y from 'yjs'
-import { SoukError, assert } from '#node/util/errors.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { SoukError, assert } from '#util/errors.ts'
+import { sumBy } from '#util/lists.ts'
 import { sha256 } from './hash.ts'
 import { mapNames, parseOperation, type Operation, type MapName } from './operations.ts'
 

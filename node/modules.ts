@@ -32,7 +32,7 @@ import { staffModule } from '#node/shop/staff/module.ts'
 import { stockModule } from '#node/shop/stock/module.ts'
 import { themeModule } from '#node/shop/theme/module.ts'
 import { webhooksModule } from '#node/shop/webhooks/module.ts'
-import { featureLevel } from '#node/util/feature-level.ts'
+import { featureLevel } from '#util/feature-level.ts'
 
 /** The modules that every shop has. Each comes after the modules that it needs. */
 export const essentialModules = [

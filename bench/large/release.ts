@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { runCommand } from '#node/core/state/apply.ts'
 import { openStores } from '#node/core/state/databases.ts'
-import { application } from '#node/lifecycle/modules.ts'
 import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { application } from '#server/modules.ts'
 
 /** The code of this tree. */
 export const ownRelease = { application, initialCheckoutSettings, openStores, runCommand }
@@ -24,9 +24,7 @@ const files = [
 /** Loads the code of the tree in `root`. */
 export async function loadRelease(root: string): Promise<Release> {
   // The fixed base has its application in `node/modules.ts`.
-  const list = ['node/lifecycle/modules.ts', 'node/modules.ts']
-    .map((path) => join(root, path))
-    .find(existsSync)!
+  const list = ['server/modules.ts', 'node/modules.ts'].map((path) => join(root, path)).find(existsSync)!
   const paths = [list, ...files.map((file) => join(root, 'node', file))]
   const modules = await Promise.all(paths.map((path) => import(pathToFileURL(path).href)))
   const code = Object.assign({}, ...modules)

@@ -7,8 +7,8 @@ import { hash } from 'node:crypto'
 import { cycle, words } from '#bench/shop.ts'
 import type { AccountRecord } from '#node/shop/accounts/account.ts'
 import type { ProductChange } from '#node/shop/catalog/product.ts'
-import { dayMs } from '#node/util/durations.ts'
-import type { Handle, OrderId, Sku, UserId, VariantId } from '#node/util/ids.ts'
+import { dayMs } from '#util/durations.ts'
+import type { Handle, OrderId, Sku, UserId, VariantId } from '#util/ids.ts'
 
 /** How many rows of each kind the shop has. `expiredGuests` are among the `carts`. */
 export type Size = ReturnType<typeof toSize>

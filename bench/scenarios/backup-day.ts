@@ -10,9 +10,9 @@ import { fill, findBaseShop } from '#bench/large/fill.ts'
 import { toSize } from '#bench/large/rows.ts'
 import { defineScenario, mapBoth, type Run } from '#bench/scenario.ts'
 import { addLamp, createGuests, createOrder, putLamp } from '#bench/shop.ts'
-import { dayMs, hourMs, minuteMs } from '#node/util/durations.ts'
 import { until } from '#test/fixtures/real-cluster.ts'
 import { startS3Server, type S3Server } from '#test/fixtures/s3-server.ts'
+import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
 
 const ordersBefore = 100_000
 const ordersPerDay = 91

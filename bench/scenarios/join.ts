@@ -6,7 +6,7 @@ import { fill, findRealShop } from '#bench/large/fill.ts'
 import { toSize } from '#bench/large/rows.ts'
 import { defineScenario, noise } from '#bench/scenario.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
-import { minuteMs } from '#node/util/durations.ts'
+import { minuteMs } from '#util/durations.ts'
 
 const orders = 100_000
 const products = 50_000

@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { readProcField, type Cluster } from '#bench/cluster.ts'
 import { defineScenario, type Run } from '#bench/scenario.ts'
 import { addLamp, createGuests, createOrder, putLamp } from '#bench/shop.ts'
-import type { ClusterId } from '#node/util/ids.ts'
 import { until } from '#test/fixtures/real-cluster.ts'
 import { S3StandIn, createSegmentKey, fillerBytes } from '#test/fixtures/s3-stand-in.ts'
+import type { ClusterId } from '#util/ids.ts'
 
 const rounds = 3
 const pageDelayMs = 250

@@ -6,9 +6,9 @@ import { defineScenario } from '#bench/scenario.ts'
 import { createAddition, createGuest, createOrder, cycle, putLamp } from '#bench/shop.ts'
 import { median } from '#bench/statistics.ts'
 import { batchLengthMin } from '#node/shop/orders/search/order-index.ts'
-import { closing } from '#node/util/closing.ts'
-import { hourMs } from '#node/util/durations.ts'
 import { until } from '#test/fixtures/real-cluster.ts'
+import { closing } from '#util/closing.ts'
+import { hourMs } from '#util/durations.ts'
 
 const rounds = 3
 const searchesPerRound = 100

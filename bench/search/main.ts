@@ -25,10 +25,10 @@ async function loadShop({ root }: Tree): Promise<() => ShopDatabase> {
     'node/core/state/databases.ts',
   )
   // Older trees have the application in other files.
-  const modules = ['node/lifecycle/modules.ts', 'node/modules.ts', 'node/shop/modules.ts'].find((path) =>
+  const modules = ['server/modules.ts', 'node/modules.ts', 'node/shop/modules.ts'].find((path) =>
     existsSync(join(root, path)),
   )!
-  const { application } = await load<typeof import('#node/lifecycle/modules.ts')>(modules)
+  const { application } = await load<typeof import('#server/modules.ts')>(modules)
   const identity = { memberId: 'bench' as never, privateKey: new Uint8Array(1) }
   const options = {
     application,

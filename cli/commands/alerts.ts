@@ -1,8 +1,8 @@
 import { ClusterClient, clusterFlags } from '#cli/client.ts'
 import { defineCommand, type CommandResult } from '#cli/command.ts'
 import type { AlertStatus, AlertTest } from '#node/ops/alerts/status.ts'
-import { UsageError } from '#node/process/flags/command-line.ts'
-import { formatDuration } from '#node/util/durations.ts'
+import { UsageError } from '#server/flags/command-line.ts'
+import { formatDuration } from '#util/durations.ts'
 
 /** Each recipient may take the SMTP server a minute. */
 const testTimeoutMs = 10 * 60_000

@@ -4,11 +4,11 @@ import { defineCommand, type CommandResult } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
 import { saveFile } from '#cli/files.ts'
 import { findStaleness } from '#cli/stale-backup.ts'
-import { readBackupKey } from '#node/process/backup/backup-key.ts'
-import { isRecoveryFile } from '#node/process/backup/recovery-file.ts'
-import { backupFlags, restoreFlags, s3Flags } from '#node/process/flags/backup-flags.ts'
-import { UsageError, type FlagValues } from '#node/process/flags/command-line.ts'
-import { hourMs } from '#node/util/durations.ts'
+import { readBackupKey } from '#server/backup/backup-key.ts'
+import { isRecoveryFile } from '#server/backup/recovery-file.ts'
+import { backupFlags, restoreFlags, s3Flags } from '#server/flags/backup-flags.ts'
+import { UsageError, type FlagValues } from '#server/flags/command-line.ts'
+import { hourMs } from '#util/durations.ts'
 
 /** The timeout for downloading a backup: enough for 100 GB at 10 Mbit/s. */
 const timeoutMs = 24 * 3_600_000
@@ -34,7 +34,7 @@ async function verify(source: string | null, flags: FlagValues<typeof flagTable>
     throw new UsageError(
       'FILE_OR_URL is missing (or SOUK_BACKUP_TO); with sudo, it is this host’s --backup-to',
     )
-  const { createRestorePorts, verifyRestorable } = await import('#node/offline.ts')
+  const { createRestorePorts, verifyRestorable } = await import('#server/offline.ts')
   // First, so that whatever the node reports as uploaded must be in the listing.
   const isBucket = source.startsWith('s3:') || isRecoveryFile(source) || statSync(source).isDirectory()
   const view = isBucket ? await ClusterClient.fromFlags(flags).tryFetchStatus() : null
@@ -76,7 +76,7 @@ export const command = defineCommand({
   async run({ flags, operands: [path = '', source] }) {
     if (path === 'verify') return await verify(source ?? flags.backupTo, flags)
     if (path === 'discard') {
-      const { createRestorePorts, discardTimeline } = await import('#node/offline.ts')
+      const { createRestorePorts, discardTimeline } = await import('#server/offline.ts')
       const view = await ClusterClient.fromFlags(flags).tryFetchStatus()
       const health = view?.condition.troubles.map(({ sentence }) => sentence).join(' ') ?? null
       const facts = await discardTimeline(source ?? '', { ...flags, health }, createRestorePorts())
@@ -88,7 +88,7 @@ export const command = defineCommand({
     const key = readBackupKey(flags.backupKeyFile)
     const client = ClusterClient.fromFlags(flags)
     const { pieces } = await client.download('/api/admin/backup', timeoutMs)
-    const { createRestorePorts, restoreFile } = await import('#node/offline.ts')
+    const { createRestorePorts, restoreFile } = await import('#server/offline.ts')
     let facts: string[] = []
     await saveFile(path, key?.encrypt(pieces) ?? pieces, async (partial) => {
       facts = (await restoreFile(partial, null, createRestorePorts(), key)).facts

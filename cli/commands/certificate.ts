@@ -3,7 +3,7 @@ import { defineCommand } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
 import { waitWithProgress } from '#cli/wait.ts'
 import type { CertificateStatus } from '#node/ops/certificates/certificates.ts'
-import { UsageError } from '#node/process/flags/command-line.ts'
+import { UsageError } from '#server/flags/command-line.ts'
 
 /** An order takes seconds, and a node places one at a time. */
 const timeoutMs = 180_000

@@ -4,7 +4,7 @@ import { CliError } from '#cli/errors.ts'
 import { updateMember } from '#cli/members.ts'
 import { waitWithProgress } from '#cli/wait.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
-import { formatCount } from '#node/util/format-count.ts'
+import { formatCount } from '#util/format-count.ts'
 
 /** Returns why the node can't be stopped yet, or null if it can. */
 function findDrainBlocker({ members, fetching = [] }: Partial<ClusterView>, node: string): string | null {

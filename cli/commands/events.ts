@@ -3,7 +3,7 @@ import { defineCommand } from '#cli/command.ts'
 import { followEvents } from '#cli/follow.ts'
 import { print } from '#cli/terminal.ts'
 import type { ClusterEvent } from '#node/ops/monitoring/event.ts'
-import { Temporal } from '#node/util/temporal.ts'
+import { Temporal } from '#util/temporal.ts'
 
 /** How many cluster events to request. A node retains only this many, so the request returns all of them. */
 const limit = 200

@@ -1,7 +1,7 @@
 import { ClusterClient, clusterFlags } from '#cli/client.ts'
 import { defineCommand } from '#cli/command.ts'
 import { printFile, saveFile } from '#cli/files.ts'
-import { UsageError } from '#node/process/flags/command-line.ts'
+import { UsageError } from '#server/flags/command-line.ts'
 
 const timeoutMs = 24 * 3_600_000
 const paths = { catalog: '/api/admin/export', orders: '/api/admin/orders/export' } as const

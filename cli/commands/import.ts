@@ -3,9 +3,9 @@ import { ClusterClient, clusterFlags } from '#cli/client.ts'
 import { defineCommand } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
 import { importFile } from '#cli/upload.ts'
-import type { ImportResponse, ImportWarningResponse } from '#http/shop/imports/schemas.ts'
-import type { CopyStatus } from '#node/shop/remote-images/status.ts'
-import { formatCount } from '#node/util/format-count.ts'
+import type { ImportResponse, ImportWarningResponse } from '#features/imports/schemas.ts'
+import type { CopyStatus } from '#features/remote-images/node/status.ts'
+import { formatCount } from '#util/format-count.ts'
 
 /**
  * How many changed and how many rejected lines of the import file the report lists. `--json` lists all of

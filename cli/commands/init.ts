@@ -1,8 +1,8 @@
 import { defineCommand } from '#cli/command.ts'
 import { hostFlags, settingFlags } from '#cli/host/flags.ts'
 import { openMachine } from '#cli/host/machine.ts'
-import { restoreFlags } from '#node/process/flags/backup-flags.ts'
-import { domainName } from '#node/process/flags/https-flags.ts'
+import { restoreFlags } from '#server/flags/backup-flags.ts'
+import { domainName } from '#server/flags/https-flags.ts'
 
 /** `souk init`: sets up the first host of a shop. */
 export const command = defineCommand({

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { ClusterClient, clusterFlags, timeFlag } from '#cli/client.ts'
 import { defineCommand, type CommandResult } from '#cli/command.ts'
 import { formatTable } from '#cli/terminal.ts'
-import { UsageError } from '#node/process/flags/command-line.ts'
+import { UsageError } from '#server/flags/command-line.ts'
 
 type ApiKey = {
   readonly name: string

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { defineCommand } from '#cli/command.ts'
 import { print } from '#cli/terminal.ts'
-import { UsageError } from '#node/process/flags/command-line.ts'
-import { duration } from '#node/process/flags/flag-values.ts'
-import { nodeFlags } from '#node/process/flags/flags.ts'
-import { checkGatewayFlags, gatewayFlags } from '#node/process/flags/gateway-flags.ts'
+import { UsageError } from '#server/flags/command-line.ts'
+import { duration } from '#server/flags/flag-values.ts'
+import { nodeFlags } from '#server/flags/flags.ts'
+import { checkGatewayFlags, gatewayFlags } from '#server/flags/gateway-flags.ts'
 
 /** `souk payments check`: runs a payment and a refund against a provider's sandbox. */
 export const command = defineCommand({
@@ -37,7 +37,7 @@ export const command = defineCommand({
   async run({ flags, operands: [action, wanted] }) {
     if (action !== 'check') throw new UsageError(`${action} is not check`)
     checkGatewayFlags(flags)
-    const { checkSandbox, openGateways } = await import('#node/offline.ts')
+    const { checkSandbox, openGateways } = await import('#server/offline.ts')
     const files = flags.extension?.split(',') ?? []
     const ports = (await openGateways(flags, files)).filter(({ definition: { id } }) => id === (wanted ?? id))
     if (ports.length === 0)

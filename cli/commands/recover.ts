@@ -1,6 +1,6 @@
 import { defineCommand } from '#cli/command.ts'
 import { print } from '#cli/terminal.ts'
-import { restoreFlags, s3Flags, takeoverFlags } from '#node/process/flags/backup-flags.ts'
+import { restoreFlags, s3Flags, takeoverFlags } from '#server/flags/backup-flags.ts'
 
 /** `souk recover`: reopens a shop that is on hold or has lost its quorum, from one stopped node. */
 export const command = defineCommand({
@@ -25,7 +25,7 @@ export const command = defineCommand({
     ...s3Flags,
   },
   async run({ flags }) {
-    const { recoverNode } = await import('#node/offline.ts')
+    const { recoverNode } = await import('#server/offline.ts')
     print((await recoverNode(flags)).trimEnd())
   },
 })

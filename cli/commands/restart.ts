@@ -3,8 +3,8 @@ import { defineCommand } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
 import { readDataDirectory, readStoredSettings } from '#cli/host/settings-file.ts'
 import { restartNode } from '#cli/restart.ts'
-import { duration } from '#node/process/flags/flag-values.ts'
-import { refuseRemovedFlags } from '#node/process/flags/removed-flags.ts'
+import { duration } from '#server/flags/flag-values.ts'
+import { refuseRemovedFlags } from '#server/flags/removed-flags.ts'
 
 /** `souk restart`: restarts this host's service when the other nodes can spare it. */
 export const command = defineCommand({
@@ -32,7 +32,7 @@ export const command = defineCommand({
   },
   async run({ flags }) {
     if (flags.check) {
-      const { findDirectoryRefusal } = await import('#node/offline.ts')
+      const { findDirectoryRefusal } = await import('#server/offline.ts')
       refuseRemovedFlags(readStoredSettings())
       const directory = readDataDirectory()
       const refusal = findDirectoryRefusal(directory)

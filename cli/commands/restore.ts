@@ -1,6 +1,6 @@
 import { defineCommand } from '#cli/command.ts'
 import { inheritOwner } from '#cli/host/ownership.ts'
-import { restoreFlags, s3Flags, takeoverFlags } from '#node/process/flags/backup-flags.ts'
+import { restoreFlags, s3Flags, takeoverFlags } from '#server/flags/backup-flags.ts'
 
 /** `souk restore`: inspects a backup, or restores it as the first node of a new cluster. */
 export const command = defineCommand({
@@ -26,7 +26,7 @@ export const command = defineCommand({
     json: { help: 'print JSON' },
   },
   async run({ flags, operands: [source = ''] }) {
-    const { createRestorePorts, readCurrency, restoreFrom } = await import('#node/offline.ts')
+    const { createRestorePorts, readCurrency, restoreFrom } = await import('#server/offline.ts')
     const facts = await restoreFrom(source, flags, createRestorePorts())
     const currency = flags.data && readCurrency(flags.data)
     if (flags.data !== null) inheritOwner(flags.data)

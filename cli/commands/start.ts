@@ -1,7 +1,7 @@
 import { flushCompileCache } from 'node:module'
 import { defineCommand } from '#cli/command.ts'
-import { checkFlags, nodeFlags } from '#node/process/flags/flags.ts'
-import { seePage } from '#node/util/pages.ts'
+import { checkFlags, nodeFlags } from '#server/flags/flags.ts'
+import { seePage } from '#util/pages.ts'
 
 /** `souk start`: runs a node. */
 export const command = defineCommand({
@@ -15,7 +15,7 @@ export const command = defineCommand({
   flags: nodeFlags,
   async run({ flags, variables }) {
     const checked = checkFlags(flags)
-    const { runNode } = await import('#node/main.ts')
+    const { runNode } = await import('#server/main.ts')
     await runNode(checked, variables)
     // Writes a missing compile cache now and frees its buffers. Node.js would do so at exit, which a killed
     // node never reaches.

@@ -5,8 +5,8 @@ import { readDataDirectory } from '#cli/host/settings-file.ts'
 import { formatTable } from '#cli/terminal.ts'
 import { waitWithProgress } from '#cli/wait.ts'
 import type { ClusterView, MemberStatus } from '#node/ops/monitoring/status.ts'
-import { formatDuration } from '#node/util/durations.ts'
-import { isTroubleKind, troubleKinds } from '#node/util/trouble-kinds.ts'
+import { formatDuration } from '#util/durations.ts'
+import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
 
 function formatRole({ primary, voter, preferred, draining }: MemberStatus): string {
   const role = primary ? 'primary' : voter ? 'voter' : 'member'
@@ -102,7 +102,7 @@ async function waitUntilHealthy(client: ClusterClient, timeoutMs: number): Promi
 /** Throws why this host's node has stopped for good, if it has. Starting it would not help. */
 async function explainStop(): Promise<void> {
   if (process.getuid?.() !== 0) return
-  const { peekStaleReason } = await import('#node/offline.ts')
+  const { peekStaleReason } = await import('#server/offline.ts')
   const reason = peekStaleReason(readDataDirectory())
   if (reason !== null) throw new CliError(`this host's node has stopped for good: ${reason}`)
 }

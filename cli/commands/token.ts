@@ -4,8 +4,8 @@ import { CliError } from '#cli/errors.ts'
 import { createJoinToken, joinTokensPath } from '#cli/join-tokens.ts'
 import { formatTable } from '#cli/terminal.ts'
 import type { JoinTokenResponse } from '#http/ops/cluster/api/schemas.ts'
-import { UsageError } from '#node/process/flags/command-line.ts'
-import { duration } from '#node/process/flags/flag-values.ts'
+import { UsageError } from '#server/flags/command-line.ts'
+import { duration } from '#server/flags/flag-values.ts'
 
 /** `souk token`: creates, lists or revokes join tokens. */
 export const command = defineCommand({

@@ -1,7 +1,7 @@
 import { ClusterClient, clusterFlags } from '#cli/client.ts'
 import { defineCommand } from '#cli/command.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
-import { UsageError } from '#node/process/flags/command-line.ts'
+import { UsageError } from '#server/flags/command-line.ts'
 
 /** `souk upgrade`: shows where an upgrade stands, or finalizes it. */
 export const command = defineCommand({

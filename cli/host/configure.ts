@@ -3,17 +3,17 @@ import type { CommandResult } from '#cli/command.ts'
 import { CliError, ConfirmationRequiredError } from '#cli/errors.ts'
 import { waitUntil } from '#cli/wait.ts'
 import type { MemberStatus } from '#node/ops/monitoring/status.ts'
-import { readRecoveryCode } from '#node/process/backup/recovery-file.ts'
-import { UsageError } from '#node/process/flags/command-line.ts'
+import { readRecoveryCode } from '#server/backup/recovery-file.ts'
+import { UsageError } from '#server/flags/command-line.ts'
 import {
   filterVariables,
   isHostSpecific,
   isShared,
   listSyncedVariables,
   toPortable,
-} from '#node/process/hosts/host-settings.ts'
-import { Keyring } from '#node/process/secrets/keyring.ts'
-import { getErrorMessage } from '#node/util/errors.ts'
+} from '#server/hosts/host-settings.ts'
+import { Keyring } from '#server/secrets/keyring.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { changeHost } from './change.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, Host, type Changes } from './host.ts'

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { replicationWaitFlag } from '#cli/client.ts'
-import type { FlagTable, FlagValues, Variables } from '#node/process/flags/command-line.ts'
-import { nodeFlags } from '#node/process/flags/flags.ts'
+import type { FlagTable, FlagValues, Variables } from '#server/flags/command-line.ts'
+import { nodeFlags } from '#server/flags/flags.ts'
 
 /** The preflight checks. */
 export const checkNames = ['ports', 'dns', 'clock', 'peers', 'acme', 'backup', 'payments'] as const

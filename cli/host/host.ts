@@ -12,20 +12,14 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, normalize } from 'node:path'
-import { readReloadableConfig, peekClusterId } from '#node/offline.ts'
-import { formatRecoveryFile } from '#node/process/backup/recovery-file.ts'
-import { UsageError, type Variables } from '#node/process/flags/command-line.ts'
-import { parseFlags, type NodeFlags } from '#node/process/flags/flags.ts'
-import {
-  filterVariables,
-  isShared,
-  mapFiles,
-  toFileName,
-  toPortable,
-} from '#node/process/hosts/host-settings.ts'
-import { trustAuthorities } from '#node/process/network/extra-ca.ts'
-import { writeAtomically } from '#node/process/storage/atomic-write.ts'
-import { getErrorMessage } from '#node/util/errors.ts'
+import { formatRecoveryFile } from '#server/backup/recovery-file.ts'
+import { UsageError, type Variables } from '#server/flags/command-line.ts'
+import { parseFlags, type NodeFlags } from '#server/flags/flags.ts'
+import { filterVariables, isShared, mapFiles, toFileName, toPortable } from '#server/hosts/host-settings.ts'
+import { trustAuthorities } from '#server/network/extra-ca.ts'
+import { readReloadableConfig, peekClusterId } from '#server/offline.ts'
+import { writeAtomically } from '#server/storage/atomic-write.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import type { Machine } from './machine.ts'
 import { editSettings, parseSettings, readIfPresent, settingsFileName, toLocalUrl } from './settings-file.ts'
 

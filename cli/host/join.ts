@@ -1,17 +1,17 @@
 import { isIPv6 } from 'node:net'
 import type { CommandResult } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
-import { requestEnrollment } from '#node/offline.ts'
-import { splitHostPort } from '#node/process/flags/flag-values.ts'
+import { splitHostPort } from '#server/flags/flag-values.ts'
 import {
   EnrollmentClient,
   findUnreachable,
   parseJoinToken,
   type Enrollment,
   type JoinToken,
-} from '#node/process/hosts/enrollment.ts'
-import { isShared } from '#node/process/hosts/host-settings.ts'
-import { formatCount } from '#node/util/format-count.ts'
+} from '#server/hosts/enrollment.ts'
+import { isShared } from '#server/hosts/host-settings.ts'
+import { requestEnrollment } from '#server/offline.ts'
+import { formatCount } from '#util/format-count.ts'
 import { reconfigure } from './configure.ts'
 import type { HostCall } from './flags.ts'
 import { nameLengthMax, toChanges, type Changes, Host } from './host.ts'

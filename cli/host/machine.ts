@@ -5,7 +5,7 @@ import { hostname, networkInterfaces } from 'node:os'
 import { ClusterClient } from '#cli/client.ts'
 import { CliError } from '#cli/errors.ts'
 import { restartNode } from '#cli/restart.ts'
-import type { Variables } from '#node/process/flags/command-line.ts'
+import type { Variables } from '#server/flags/command-line.ts'
 import {
   configDirectory,
   configureSocket,

@@ -4,18 +4,13 @@ import { chmodSync, globSync, renameSync, rmSync, statSync, writeFileSync } from
 import { dirname, join } from 'node:path'
 import { addAbortSignal, type Readable } from 'node:stream'
 import { CliError, ConfirmationRequiredError } from '#cli/errors.ts'
-import { splitHostPort } from '#node/process/flags/flag-values.ts'
-import { filterVariables, isHostSpecific, isShared, toFileName } from '#node/process/hosts/host-settings.ts'
-import {
-  changeSchema,
-  getProgressPath,
-  type Change,
-  type Progress,
-} from '#node/process/hosts/setting-changes.ts'
-import { getErrorMessage } from '#node/util/errors.ts'
-import { requestSizeBytesMax } from '#node/util/host-services.ts'
-import { tryParseJson } from '#node/util/json.ts'
-import { descending } from '#node/util/lists.ts'
+import { splitHostPort } from '#server/flags/flag-values.ts'
+import { filterVariables, isHostSpecific, isShared, toFileName } from '#server/hosts/host-settings.ts'
+import { changeSchema, getProgressPath, type Change, type Progress } from '#server/hosts/setting-changes.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { requestSizeBytesMax } from '#util/host-services.ts'
+import { tryParseJson } from '#util/json.ts'
+import { descending } from '#util/lists.ts'
 import { changeHost } from './change.ts'
 import { checkNames } from './flags.ts'
 import { Host, type Changes } from './host.ts'

@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs'
 import { parseEnv } from 'node:util'
 import { getErrorCode } from '#cli/errors.ts'
-import { UsageError, type Variables } from '#node/process/flags/command-line.ts'
-import { trustAuthorities } from '#node/process/network/extra-ca.ts'
-import { deriveNodeUrl } from '#node/process/network/reachable.ts'
+import { UsageError, type Variables } from '#server/flags/command-line.ts'
+import { trustAuthorities } from '#server/network/extra-ca.ts'
+import { deriveNodeUrl } from '#server/network/reachable.ts'
 
 /** The directory of the service's settings and secrets. */
 export const configDirectory = '/etc/souk'

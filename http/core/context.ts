@@ -2,7 +2,7 @@ import type { BlockList } from 'node:net'
 import type { OpenAPIHono } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { NodeApi } from '#node/api.ts'
-import type { ProcessLog } from '#node/util/log-level.ts'
+import type { ProcessLog } from '#util/log-level.ts'
 import { Authenticator } from './auth/auth.ts'
 import { Cookies } from './auth/cookies.ts'
 import type { PasswordLinks } from './auth/password-links.ts'
@@ -102,7 +102,7 @@ export type AppContext = Services & {
 
 /**
  * The part of `AppContext` from which a response can be cached. Everything in it is constant, or reads its
- * data through `trackReads` (`node/util/read-set.ts`). Track a read before you add it here.
+ * data through `trackReads` (`util/read-set.ts`). Track a read before you add it here.
  */
 export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | 'fills'> & {
   readonly branding: Look

@@ -2,7 +2,7 @@
 
 import { z } from '@hono/zod-openapi'
 import { type ShopEvent, essentialEventTypes } from '#node/api.ts'
-import type { Currency } from '#node/util/currencies.ts'
+import type { Currency } from '#util/currencies.ts'
 import { PasswordLinks } from './auth/password-links.ts'
 import { responseObject } from './routes/response-schemas.ts'
 

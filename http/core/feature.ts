@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import type { z } from 'zod'
-import { assert } from '#node/util/errors.ts'
+import { assert } from '#util/errors.ts'
 import type { AppContext, OldUrls } from './context.ts'
 import { type EventFormat, combineEventFormats } from './events.ts'
 import { isForOperators } from './routes/audience.ts'
@@ -47,7 +47,7 @@ type RouteLists = readonly (Page | TaggedEndpoint | Feature['routes'])[]
 
 /**
  * Defines a feature.
- * Add it to the list in `http/features.ts`, or in `node/lifecycle/features.ts` if it is optional.
+ * Add it to the list in `http/features.ts`, or in `server/features.ts` if it is optional.
  */
 export function defineFeature(feature: Omit<Feature, 'routes'> & { readonly routes: RouteLists }): Feature {
   return { ...feature, routes: feature.routes.flat() }

@@ -10,7 +10,7 @@ import { coreStorage } from '#node/core/state/core-schema.ts'
 import type { StateDefinition } from '#node/core/state/definition.ts'
 import { createLayout } from '#node/core/state/layout.ts'
 import { stateRpcs } from '#node/core/state/messages.ts'
-import { assert } from '#node/util/errors.ts'
+import { assert } from '#util/errors.ts'
 import type { Core } from './core.ts'
 import type { Module, Services } from './module.ts'
 

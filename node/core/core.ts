@@ -37,9 +37,9 @@ import type { Scrubber } from '#node/core/state/scrubber/scrubber.ts'
 import type { ShopDatabase } from '#node/core/state/shop.ts'
 import type { SnapshotStore } from '#node/core/state/snapshots/store.ts'
 import type { SnapshotTransfer } from '#node/core/state/snapshots/transfer.ts'
-import type { Environment } from '#node/util/environment.ts'
-import type { IncarnationId } from '#node/util/ids.ts'
-import type { TroubleRegistry } from '#node/util/troubles.ts'
+import type { Environment } from '#util/environment.ts'
+import type { IncarnationId } from '#util/ids.ts'
+import type { TroubleRegistry } from '#util/troubles.ts'
 import type { CoreOptions } from './options.ts'
 
 /** The options of the node that modules use too. `CoreOptions` describes each. */

@@ -1,4 +1,4 @@
-import type { Collector, CounterHelp } from '#node/util/metrics.ts'
+import type { Collector, CounterHelp } from '#util/metrics.ts'
 import type { Core } from './core.ts'
 
 /** The counters of the core. Modules declare theirs in `counters`. */

@@ -7,7 +7,7 @@ import type { AnyCommand, Command, Observer } from '#node/core/log/commands.ts'
 import type { Rpc, Topic } from '#node/core/network/messages.ts'
 import type { Combined, Events, ModuleState } from '#node/core/state/definition.ts'
 import type { CoreRows } from '#node/core/state/rows.ts'
-import type { CounterHelp } from '#node/util/metrics.ts'
+import type { CounterHelp } from '#util/metrics.ts'
 import type { Core } from './core.ts'
 
 export { command } from '#node/core/log/commands.ts'

@@ -4,10 +4,10 @@ import type { HomeLocal } from '#node/core/homes/context.ts'
 import type { Limits } from '#node/core/log/limits.ts'
 import type { Transport } from '#node/core/network/port.ts'
 import type { Stores } from '#node/core/state/databases.ts'
-import type { Actor } from '#node/util/actor.ts'
-import type { Clock, DiskSpace, Logger, PasswordHasher, Random } from '#node/util/clock.ts'
-import type { NodeConfig } from '#node/util/node-config.ts'
-import type { Trace } from '#node/util/trace.ts'
+import type { Actor } from '#util/actor.ts'
+import type { Clock, DiskSpace, Logger, PasswordHasher, Random } from '#util/clock.ts'
+import type { NodeConfig } from '#util/node-config.ts'
+import type { Trace } from '#util/trace.ts'
 
 /** The configuration and the ports that the core is built from. The simulator replaces every port. */
 export type CoreOptions = {

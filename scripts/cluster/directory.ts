@@ -15,9 +15,9 @@ import { join, resolve } from 'node:path'
 import { z } from 'zod'
 import { getErrorCode, CliError } from '#cli/errors.ts'
 import { findDirectoryRefusal, makeDirectory } from '#node/core/state/storage.ts'
-import { defaultCurrencyCode } from '#node/util/currencies.ts'
-import { getErrorMessage, StorageError } from '#node/util/errors.ts'
-import { tryParseJson } from '#node/util/json.ts'
+import { defaultCurrencyCode } from '#util/currencies.ts'
+import { getErrorMessage, StorageError } from '#util/errors.ts'
+import { tryParseJson } from '#util/json.ts'
 import { nodeIndexMax, type Options } from './options.ts'
 
 const positive = z.int().min(1)

@@ -3,8 +3,8 @@
  */
 
 import { describeError, CliError } from '#cli/errors.ts'
-import { UsageError } from '#node/process/flags/command-line.ts'
-import { refuseRemovedFlags } from '#node/process/flags/removed-flags.ts'
+import { UsageError } from '#server/flags/command-line.ts'
+import { refuseRemovedFlags } from '#server/flags/removed-flags.ts'
 import { add, down, openCluster, runNodeCommand } from './commands.ts'
 import { checkFormat, getClusterFiles, readRecord, resolveDirectory } from './directory.ts'
 import { parseOptions, type Options } from './options.ts'

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
-import { splitCommandLine, UsageError } from '#node/process/flags/command-line.ts'
-import { findIsoCurrency } from '#node/util/currencies.ts'
+import { splitCommandLine, UsageError } from '#server/flags/command-line.ts'
+import { findIsoCurrency } from '#util/currencies.ts'
 
 /**
  * The launcher's options. usage.txt describes them, so that launch-cluster.sh can print the help without

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { ClusterClient } from '#cli/client.ts'
 import { CliError } from '#cli/errors.ts'
 import { importFile } from '#cli/upload.ts'
-import { initialCurrency } from '#node/util/currencies.ts'
+import { initialCurrency } from '#util/currencies.ts'
 import { progress } from './progress.ts'
 
 /** An amount as the API writes it. */

@@ -9,7 +9,7 @@ import { TraceMap, decodedMappings } from '@jridgewell/trace-mapping'
 import { build, type OutputChunk, type PluginContext } from 'rolldown'
 import { isUsedPassword } from '#http/core/auth/leaked-passwords.ts'
 import { lowerCss } from '#http/core/ui/assets/lower.ts'
-import { sourceHash } from '#node/process/storage/source-hash.ts'
+import { sourceHash } from '#server/storage/source-hash.ts'
 import type { LineTable } from './stack-traces.ts'
 
 /** The root of the checkout. */

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { parseOptions } from '#bench/options.ts'
 import { scenarios } from '#bench/scenarios.ts'
 import { findBase, findHead } from '#bench/trees.ts'
-import { UsageError } from '#node/process/flags/command-line.ts'
+import { UsageError } from '#server/flags/command-line.ts'
 
 const parse = (line: string) => parseOptions(line.split(' ').filter((word) => word !== ''))
 

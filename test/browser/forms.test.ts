@@ -4,7 +4,7 @@
 
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
-import { features } from '#node/lifecycle/features.ts'
+import { features } from '#server/features.ts'
 import { adminToken, stock } from '#test/fixtures/shop.ts'
 import { putSnippets } from '#test/fixtures/snippets.ts'
 import { needs } from '#test/harness/requirements.ts'

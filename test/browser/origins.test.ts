@@ -2,10 +2,10 @@
 
 import { describe, expect, test } from 'vitest'
 import { OrderLinks } from '#http/shop/orders/order-links.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { signer, stock } from '#test/fixtures/shop.ts'
 import { needs } from '#test/harness/requirements.ts'
 import { placeGuestOrder } from '#test/http/admin-client.ts'
+import type { OrderId } from '#util/ids.ts'
 import { chromium } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
 

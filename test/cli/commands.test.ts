@@ -14,8 +14,8 @@ import { loadCommand, loadCommands } from '#cli/commands.ts'
 import { CliError } from '#cli/errors.ts'
 import { saveFile } from '#cli/files.ts'
 import { slowPollIntervalMs } from '#cli/wait.ts'
-import { parseCommandLine } from '#node/process/flags/command-line.ts'
-import { processHeap } from '#node/process/runtime/idle-gc.ts'
+import { parseCommandLine } from '#server/flags/command-line.ts'
+import { processHeap } from '#server/runtime/idle-gc.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
 import {
   adminToken,

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { listVariableWarnings, loadCommand, loadCommands } from '#cli/commands.ts'
 import { bashScript, zshScript } from '#cli/completion.ts'
 import { formatOverview, formatCommandHelp } from '#cli/help.ts'
-import { parseCommandLine, UsageError } from '#node/process/flags/command-line.ts'
+import { parseCommandLine, UsageError } from '#server/flags/command-line.ts'
 import { needs, program } from '#test/harness/requirements.ts'
 
 const commands = await loadCommands()

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { findOtherNames } from '#cli/host/init.ts'
-import { parseFlags } from '#node/process/flags/flags.ts'
+import { parseFlags } from '#server/flags/flags.ts'
 
 const needed = [
   '--name=n1',

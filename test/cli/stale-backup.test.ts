@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { findStaleness, type Expectation } from '#cli/stale-backup.ts'
-import type { BackupDate } from '#node/process/recovery/restore.ts'
-import { hourMs } from '#node/util/durations.ts'
+import type { BackupDate } from '#server/recovery/restore.ts'
+import { hourMs } from '#util/durations.ts'
 
 const bucket = { atMs: 0, location: 'own' } as const
 const idle = {

@@ -6,8 +6,8 @@ import { CartDocument, requestKey, writerId } from '#crdt/cart.ts'
 import { decodeFrame, encodeFrame } from '#crdt/encoding.ts'
 import type { CartEdit, OrderIntent } from '#crdt/types.ts'
 import { checkUpdate } from '#crdt/updates.ts'
-import { isSoukError, type ErrorCode } from '#node/util/errors.ts'
-import type { OrderId, VariantId, Tag, UserId } from '#node/util/ids.ts'
+import { isSoukError, type ErrorCode } from '#util/errors.ts'
+import type { OrderId, VariantId, Tag, UserId } from '#util/ids.ts'
 
 const user = `a${'4'.repeat(32)}` as UserId
 const guest = `g1-${'4'.repeat(24)}` as UserId

@@ -5,9 +5,9 @@ import { test } from 'vitest'
 import * as Y from 'yjs'
 import { CartDocument, cartDocumentSizeBytesMax } from '#crdt/cart.ts'
 import { decodeFrame, encodeFrame, type Frame } from '#crdt/encoding.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import type { UserId } from '#node/util/ids.ts'
 import { cases, seed } from '#test/harness/settings.ts'
+import { isSoukError } from '#util/errors.ts'
+import type { UserId } from '#util/ids.ts'
 import { decodeFrames, generator, mutate, sampleCart } from './malformed.ts'
 
 const updates = cases(100_000)

@@ -5,7 +5,7 @@ import * as Y from 'yjs'
 import { CartDocument, cartDocumentSizeBytesMax, requestKey, writerId } from '#crdt/cart.ts'
 import { decodeFrame, encodeFrame, type Frame } from '#crdt/encoding.ts'
 import type { CartEdit } from '#crdt/types.ts'
-import type { OrderId, VariantId, UserId } from '#node/util/ids.ts'
+import type { OrderId, VariantId, UserId } from '#util/ids.ts'
 
 const order = `o${'c'.repeat(32)}` as OrderId
 

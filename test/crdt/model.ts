@@ -3,7 +3,7 @@
  * document must show the same contents after every step. Shares no code with it.
  */
 
-import type { OrderId, VariantId, Tag } from '#node/util/ids.ts'
+import type { OrderId, VariantId, Tag } from '#util/ids.ts'
 
 /** An operation of the reference model. */
 export type ModelOperation =

@@ -7,8 +7,8 @@
 import { strict as assert } from 'node:assert'
 import { CartDocument, requestKey, writerId } from '#crdt/cart.ts'
 import type { CartEdit, OrderIntent, OrderOutcome } from '#crdt/types.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import type { OrderId, VariantId, Tag, UserId } from '#node/util/ids.ts'
+import { isSoukError } from '#util/errors.ts'
+import type { OrderId, VariantId, Tag, UserId } from '#util/ids.ts'
 import { CartModel, type ModelOperation } from './model.ts'
 import { toEdit, toVariant, type Step } from './steps.ts'
 

@@ -6,9 +6,9 @@ import { strict as assert } from 'node:assert'
 import { test } from 'vitest'
 import { CartDocument, cartEntriesMax, requestKey, writerId } from '#crdt/cart.ts'
 import type { CartEdit } from '#crdt/types.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import type { OrderId, VariantId, UserId } from '#node/util/ids.ts'
 import { cases } from '#test/harness/settings.ts'
+import { isSoukError } from '#util/errors.ts'
+import type { OrderId, VariantId, UserId } from '#util/ids.ts'
 
 const user = `a${'3'.repeat(32)}` as UserId
 const atRestSizeBytesMax = 32_000

@@ -1,5 +1,5 @@
 import type { CartEdit } from '#crdt/types.ts'
-import type { VariantId } from '#node/util/ids.ts'
+import type { VariantId } from '#util/ids.ts'
 
 /** One random action of the simulation. */
 export type Step = {

@@ -7,7 +7,7 @@ import { strict as assert } from 'node:assert'
 import { describe, test } from 'vitest'
 import { CartDocument, requestKey, writerId } from '#crdt/cart.ts'
 import type { CartEdit, CartLine, OrderIntent } from '#crdt/types.ts'
-import type { OrderId, VariantId, Tag, UserId } from '#node/util/ids.ts'
+import type { OrderId, VariantId, Tag, UserId } from '#util/ids.ts'
 
 const user = `a${'1'.repeat(32)}` as UserId
 const tea = 'tea' as VariantId

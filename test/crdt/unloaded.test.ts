@@ -3,9 +3,9 @@
 import { expect, test } from 'vitest'
 import { CartDocument, computeHashAfterEdit } from '#crdt/cart.ts'
 import { decodeFrame, encodeFrame } from '#crdt/encoding.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import type { UserId, VariantId } from '#node/util/ids.ts'
 import { cases, seed } from '#test/harness/settings.ts'
+import { isSoukError } from '#util/errors.ts'
+import type { UserId, VariantId } from '#util/ids.ts'
 import { generator, mutate, sampleCart } from './malformed.ts'
 
 function createCart() {

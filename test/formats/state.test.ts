@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest'
-import { application } from '#node/lifecycle/modules.ts'
+import { application } from '#server/modules.ts'
 import {
   TestStateMachine,
   intent,

@@ -9,7 +9,7 @@ import { basename } from 'node:path'
  * comment in the file names a tier. The folders are below `test/`.
  */
 export const tiers = [
-  { name: 'quick', folders: ['crdt/', 'node/core/raft/', 'node/util/'] },
+  { name: 'quick', folders: ['crdt/', 'node/core/raft/', 'util/'] },
   { name: 'gate', folders: ['', 'chaos/checkers/', 'sim/checkers/', 'sim/faults/', 'sim/machines/'] },
   { name: 'extended', folders: ['processes/', 'browser/', 'chaos/', 'sim/'] },
 ] as const

@@ -5,11 +5,11 @@
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { describe, expect, test, vi } from 'vitest'
+import { importSizeBytesMax } from '#features/imports/limits.ts'
 import { problemKinds } from '#http/core/routes/problems.ts'
-import { importSizeBytesMax } from '#http/shop/imports/limits.ts'
-import { errorCodes, SoukError } from '#node/util/errors.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
 import { asAdmin, fetchFrom, guest, shareStockedShop, startShop, stockedShop } from '#test/fixtures/shop.ts'
+import { errorCodes, SoukError } from '#util/errors.ts'
 
 const getShop = shareStockedShop()
 

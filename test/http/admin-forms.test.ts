@@ -1,7 +1,7 @@
 /** Admin forms drop neither what the API stored nor what staff typed. */
 
 import { expect, test } from 'vitest'
-import { application } from '#node/lifecycle/modules.ts'
+import { application } from '#server/modules.ts'
 import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from './admin-client.ts'
 

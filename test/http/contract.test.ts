@@ -4,9 +4,9 @@ import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { createConfig, lintFromString } from '@redocly/openapi-core'
 import { describe, expect, test } from 'vitest'
-import { errorCodes } from '#node/util/errors.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
 import { asAdmin, fetchFrom, guest, startShop, stockedShop, type TestResponse } from '#test/fixtures/shop.ts'
+import { errorCodes } from '#util/errors.ts'
 
 const problemIn = ({ status, json }: TestResponse): unknown[] => [status, json['type']]
 

@@ -1,11 +1,11 @@
 /** Dates that a person sees hold by the calendar, after downtime and when clocks jump. */
 
 import { expect, test } from 'vitest'
-import { dayMs } from '#node/util/durations.ts'
 import { buyer, buyerContact, buyLamps, configure } from '#test/fixtures/invoices.ts'
 import { asAdmin, createTestNode, fetchFrom, lamp, type TestNode } from '#test/fixtures/shop.ts'
 import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { dayMs } from '#util/durations.ts'
 
 async function begin(nodes: number) {
   const cluster = await startCluster({ nodes })

@@ -3,10 +3,10 @@
 import { expect, test } from 'vitest'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
-import { normalizeEmail } from '#node/util/email.ts'
-import { parseUserId } from '#node/util/ids.ts'
 import { asAdmin, fetchFrom, guest, stockedShop } from '#test/fixtures/shop.ts'
 import { Shopper, ada } from '#test/fixtures/shopper.ts'
+import { normalizeEmail } from '#util/email.ts'
+import { parseUserId } from '#util/ids.ts'
 
 const typed = 'max@möbel.example'
 const stored = 'max@xn--mbel-5qa.example'

@@ -3,10 +3,10 @@
 import { randomUUID } from 'node:crypto'
 import { expect, test, vi } from 'vitest'
 import { orderSummary } from '#http/shop/orders/mail/blocks.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { allowBackorders, setStock } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, guest, lamp, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
+import type { OrderId } from '#util/ids.ts'
 import { AdminClient, readFormFields } from './admin-client.ts'
 
 const productPath = '/api/admin/products/lamp'

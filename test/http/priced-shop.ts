@@ -1,6 +1,6 @@
 import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import type { OrderId, UserId } from '#node/util/ids.ts'
 import { asAdmin, fetchFrom, guest, stockedShop, type ShopOptions } from '#test/fixtures/shop.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
 
 /** Returns an amount in cents as the API reads and writes it. */
 export const usd = (amount: number) => ({ amount, currency: 'USD', digits: 2 })

@@ -7,11 +7,11 @@ import { randomBytes } from 'node:crypto'
 import type { Command } from '#node/core/log/commands.ts'
 import { runCommand } from '#node/core/state/apply.ts'
 import { openStores } from '#node/core/state/databases.ts'
-import { application } from '#node/lifecycle/modules.ts'
 import type { ProductChange, ProductPatch } from '#node/shop/catalog/product.ts'
-import { createIncarnationId, type CommandId, type Handle, type Sku } from '#node/util/ids.ts'
-import { formatMessage } from '#node/util/message.ts'
+import { application } from '#server/modules.ts'
 import type { CommandBody, OpenedStores } from '#test/fixtures/stores.ts'
+import { createIncarnationId, type CommandId, type Handle, type Sku } from '#util/ids.ts'
+import { formatMessage } from '#util/message.ts'
 
 const productsPerVersion = 200
 const words = (

@@ -15,7 +15,6 @@ import { pathToFileURL } from 'node:url'
 import { unzipSync } from 'fflate'
 import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { ClusterClient } from '#cli/client.ts'
-import { Thread } from '#node/core/thread.ts'
 import { addSampleCheckout } from '#scripts/cluster/sample-shop.ts'
 import { buyerContact } from '#test/fixtures/invoices.ts'
 import { claimBasePort } from '#test/fixtures/ports.ts'
@@ -23,6 +22,7 @@ import { until } from '#test/fixtures/real-cluster.ts'
 import { linux, needs, program } from '#test/harness/requirements.ts'
 import { runProgram } from '#test/harness/run-program.ts'
 import { toPdfRequest } from '#test/http/shop/invoices/documents.ts'
+import { Thread } from '#util/thread.ts'
 
 const root = join(import.meta.dirname, '../..')
 const out = mkdtempSync(join(tmpdir(), 'souk package '))

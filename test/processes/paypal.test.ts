@@ -2,14 +2,14 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
-import { parseCommandLine } from '#node/process/flags/command-line.ts'
-import { gatewayFlags } from '#node/process/flags/gateway-flags.ts'
+import { parseCommandLine } from '#server/flags/command-line.ts'
+import { gatewayFlags } from '#server/flags/gateway-flags.ts'
 import {
   createGatewayPorts,
   listBuiltInGateways,
   listRefusals,
   readGatewaySecrets,
-} from '#node/process/payment-gateways/ports.ts'
+} from '#server/payment-gateways/ports.ts'
 import { PayPalServer } from '#test/fixtures/paypal/server.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
 import { runProgram } from '#test/harness/run-program.ts'

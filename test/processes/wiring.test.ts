@@ -1,6 +1,6 @@
 // @module-tag gate
 
-/** The protections that only `node/main.ts` and the launcher turn on. Other tests inject their own ports. */
+/** The protections that only `server/main.ts` and the launcher turn on. Other tests inject their own ports. */
 
 import { once } from 'node:events'
 import { rmSync } from 'node:fs'

@@ -7,9 +7,9 @@ import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { clusterFlags } from '#cli/client.ts'
 import { systemRoutes } from '#http/ops/cluster/api/system.ts'
-import { environmentName } from '#node/process/flags/command-line.ts'
-import { nodeFlags } from '#node/process/flags/flags.ts'
-import { runtimeFlags } from '#node/process/runtime/runtime-flags.ts'
+import { environmentName } from '#server/flags/command-line.ts'
+import { nodeFlags } from '#server/flags/flags.ts'
+import { runtimeFlags } from '#server/runtime/runtime-flags.ts'
 import { linux, needs, program } from '#test/harness/requirements.ts'
 import { analyzeFile, repositoryFiles, root } from './sources.ts'
 
@@ -72,7 +72,7 @@ test('health checks use existing paths on the served port', () => {
 
 test('stop timeouts outlast a graceful shutdown', () => {
   const secondsOf = (file: string, name: RegExp): number => Number(name.exec(read(file))?.[1])
-  const restSeconds = secondsOf('node/lifecycle/stop.ts', /stopTimeoutMs = (\d+)_000/)
+  const restSeconds = secondsOf('server/lifecycle/stop.ts', /stopTimeoutMs = (\d+)_000/)
   const usualDelay = Number.parseInt(nodeFlags['stop-delay'].fallback)
   const graces: [number, number][] = [
     [

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { Feature } from '#http/core/feature.ts'
-import { features } from '#node/lifecycle/features.ts'
+import { features } from '#server/features.ts'
 import { findCycles } from './modules.ts'
 import { analyzeFile, repositoryFiles, root } from './sources.ts'
 

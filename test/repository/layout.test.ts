@@ -55,7 +55,7 @@ describe('the repository', () => {
     const contract = 'node/shop/payments/gateway.ts'
     expect(analyzeFile(contract).imports).toEqual([])
     expect(read(contract)).not.toMatch(/^(export )?(const|function|class) /m)
-    const own = files.filter((path) => path.startsWith('node/process/payment-gateways/paypal'))
+    const own = files.filter((path) => path.startsWith('server/payment-gateways/paypal'))
     expect(own).not.toEqual([])
     for (const path of own) {
       const foreign = analyzeFile(path).imports.filter(({ target }) => !own.some((one) => one === target))
@@ -114,7 +114,7 @@ describe('the checker itself', () => {
     ['node/core/a.ts', `import { application } from '../modules.ts'`],
     ['node/core/a.ts', `import type { CartDocument } from '#crdt/cart.ts'`],
     ['node/core/a.ts', `import { app } from '#http/app.ts'`],
-    ['node/util/a.ts', `import type { Command } from '../core/log/commands.ts'`],
+    ['util/a.ts', `import type { Command } from '../core/log/commands.ts'`],
     ['node/shop/orders/a.ts', `import { open } from '../../core/sqlite/open.ts'`],
     ['node/shop/orders/placing/apply.ts', `import { readFileSync } from 'node:fs'`],
     ['node/shop/carts/a.ts', `import type { OrderRecord } from '../orders/order.ts'`],
@@ -137,7 +137,7 @@ describe('the checker itself', () => {
     ['cli/client.ts', `import { runNode } from '../node/main.ts'`],
     ['cli/commands/a.ts', `import { OrderService } from '#node/shop/orders/orders.ts'`],
     ['examples/a.ts', `import type { Money } from '../node/util/money.ts'`],
-    ['test/node/a.test.ts', `import '#node/main.ts'`],
+    ['test/node/a.test.ts', `import '#server/main.ts'`],
   ]
   test.each(forbidden)('%s may not: %s', (path, source) => {
     expect(check(path, source)).not.toEqual([])
@@ -160,12 +160,12 @@ describe('the checker itself', () => {
     ['node/shop/carts/a.ts', `import { Homes } from '../../core/homes/homes.ts'`],
     // Needed through the carts module.
     ['node/shop/orders/a.ts', `import { CatalogService } from '../catalog/catalog.ts'`],
-    ['cli/commands/start.ts', `const { runNode } = await import('#node/main.ts')`],
+    ['cli/commands/start.ts', `const { runNode } = await import('#server/main.ts')`],
     ['cli/a.ts', `import type { ClusterView } from '../node/ops/monitoring/status.ts'; Date.now()`],
     ['examples/a.ts', `import { createTransport } from 'nodemailer'; import { readFileSync } from 'node:fs'`],
     ['http/a.ts', `import { legalSetting } from '../node/shop/content/legal.ts'`],
-    ['node/main.ts', `import { app } from '../http/app.ts'; Date.now()`],
-    ['node/process/runtime/system.ts', `export const wallMs = () => Date.now()`],
+    ['server/main.ts', `import { app } from '../http/app.ts'; Date.now()`],
+    ['server/runtime/system.ts', `export const wallMs = () => Date.now()`],
     ['http/shop/a.tsx', `import type { NodeApi } from '#node/api.ts'; const page = <p>Date</p>`],
     ['http/shop/a.ts', `import { layout } from '../core/ui/layout.ts'`],
   ]

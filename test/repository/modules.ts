@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Module } from '#node/core/module.ts'
-import { application } from '#node/lifecycle/modules.ts'
+import { application } from '#server/modules.ts'
 import { type SourceInfo, type Import, analyzeFile, root } from './sources.ts'
 
 type Layer = {
@@ -43,17 +43,17 @@ const moduleLayers = application.modules
  */
 const layers: readonly Layer[] = [
   { path: 'cli/', usesNode: true },
-  { path: 'node/main.ts', usesNode: true },
-  { path: 'node/offline.ts', usesNode: true },
-  { path: 'node/lifecycle/', usesNode: true },
+  { path: 'server/main.ts', usesNode: true },
+  { path: 'server/offline.ts', usesNode: true },
+  { path: 'server/lifecycle/', usesNode: true },
   ...httpFolders.map((folder): Layer => ({ path: `http/${folder}`, packages: httpPackages, usesNode: true })),
   {
-    path: 'node/process/',
+    path: 'server/',
     packages: /^(acme-client|age-encryption|aws4fetch|htmlparser2|nodemailer|pino|stripe|ipaddr\.js)$/,
     usesNode: true,
   },
   { path: 'node/' },
-  { path: 'node/ops/backup/restore/' },
+  { path: 'node/restore/' },
   { path: 'node/modules.ts' },
   ...moduleLayers.filter(({ path }) => path.startsWith('node/ops/')),
   ...moduleLayers.filter(({ path }) => path.startsWith('node/shop/')),
@@ -71,8 +71,8 @@ const layers: readonly Layer[] = [
   },
   { path: 'node/core/sqlite/', packages: /^better-sqlite3$/, usesNode: true },
   { path: 'node/core/raft/' },
-  { path: 'node/core/thread.ts', usesNode: true },
-  { path: 'node/util/', packages: /^(@prometheus-io\/client|ipaddr\.js|temporal-polyfill\/implementation)$/ },
+  { path: 'util/thread.ts', usesNode: true },
+  { path: 'util/', packages: /^(@prometheus-io\/client|ipaddr\.js|temporal-polyfill\/implementation)$/ },
 ]
 
 function findLayer(file: string): Layer | undefined {

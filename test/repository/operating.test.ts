@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { loadCommands } from '#cli/commands.ts'
-import { troubleKinds } from '#node/util/trouble-kinds.ts'
 import { listUnreadHeadings, readBlocks } from '#test/production/guide.ts'
+import { troubleKinds } from '#util/trouble-kinds.ts'
 import { repositoryFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')

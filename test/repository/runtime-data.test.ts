@@ -38,7 +38,7 @@ test('the replicated modules use neither Intl nor the local time zone', () => {
 })
 
 test('Temporal comes from one file, because the other entry points of its package prefer the global', () => {
-  expect(findFiles(product, /'temporal-polyfill/)).toEqual(['node/util/temporal.ts'])
+  expect(findFiles(product, /'temporal-polyfill/)).toEqual(['util/temporal.ts'])
 })
 
 test('replicated modules use time zone rules only before a command is proposed, or to answer a read', () => {
@@ -56,10 +56,10 @@ test('the replicated modules use Unicode tables only where another version of th
   const reviewed = {
     'an address is proposed in a form that no version changes: normalized, lower case, assigned characters': [
       'node/shop/accounts/accounts.ts',
-      'node/util/email.ts',
+      'util/email.ts',
     ],
-    'the normal form of an assigned character never changes': ['node/process/runtime/system.ts'],
-    'its callers are reviewed': ['node/util/unicode.ts'],
+    'the normal form of an assigned character never changes': ['server/runtime/system.ts'],
+    'its callers are reviewed': ['util/unicode.ts'],
     'searches and sort keys, which no digest covers and no command reads': [
       'node/shop/search/natural-order.ts',
       'node/shop/search/index/codes.ts',
@@ -72,24 +72,24 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/search/text/measures.ts',
       'node/shop/catalog/normalize.ts',
       'node/shop/audit/audit-report.ts',
-      'node/shop/customers/customer-report.ts',
-      'node/shop/redirects/redirects.ts',
+      'features/customers/node/customer-report.ts',
+      'features/redirects/node/redirects.ts',
     ],
     'only the primary folds the texts of a search, and the log carries them': [
       'node/shop/audit/audit-rows.ts',
       'node/shop/orders/search/order-texts.ts',
     ],
     'only ASCII letters are converted': [
-      'node/process/backup/s3-credentials.ts',
-      'node/process/network/service-clocks.ts',
-      'node/process/payment-gateways/paypal-objects.ts',
-      'node/process/payment-gateways/stripe-disputes.ts',
-      'node/process/payment-gateways/stripe.ts',
+      'server/backup/s3-credentials.ts',
+      'server/network/service-clocks.ts',
+      'server/payment-gateways/paypal-objects.ts',
+      'server/payment-gateways/stripe-disputes.ts',
+      'server/payment-gateways/stripe.ts',
       'node/shop/discounts/discounts-table.ts',
       'node/shop/invoices/invoices-table.ts',
       'node/shop/quotes/places.ts',
-      'node/shop/redirects/redirect.ts',
-      'node/util/image-types.ts',
+      'features/redirects/node/redirect.ts',
+      'util/image-types.ts',
     ],
     'only letters whose case is settled are converted': ['node/shop/quotes/tax-rate.ts'],
     'a code is normalized before it is proposed, and commands compare it exactly': [
@@ -105,13 +105,13 @@ test('the replicated modules use Unicode tables only where another version of th
     'the names of staff are compared before a change is proposed': ['node/shop/staff/people.ts'],
     'the result is compared only with the ASCII names of HTML': ['node/shop/catalog/image-urls.ts'],
     'the text of an alert goes into an e-mail, and never into the log': ['node/ops/alerts/text.ts'],
-    'a UUID is ASCII': ['node/process/runtime/machine-id.ts'],
+    'a UUID is ASCII': ['server/runtime/machine-id.ts'],
     'the names of nodes and flags are ASCII': [
-      'node/util/format-list.ts',
+      'util/format-list.ts',
       'node/ops/monitoring/stats-history.ts',
       'node/ops/monitoring/status.ts',
-      'node/process/flags/command-line.ts',
-      'node/process/hosts/host-settings.ts',
+      'server/flags/command-line.ts',
+      'server/hosts/host-settings.ts',
     ],
   }
   const allowed = new Set(Object.values(reviewed).flat())

@@ -15,7 +15,6 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { CliError } from '#cli/errors.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
-import { UsageError } from '#node/process/flags/command-line.ts'
 import {
   claimDirectory,
   deleteData,
@@ -48,6 +47,7 @@ import {
   type NodeStatus,
   type NodeState,
 } from '#scripts/cluster/status.ts'
+import { UsageError } from '#server/flags/command-line.ts'
 import { startServer } from '#test/fixtures/local-server.ts'
 import { linux, needs } from '#test/harness/requirements.ts'
 

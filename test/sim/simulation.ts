@@ -1,6 +1,6 @@
 /** One seeded run: a cluster serves clients while the nemesis injects faults, then heals and is checked. */
 
-import type { UserId } from '#node/util/ids.ts'
+import type { UserId } from '#util/ids.ts'
 import { checkShopBooks, checkUnpaidUnits } from './checkers/book-checks.ts'
 import { BucketChecker } from './checkers/bucket-checks.ts'
 import { checkCatalogRows, checkOrderPrices } from './checkers/catalog-checks.ts'

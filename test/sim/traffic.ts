@@ -1,7 +1,7 @@
 /** Counts the messages of a simulated cluster without faults, to see how they grow with its size. */
 
-import type { MemberId, Sku } from '#node/util/ids.ts'
 import { replace, variant } from '#test/fixtures/stores.ts'
+import type { MemberId, Sku } from '#util/ids.ts'
 import { Cluster } from './machines/cluster.ts'
 
 /** The heartbeat interval of 100 nodes, and a multiple of that of 10 or 25. */

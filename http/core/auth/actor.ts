@@ -1,7 +1,7 @@
 /** Tells the node who is behind the commands that it proposes, for the audit log. */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
-import type { Actor } from '#node/util/actor.ts'
+import type { Actor } from '#util/actor.ts'
 
 const requests = new AsyncLocalStorage<{ actor: Actor | undefined }>()
 

@@ -1,5 +1,5 @@
-import type { SoukError } from '#node/util/errors.ts'
-import { getFieldErrors, invalidField } from '#node/util/field-errors.ts'
+import type { SoukError } from '#util/errors.ts'
+import { getFieldErrors, invalidField } from '#util/field-errors.ts'
 import { foldPassword, isAnyLeaked } from './leaked-passwords.ts'
 
 /** The digits and signs that people append to a word, such as a year. */

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { ShopEvent } from '#node/api.ts'
-import { userIdSchema } from '#node/util/id-schemas.ts'
-import type { LogIndex, UserId } from '#node/util/ids.ts'
+import { userIdSchema } from '#util/id-schemas.ts'
+import type { LogIndex, UserId } from '#util/ids.ts'
 import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
 /** How long a password reset link is valid. It is short, because someone else may read the mailbox later. */

@@ -1,5 +1,5 @@
-import { jobRoles, roles, type Role, type Staff } from '#node/util/staff.ts'
-import { normalizeUnicode } from '#node/util/unicode.ts'
+import { jobRoles, roles, type Role, type Staff } from '#util/staff.ts'
+import { normalizeUnicode } from '#util/unicode.ts'
 
 export { jobRoles, roles, type Role, type Staff }
 

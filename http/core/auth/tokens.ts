@@ -6,10 +6,10 @@
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { sessionLifetimeMs } from '#http/core/limits.ts'
-import type { Emitter } from '#node/util/emitter.ts'
-import { compiled, nodeNameSchema, userIdSchema } from '#node/util/id-schemas.ts'
-import { isGuest, type LogIndex, type NodeName, type UserId } from '#node/util/ids.ts'
-import { LruMap } from '#node/util/lru.ts'
+import type { Emitter } from '#util/emitter.ts'
+import { compiled, nodeNameSchema, userIdSchema } from '#util/id-schemas.ts'
+import { isGuest, type LogIndex, type NodeName, type UserId } from '#util/ids.ts'
+import { LruMap } from '#util/lru.ts'
 
 /** The purposes of tokens, each with its version prefix. */
 const versions = {

@@ -4,8 +4,8 @@
  */
 
 import { z } from 'zod'
-import { invalidField } from '#node/util/field-errors.ts'
-import { withValues } from '#node/util/message.ts'
+import { invalidField } from '#util/field-errors.ts'
+import { withValues } from '#util/message.ts'
 import { quote } from './cells.ts'
 import { normalizeTitle, type Column, type Header } from './table.ts'
 

@@ -4,7 +4,7 @@
  */
 
 import { isUtf8 } from 'node:buffer'
-import { readPrefix } from '#node/util/streams.ts'
+import { readPrefix } from '#util/streams.ts'
 
 /** Reads a file from its start. It can be called repeatedly. */
 export type ByteSource = () => AsyncIterable<Buffer>

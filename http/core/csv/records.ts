@@ -3,7 +3,7 @@
 import { finished } from 'node:stream/promises'
 import { setImmediate } from 'node:timers/promises'
 import { CsvError, parse } from 'csv-parse'
-import { nested, withValues, type Message } from '#node/util/message.ts'
+import { nested, withValues, type Message } from '#util/message.ts'
 import { decodeFile, readHead, type ByteSource, type DecodedFile } from './encoding.ts'
 import { Header, Row, unreadable } from './table.ts'
 

@@ -1,7 +1,7 @@
-import { SoukError } from '#node/util/errors.ts'
-import { groupDigits } from '#node/util/format-count.ts'
-import { isCleanText } from '#node/util/ids.ts'
-import { formatMessage, nested, withValues, type Message } from '#node/util/message.ts'
+import { SoukError } from '#util/errors.ts'
+import { groupDigits } from '#util/format-count.ts'
+import { isCleanText } from '#util/ids.ts'
+import { formatMessage, nested, withValues, type Message } from '#util/message.ts'
 import { quote, unescapeText } from './cells.ts'
 
 /** The 0-based position of a column, or undefined if the file lacks it. */

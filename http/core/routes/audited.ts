@@ -1,7 +1,7 @@
 import { actingAs } from '#http/core/auth/actor.ts'
 import type { Staff } from '#http/core/auth/roles.ts'
 import type { AppRequest } from '#http/core/context.ts'
-import { hasErrorCode, isSoukError } from '#node/util/errors.ts'
+import { hasErrorCode, isSoukError } from '#util/errors.ts'
 import { reportingChanges } from './sensitive.ts'
 
 /**

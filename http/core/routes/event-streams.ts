@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { ConcurrencyLimiter } from '#http/core/server/concurrency-limiter.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 
 /**
  * The keep-alive interval of event streams. It prevents idle timeouts in proxies and detects dead clients.

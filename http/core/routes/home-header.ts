@@ -1,5 +1,5 @@
 import type { AppContext } from '#http/core/context.ts'
-import type { UserId } from '#node/util/ids.ts'
+import type { UserId } from '#util/ids.ts'
 import { toVisibleAddress } from './audience.ts'
 import type { HeaderList } from './responses.ts'
 

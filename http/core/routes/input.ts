@@ -5,16 +5,16 @@ import type { IncomingHttpHeaders } from 'node:http'
 import type { Context } from 'hono'
 import { z } from 'zod'
 import { jsonSizeBytesMax } from '#http/core/limits.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 import {
   fieldErrorsMax,
   type FieldError,
   invalidRequest,
   invalidField,
   requireValid,
-} from '#node/util/field-errors.ts'
-import { isCleanText, parseCommandId, type CommandId } from '#node/util/ids.ts'
-import { atField, getIssueMessage, nested, withValues } from '#node/util/message.ts'
+} from '#util/field-errors.ts'
+import { isCleanText, parseCommandId, type CommandId } from '#util/ids.ts'
+import { atField, getIssueMessage, nested, withValues } from '#util/message.ts'
 import { getRouteFacts } from './facts.ts'
 import { keyField, keyLengthMax } from './request-schemas.ts'
 

@@ -4,9 +4,9 @@
  */
 
 import { z } from '@hono/zod-openapi'
-import type { Currency } from '#node/util/currencies.ts'
-import { assert } from '#node/util/errors.ts'
-import { normalizePercent, currencySchema, priceAmountMax } from '#node/util/money.ts'
+import type { Currency } from '#util/currencies.ts'
+import { assert } from '#util/errors.ts'
+import { normalizePercent, currencySchema, priceAmountMax } from '#util/money.ts'
 
 /**
  * An amount that the shop has stored or summed up. It has no limit, so that no row can make a response fail.

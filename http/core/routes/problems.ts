@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
-import type { Logger } from '#node/util/clock.ts'
-import { isSoukError, type SoukError, type ErrorCode, type ErrorData } from '#node/util/errors.ts'
-import { formatMessage, type Message } from '#node/util/message.ts'
+import type { Logger } from '#util/clock.ts'
+import { isSoukError, type SoukError, type ErrorCode, type ErrorData } from '#util/errors.ts'
+import { formatMessage, type Message } from '#util/message.ts'
 
 type ProblemKind = {
   readonly status: number

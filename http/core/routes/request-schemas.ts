@@ -2,7 +2,7 @@
 
 import { z } from '@hono/zod-openapi'
 import { listLimitDefault, listLimitMax } from '#http/core/limits.ts'
-import { isEmail, toStoredEmail } from '#node/util/email.ts'
+import { isEmail, toStoredEmail } from '#util/email.ts'
 
 /** The length limit of a pagination cursor, which holds a sort key and a handle. */
 const cursorLengthMax = 2_000

@@ -6,8 +6,8 @@ import type { Staff } from '#http/core/auth/roles.ts'
 import { defineService, type AppRequest } from '#http/core/context.ts'
 import { defineSlot } from '#http/core/slots.ts'
 import type { Person } from '#node/api.ts'
-import type { Audited } from '#node/util/audit.ts'
-import { SoukError } from '#node/util/errors.ts'
+import type { Audited } from '#util/audit.ts'
+import { SoukError } from '#util/errors.ts'
 import { getRouteFacts } from './facts.ts'
 
 type Visit = AppRequest & { readonly staff: Staff }

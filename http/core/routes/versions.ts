@@ -3,7 +3,7 @@
 import type { Context } from 'hono'
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
-import { hasErrorCode, SoukError } from '#node/util/errors.ts'
+import { hasErrorCode, SoukError } from '#util/errors.ts'
 import { matchesEtag, readHeader } from './input.ts'
 import { writeProblems } from './problems.ts'
 

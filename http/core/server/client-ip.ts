@@ -3,8 +3,8 @@ import type { Context } from 'hono'
 import ipaddr from 'ipaddr.js'
 import type { TokenSigner } from '#http/core/auth/tokens.ts'
 import { getIncoming, type Incoming } from '#http/core/routes/input.ts'
-import type { Logger } from '#node/util/clock.ts'
-import { LruMap } from '#node/util/lru.ts'
+import type { Logger } from '#util/clock.ts'
+import { LruMap } from '#util/lru.ts'
 
 type ClientOptions = {
   /** X-Forwarded-For and X-Forwarded-Proto are accepted only from these proxies. */

@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { throttledLogIntervalMs, type Timeouts } from '#http/core/limits.ts'
-import type { Logger } from '#node/util/clock.ts'
-import { ThrottledLog } from '#node/util/throttled-log.ts'
+import type { Logger } from '#util/clock.ts'
+import { ThrottledLog } from '#util/throttled-log.ts'
 import type { ClientIpResolver } from './client-ip.ts'
 
 /** The limit of open HTTP connections per node. Each takes about 10 kB of memory. */

@@ -3,7 +3,7 @@ import { isForShoppers } from '#http/core/routes/audience.ts'
 import type { RouteRecorder } from '#http/core/routes/facts.ts'
 import { problemKinds } from '#http/core/routes/problems.ts'
 import type { NodeApi } from '#node/api.ts'
-import { latencyBucketsSeconds, type Collector } from '#node/util/metrics.ts'
+import { latencyBucketsSeconds, type Collector } from '#util/metrics.ts'
 
 /** Collects the HTTP metrics, and renders them with those of the node and the process. */
 export class RequestMetrics {

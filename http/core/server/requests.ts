@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { AppContext } from '#http/core/context.ts'
 import type { RouteRecorder } from '#http/core/routes/facts.ts'
 import type { RequestEnv } from '#http/core/routes/serve.ts'
-import { getTraceId, type Trace } from '#node/util/trace.ts'
+import { getTraceId, type Trace } from '#util/trace.ts'
 import { compressResponse } from './compression.ts'
 import { inTrace, newTrace, parseTraceparent } from './trace.ts'
 

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { isIPv6, type Server } from 'node:net'
-import type { Logger } from '#node/util/clock.ts'
+import type { Logger } from '#util/clock.ts'
 import { closePort } from './graceful-shutdown.ts'
 
 /** A host and port to listen on. */

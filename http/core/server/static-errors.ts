@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { toProblem } from '#http/core/routes/problems.ts'
 import type { HeaderList } from '#http/core/routes/responses.ts'
 import type { NodeApi } from '#node/api.ts'
-import type { SoukError } from '#node/util/errors.ts'
+import type { SoukError } from '#util/errors.ts'
 import type { RequestMetrics } from './metrics.ts'
 
 /** What `StaticError.send` needs for its headers and metrics. */

@@ -1,4 +1,4 @@
-import { TimeSlice, type EventLoop } from '#node/util/timing.ts'
+import { TimeSlice, type EventLoop } from '#util/timing.ts'
 
 const eventLoop: EventLoop = {
   defer: (callback) => void setImmediate(callback),

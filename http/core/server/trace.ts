@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { randomBytes } from 'node:crypto'
-import { traceSchema, type Trace } from '#node/util/trace.ts'
+import { traceSchema, type Trace } from '#util/trace.ts'
 
 const traces = new AsyncLocalStorage<Trace>()
 

@@ -2,9 +2,9 @@
 
 import { html, raw } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { hourMs, minuteMs, dayMs } from '#node/util/durations.ts'
-import { isSoukError, type ErrorCode } from '#node/util/errors.ts'
-import type { Message } from '#node/util/message.ts'
+import { hourMs, minuteMs, dayMs } from '#util/durations.ts'
+import { isSoukError, type ErrorCode } from '#util/errors.ts'
+import type { Message } from '#util/message.ts'
 import { textLink } from './components.ts'
 import { msg, t } from './i18n/admin.ts'
 import { translateMessage } from './i18n/errors.ts'

@@ -1,6 +1,6 @@
 /** E-mail addresses on pages. */
 
-export { toUnicodeEmail as formatEmail } from '#node/util/email.ts'
+export { toUnicodeEmail as formatEmail } from '#util/email.ts'
 
 /**
  * Returns the `mailto:` URL of an address. Unescaped, a `?` in the address would add headers to the mail (RFC

@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import type { HtmlEscapedString } from 'hono/utils/html'
-import { normalizeUnicode, plainSpellings } from '#node/util/unicode.ts'
+import { normalizeUnicode, plainSpellings } from '#util/unicode.ts'
 import type { I18n } from './i18n/messages.ts'
 
 /** Escapes text for HTML or XML that is built as a plain string. */

@@ -6,7 +6,7 @@ import {
   parseImageUrl,
   imageWidths,
   type ImageUrlParts,
-} from '#node/util/image.ts'
+} from '#util/image.ts'
 import type { Html } from './layouts/layout.ts'
 
 /** The `sizes` attribute for each use of an image. */

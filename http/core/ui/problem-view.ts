@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import { problemKinds, toProblem, type Problem } from '#http/core/routes/problems.ts'
-import type { ErrorCode, SoukError } from '#node/util/errors.ts'
+import type { ErrorCode, SoukError } from '#util/errors.ts'
 import { buttonLink } from './components.ts'
 import { getAdminLanguage, t } from './i18n/admin.ts'
 import { translateMessage } from './i18n/errors.ts'

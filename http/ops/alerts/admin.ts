@@ -16,7 +16,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { remedies } from '#http/shop/mail/admin/problems.ts'
 import { alertSetting, extraAddressesMax } from '#node/ops/alerts/settings.ts'
 import type { AlertStatus, AlertTest } from '#node/ops/alerts/status.ts'
-import { minuteMs } from '#node/util/durations.ts'
+import { minuteMs } from '#util/durations.ts'
 
 const path = '/admin/alerts'
 const noRecipient = msg('Nobody gets alerts yet. Create your owner account, or add an address below.')

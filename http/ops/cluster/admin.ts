@@ -10,8 +10,8 @@ import { attempt } from '#http/core/ui/forms/submission.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import type { NodeApi } from '#node/api.ts'
-import { ignoreNotFound } from '#node/util/errors.ts'
-import { parseNodeName, type NodeName } from '#node/util/ids.ts'
+import { ignoreNotFound } from '#util/errors.ts'
+import { parseNodeName, type NodeName } from '#util/ids.ts'
 
 type Action = {
   readonly title: (node: string) => string

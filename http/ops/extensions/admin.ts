@@ -5,7 +5,7 @@ import { adminPage } from '#http/core/routes/admin-page.ts'
 import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
 import { introText } from '#http/core/ui/components.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
-import { ascending } from '#node/util/lists.ts'
+import { ascending } from '#util/lists.ts'
 
 /** The path of the list of extensions. */
 export const extensionsPath = '/admin/extensions'

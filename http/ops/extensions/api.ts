@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { Staff } from '#http/core/auth/roles.ts'
 import { defineService, type AppContext } from '#http/core/context.ts'
 import type { WritableShop } from '#node/extension.ts'
-import { SoukError, type ErrorCode } from '#node/util/errors.ts'
+import { SoukError, type ErrorCode } from '#util/errors.ts'
 import { runOutsideScope, type Scope } from './scope.ts'
 
 /** An owner's role is missing, so that a careless route can't give a stranger a key or a backup. */

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { addAdminText } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Content, Text } from '#node/extension.ts'
-import { LruMap } from '#node/util/lru.ts'
+import { LruMap } from '#util/lru.ts'
 
 const formats = new LruMap<string, IntlMessageFormat>(1_000)
 

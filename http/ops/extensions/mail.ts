@@ -7,10 +7,10 @@ import { emailField } from '#http/core/routes/request-schemas.ts'
 import { queuedMailSchema } from '#node/shop/mail/queued.ts'
 import { isPaidOrShipped } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { toComparableEmail } from '#node/util/email.ts'
-import { ignoreNotFound } from '#node/util/errors.ts'
-import { orderIdSchema } from '#node/util/id-schemas.ts'
-import { noPrimary } from '#node/util/timing.ts'
+import { toComparableEmail } from '#util/email.ts'
+import { ignoreNotFound } from '#util/errors.ts'
+import { orderIdSchema } from '#util/id-schemas.ts'
+import { noPrimary } from '#util/timing.ts'
 
 const { subject, text, links } = queuedMailSchema.shape
 const linkSchema = z.strictObject({

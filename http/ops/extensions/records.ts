@@ -5,7 +5,7 @@ import { currentActor } from '#http/core/auth/actor.ts'
 import type { RecordKind } from '#node/api.ts'
 import type { Fields } from '#node/extension.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { parse } from './content.ts'
 import { fieldsSchema, mapFields, toSchema } from './fields.ts'
 

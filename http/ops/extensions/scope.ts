@@ -2,7 +2,7 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Role } from '#node/extension.ts'
-import { InvariantError, StorageError } from '#node/util/errors.ts'
+import { InvariantError, StorageError } from '#util/errors.ts'
 
 /** An extension, from before its import. Its name, role and the URL of its file are known after that. */
 export type Scope = { name: string; url: string; role?: Role | undefined }

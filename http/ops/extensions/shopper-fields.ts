@@ -11,7 +11,7 @@ import { declaredFields, toControlName, type DeclaredField } from '#http/shop/ca
 import { productInputs } from '#http/shop/catalog/slots.ts'
 import type { Field, Shop, ShopperFields, Souk } from '#node/extension.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import { metadataKeyLengthMax, metadataValueLengthMax } from '#node/util/metadata.ts'
+import { metadataKeyLengthMax, metadataValueLengthMax } from '#util/metadata.ts'
 import { parse, requireSync, translate } from './content.ts'
 import { decimalPattern, lengthsMax, shopperFieldsSchema, toSchema } from './fields.ts'
 import { functionSchema } from './routes.ts'

@@ -12,7 +12,7 @@ import { productBlocks, sitemapPaths, productCardNotes, productData } from '#htt
 import { dashboardSections } from '#http/shop/dashboard/slots.ts'
 import { orderSideCards, shopperOrderBlocks } from '#http/shop/orders/slots.ts'
 import type { Content, Shop, Slots } from '#node/extension.ts'
-import { trackValue } from '#node/util/read-set.ts'
+import { trackValue } from '#util/read-set.ts'
 import { parse, textSchema, toHtml } from './content.ts'
 import { functionSchema, permissionSchema, withDeadline } from './routes.ts'
 import { runInScope, type Scope } from './scope.ts'

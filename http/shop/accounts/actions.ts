@@ -5,9 +5,9 @@ import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { computeCommandId } from '#http/core/routes/input.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
 import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
-import { SoukError, rethrowAfterSideEffect } from '#node/util/errors.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import { isGuest, type UserId } from '#node/util/ids.ts'
+import { SoukError, rethrowAfterSideEffect } from '#util/errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { isGuest, type UserId } from '#util/ids.ts'
 import { accountBody, loginBody, passwordBody, resetBody, emailBody } from './schemas.ts'
 
 type UserRequest = AppRequest & { readonly user: UserId }

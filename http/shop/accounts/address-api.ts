@@ -6,7 +6,7 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { invalidAddress, readAddress } from '#http/shop/addresses/api-input.ts'
 import { addressBody, addressResponse } from '#http/shop/addresses/schemas.ts'
 import { savedAddressSchema } from '#node/shop/accounts/account.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 
 const addressListResponse = z.object({ items: z.array(addressResponse) })
 

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { EventFormat } from '#http/core/events.ts'
 import { emailField, requestObject } from '#http/core/routes/request-schemas.ts'
-import { toStoredEmail } from '#node/util/email.ts'
+import { toStoredEmail } from '#util/email.ts'
 
 /** The body of a registration. */
 export const accountBody = requestObject('NewAccount', {

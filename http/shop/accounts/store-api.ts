@@ -10,7 +10,7 @@ import { nodeResponse, responseObject } from '#http/core/routes/response-schemas
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { createGuest } from '#http/shop/carts/actions.ts'
 import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
-import { rethrowAfterSideEffect } from '#node/util/errors.ts'
+import { rethrowAfterSideEffect } from '#util/errors.ts'
 import {
   register,
   logIn,

@@ -14,7 +14,7 @@ import {
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { addressFields, addressLines, addressToFormValues, validateAddress } from './address.ts'
 import { isVatIdSuspect, normalizeVatId } from './vat-id.ts'
 

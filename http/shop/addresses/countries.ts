@@ -2,7 +2,7 @@
 
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { countryCodes, isCountry } from '#node/util/countries.ts'
+import { countryCodes, isCountry } from '#util/countries.ts'
 import { joinOptions, renderOptions, type RenderedOptions } from './options.ts'
 
 /** The countries in one locale. */

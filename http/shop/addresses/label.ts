@@ -1,6 +1,6 @@
 /** Lays out an address as its country's post expects it. */
 
-import type { Address } from '#node/util/postal-address.ts'
+import type { Address } from '#util/postal-address.ts'
 import { normalizePostalCode } from './postal-codes.ts'
 import { findRegion } from './regions.ts'
 import { getAddressRules, placeholders } from './rules.ts'

@@ -1,6 +1,6 @@
 /** The states, provinces and other regions of each country. */
 
-import { normalizeUnicode } from '#node/util/unicode.ts'
+import { normalizeUnicode } from '#util/unicode.ts'
 import { getAddressRules, type Region } from './rules.ts'
 
 /** Words that say what kind of region a name is, which people leave out. */

@@ -5,7 +5,7 @@
  */
 
 import { readFileSync } from 'node:fs'
-import { isCountry } from '#node/util/countries.ts'
+import { isCountry } from '#util/countries.ts'
 
 /** The fields whose presence and order depend on the country. */
 export type PlaceField = 'address' | 'city' | 'region' | 'postalCode'

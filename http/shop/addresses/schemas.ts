@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { pathField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
-import { addressSchema } from '#node/util/postal-address.ts'
+import { addressSchema } from '#util/postal-address.ts'
 
 /** The request fields of a postal address. */
 export const addressShape = {

@@ -2,8 +2,8 @@
 
 import { z } from '@hono/zod-openapi'
 import { sellerSchema, type Seller } from '#node/shop/quotes/seller.ts'
-import { isCountry } from '#node/util/countries.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
+import { isCountry } from '#util/countries.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { formatLabel } from './label.ts'
 
 /**

@@ -1,8 +1,8 @@
 /** Checks an address by the rules of its country. Forms and the API put the problems into their own words. */
 
 import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
-import { isCountry } from '#node/util/countries.ts'
-import type { Address } from '#node/util/postal-address.ts'
+import { isCountry } from '#util/countries.ts'
+import type { Address } from '#util/postal-address.ts'
 import { normalizePostalCode } from './postal-codes.ts'
 import { findRegion, normalizeRegion } from './regions.ts'
 import { getAddressRules, type PlaceField } from './rules.ts'

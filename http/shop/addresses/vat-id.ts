@@ -1,7 +1,7 @@
 /** The VAT ID of a buyer. It is printed on the invoice, and does not change the tax. */
 
 import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
-import { isCountry } from '#node/util/countries.ts'
+import { isCountry } from '#util/countries.ts'
 
 /**
  * Returns a VAT ID in capitals and with its prefix, which is that of `country` if it has none. Null if the

@@ -3,8 +3,8 @@ import type { LineKey } from '#crdt/lines.ts'
 import type { AppRequest } from '#http/core/context.ts'
 import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
 import type { CartChange } from '#node/shop/carts/cart.ts'
-import { invalidField } from '#node/util/field-errors.ts'
-import type { Sku, VariantId } from '#node/util/ids.ts'
+import { invalidField } from '#util/field-errors.ts'
+import type { Sku, VariantId } from '#util/ids.ts'
 
 /** Names a variant by its id or its SKU. */
 export type VariantSelector = { readonly variant: VariantId } | { readonly sku: Sku }

@@ -7,9 +7,9 @@ import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { CartChange, CartView } from '#node/shop/carts/cart.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import { invalidRequest } from '#node/util/field-errors.ts'
-import type { Sku, VariantId } from '#node/util/ids.ts'
-import type { Metadata, MetadataPatch } from '#node/util/metadata.ts'
+import { invalidRequest } from '#util/field-errors.ts'
+import type { Sku, VariantId } from '#util/ids.ts'
+import type { Metadata, MetadataPatch } from '#util/metadata.ts'
 
 /** As many as the home server considers. */
 const variantsPerSkuMax = 50

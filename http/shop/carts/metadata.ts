@@ -6,9 +6,9 @@ import type { AppRequest } from '#http/core/context.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { CartChange, CartView } from '#node/shop/carts/cart.ts'
-import type { UserId } from '#node/util/ids.ts'
-import { tryParseJson } from '#node/util/json.ts'
-import { toIssue } from '#node/util/message.ts'
+import type { UserId } from '#util/ids.ts'
+import { tryParseJson } from '#util/json.ts'
+import { toIssue } from '#util/message.ts'
 import {
   hasTooManyKeys,
   mergeMetadata,
@@ -16,7 +16,7 @@ import {
   sumMetadataSizeBytes,
   tooManyKeys,
   type Metadata,
-} from '#node/util/metadata.ts'
+} from '#util/metadata.ts'
 import { describeField, type FieldContext } from './fields.ts'
 
 /** The metadata of a new cart line or order. Empty values are left out, like the blank inputs of a form. */

@@ -5,9 +5,9 @@ import type { ProductChange, ProductOutcome, Product } from '#node/shop/catalog/
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import { type Collection, toCollectionQuery } from '#node/shop/collections/collection.ts'
 import type { ProductPage, ProductQuery } from '#node/shop/search/product-query.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { handleSchema, omitUndefined } from '#node/util/id-schemas.ts'
-import type { CommandId, Handle, VariantId } from '#node/util/ids.ts'
+import { SoukError } from '#util/errors.ts'
+import { handleSchema, omitUndefined } from '#util/id-schemas.ts'
+import type { CommandId, Handle, VariantId } from '#util/ids.ts'
 import { productsQuery } from './schemas.ts'
 import { createPhotoFinder } from './storefront/gallery.ts'
 

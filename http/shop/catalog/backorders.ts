@@ -1,7 +1,7 @@
 import type { SharedContext } from '#http/core/context.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import { backorderSetting } from '#node/shop/stock/backorders.ts'
-import { dayMs } from '#node/util/durations.ts'
+import { dayMs } from '#util/durations.ts'
 
 /** Returns the instant by which a variant on backorder is expected to ship, or null for any other variant. */
 export function findBackorderDate(shop: SharedContext, { id, requiresShipping }: Variant): string | null {

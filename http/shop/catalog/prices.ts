@@ -3,7 +3,7 @@ import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
-import type { Money } from '#node/util/money.ts'
+import type { Money } from '#util/money.ts'
 
 /** Returns whether the variants of a product differ in price. */
 export function hasOtherPrices({ variants }: Product): boolean {

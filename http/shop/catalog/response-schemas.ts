@@ -8,7 +8,7 @@ import {
 } from '#http/core/routes/response-schemas.ts'
 import { productStatusSchema } from '#node/shop/catalog/product.ts'
 import { unitNames } from '#node/shop/catalog/unit-price.ts'
-import { focalPointSchema } from '#node/util/image.ts'
+import { focalPointSchema } from '#util/image.ts'
 import { measurementField } from './unit-price.ts'
 
 /** The response field with the unit price of a variant. */

@@ -7,18 +7,11 @@ import { pageQuery, flagSchema, readOnlyField, requestObject } from '#http/core/
 import { productFieldsSchema, productStatusSchema } from '#node/shop/catalog/product.ts'
 import { taxClassSchema, variantSchema, variantsMax } from '#node/shop/catalog/variant.ts'
 import { optionValuesMax, type OptionValue } from '#node/shop/search/product-query.ts'
-import { idSchema } from '#node/util/id-schemas.ts'
-import {
-  parseHandle,
-  parseSku,
-  type Handle,
-  type Sku,
-  parseVariantId,
-  type VariantId,
-} from '#node/util/ids.ts'
-import { focalPointSchema } from '#node/util/image.ts'
-import { metadataPatchSchema } from '#node/util/metadata.ts'
-import { priceAmountMax } from '#node/util/money.ts'
+import { idSchema } from '#util/id-schemas.ts'
+import { parseHandle, parseSku, type Handle, type Sku, parseVariantId, type VariantId } from '#util/ids.ts'
+import { focalPointSchema } from '#util/image.ts'
+import { metadataPatchSchema } from '#util/metadata.ts'
+import { priceAmountMax } from '#util/money.ts'
 import { measurementField } from './unit-price.ts'
 
 /** The length limit of category, vendor, tag and option names. */

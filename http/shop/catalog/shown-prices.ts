@@ -9,8 +9,8 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import { exceedsPriorPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import { parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import type { ProductFacets, ProductQuery } from '#node/shop/search/product-query.ts'
-import { isInEuropeanUnion } from '#node/util/european-union.ts'
-import type { Money } from '#node/util/money.ts'
+import { isInEuropeanUnion } from '#util/european-union.ts'
+import type { Money } from '#util/money.ts'
 
 type Node = SharedContext['node']
 

@@ -9,7 +9,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { ViewParts } from '#http/core/ui/layouts/parts.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
-import type { SoukError } from '#node/util/errors.ts'
+import type { SoukError } from '#util/errors.ts'
 
 /** A product with the prices that shoppers see, and its chosen variant. */
 export type ShownProduct = { readonly product: Product; readonly variant: Variant }

@@ -10,7 +10,7 @@ import {
   type Measurement,
   type Unit,
 } from '#node/shop/catalog/unit-price.ts'
-import type { Currency } from '#node/util/currencies.ts'
+import type { Currency } from '#util/currencies.ts'
 
 const symbols: { readonly [unit in Unit]?: string } = { m2: 'm²', m3: 'm³', ft2: 'ft²', floz: 'fl oz' }
 

@@ -5,7 +5,7 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { requireContact } from '#http/shop/orders/order-contact.ts'
 import { orderBody, orderResponse } from '#http/shop/orders/schemas.ts'
 import { serializeOrderForShopper, withHowToPay } from '#http/shop/orders/serializers.ts'
-import { invalidField } from '#node/util/field-errors.ts'
+import { invalidField } from '#util/field-errors.ts'
 import { placeOrder, refusalProblems } from './actions.ts'
 
 /** The endpoint that places an order. */

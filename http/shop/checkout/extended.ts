@@ -14,7 +14,7 @@ import { askHooks, quoteHooks } from '#http/shop/quotes/hooks.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { hashContents } from '#node/shop/carts/pricing.ts'
 import type { OrderRequest } from '#node/shop/orders/order.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 
 const slots = [quoteHooks, declaredFields.line, declaredFields.checkout]
 

@@ -10,10 +10,10 @@ import { isFailedGuess } from '#http/shop/quotes/codes.ts'
 import type { NodeApi } from '#node/api.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { PlaceOrderResult, OrderRequest } from '#node/shop/orders/order.ts'
-import { hasErrorCode, ignoreNotFound } from '#node/util/errors.ts'
-import type { OrderId, UserId } from '#node/util/ids.ts'
-import { LruMap } from '#node/util/lru.ts'
-import { sumMetadataSizeBytes } from '#node/util/metadata.ts'
+import { hasErrorCode, ignoreNotFound } from '#util/errors.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
+import { LruMap } from '#util/lru.ts'
+import { sumMetadataSizeBytes } from '#util/metadata.ts'
 
 /**
  * How many ids of charged orders are remembered, so that retries are not charged again. If a rate-limited

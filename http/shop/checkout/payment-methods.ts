@@ -9,8 +9,8 @@ import type { CartView } from '#node/shop/carts/cart.ts'
 import { readShownTotal } from '#node/shop/carts/pricing.ts'
 import type { PaymentMethod, Purchase } from '#node/shop/orders/payment-methods.ts'
 import type { QuoteChoices } from '#node/shop/quotes/quote.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import { type FieldError, invalidField } from '#node/util/field-errors.ts'
+import { isSoukError } from '#util/errors.ts'
+import { type FieldError, invalidField } from '#util/field-errors.ts'
 import { quoteCart } from './quote.ts'
 
 /**

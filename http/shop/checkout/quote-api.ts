@@ -17,7 +17,7 @@ import {
 } from '#http/shop/quotes/schemas.ts'
 import { serializeCartQuote, serializeShippingOption } from '#http/shop/quotes/serializers.ts'
 import { listShippingCountries } from '#node/shop/quotes/checkout-settings.ts'
-import { countryCodes } from '#node/util/countries.ts'
+import { countryCodes } from '#util/countries.ts'
 import { toPurchase } from './payment-methods.ts'
 import { quoteBody, quoteCart, findShippingRefusal } from './quote.ts'
 

@@ -9,9 +9,9 @@ import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { requireFreshLogin } from '#http/core/routes/fresh-login.ts'
 import { type Brand, listLogoErrors } from '#node/shop/theme/schema/brand.ts'
 import { onlyOwners, listChangedPaymentTexts } from '#node/shop/theme/schema/payment-texts.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { invalidRequest, requireValid } from '#node/util/field-errors.ts'
-import { withValues } from '#node/util/message.ts'
+import { SoukError } from '#util/errors.ts'
+import { invalidRequest, requireValid } from '#util/field-errors.ts'
+import { withValues } from '#util/message.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
 /** These texts of the catalog are also in the menu of every page, or in the list of orders. */

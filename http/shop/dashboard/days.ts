@@ -1,7 +1,7 @@
 /** Aggregates hourly sales into calendar days in the shop's time zone. */
 
 import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
-import { Temporal } from '#node/util/temporal.ts'
+import { Temporal } from '#util/temporal.ts'
 
 /** One day's order counts and revenue (`total`, in minor units). `day` is `YYYY-MM-DD`. */
 export type DailySales = {

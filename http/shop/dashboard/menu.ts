@@ -8,7 +8,7 @@ import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { adminLanguages } from '#http/core/ui/i18n/admin.ts'
 import { listMenuItems } from '#http/core/ui/layouts/admin-menu.ts'
 import { formatCount, getMenuCounts } from '#http/core/ui/layouts/menu-counts.ts'
-import { dayMs } from '#node/util/durations.ts'
+import { dayMs } from '#util/durations.ts'
 
 const languageMaxAgeSeconds = (365 * dayMs) / 1_000
 const languageSchema = z.object({

@@ -4,8 +4,8 @@ import type { AppContext } from '#http/core/context.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { pagePath } from '#node/util/pages.ts'
-import { troubleKinds } from '#node/util/trouble-kinds.ts'
+import { pagePath } from '#util/pages.ts'
+import { troubleKinds } from '#util/trouble-kinds.ts'
 import { problemItem } from './slots.ts'
 
 /** The admin page with the details, by the operator's page of a trouble. The default is the console. */

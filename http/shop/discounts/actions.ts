@@ -1,7 +1,7 @@
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
 import { discountCodeLengthMax, normalizeCode, type Discount } from '#node/shop/discounts/discount.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 
 /** Returns the discount code in the path. */
 export function pathCode(context: Context): string {

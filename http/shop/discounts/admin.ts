@@ -25,8 +25,8 @@ import {
   type DiscountStatus,
 } from '#node/shop/discounts/discount.ts'
 import { listMethodNames } from '#node/shop/quotes/shipping.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import { Temporal } from '#node/util/temporal.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { Temporal } from '#util/temporal.ts'
 import { pathCode } from './actions.ts'
 
 const path = '/admin/discounts'

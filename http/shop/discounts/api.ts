@@ -28,10 +28,10 @@ import {
   type DiscountFields,
 } from '#node/shop/discounts/discount.ts'
 import { listMethodNames } from '#node/shop/quotes/shipping.ts'
-import type { Currency } from '#node/util/currencies.ts'
-import { hasErrorCode, SoukError } from '#node/util/errors.ts'
-import { invalidField } from '#node/util/field-errors.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
+import type { Currency } from '#util/currencies.ts'
+import { hasErrorCode, SoukError } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { requireDiscount, pathCode } from './actions.ts'
 
 const codeField = z

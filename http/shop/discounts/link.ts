@@ -8,7 +8,7 @@ import { buttonLink, narrowView } from '#http/core/ui/components.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { discountRefusalText, limitGuesses } from '#http/shop/quotes/codes.ts'
 import { discountCodeSchema, normalizeCode, type DiscountRefusal } from '#node/shop/discounts/discount.ts'
-import { createGuestId } from '#node/util/ids.ts'
+import { createGuestId } from '#util/ids.ts'
 import { pathCode } from './actions.ts'
 
 const cookieName = 'souk_code'

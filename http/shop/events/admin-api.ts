@@ -10,7 +10,7 @@ import { openStream, streamEndpoint } from '#http/core/routes/streams.ts'
 import { createTimeSlice } from '#http/core/server/time-slice.ts'
 import type { ShopEvent } from '#node/api.ts'
 import type { FeedPage, FeedQuery } from '#node/shop/events/event.ts'
-import { hasErrorCode, SoukError, isSoukError } from '#node/util/errors.ts'
+import { hasErrorCode, SoukError, isSoukError } from '#util/errors.ts'
 import { parseFeedCursor, feedCursorSchema, checkEventFilters } from './schemas.ts'
 
 /** The most events per page of the event feed. A page has fewer if its events are large. */

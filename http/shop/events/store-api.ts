@@ -5,7 +5,7 @@ import { serializeCart } from '#http/shop/carts/serializers.ts'
 import { serializeOrderForShopper } from '#http/shop/orders/serializers.ts'
 import { cartEvent } from '#node/shop/carts/cart.ts'
 import { orderEvent } from '#node/shop/orders/order.ts'
-import { isGuest } from '#node/util/ids.ts'
+import { isGuest } from '#util/ids.ts'
 
 /** The endpoint that streams a shopper's cart and order events. */
 export const eventRoutes = [

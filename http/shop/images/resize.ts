@@ -1,7 +1,7 @@
-import { Semaphore } from '#node/util/concurrency.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { imageWidths, type ImageSize } from '#node/util/image.ts'
-import { withValues } from '#node/util/message.ts'
+import { Semaphore } from '#util/concurrency.ts'
+import { SoukError } from '#util/errors.ts'
+import { imageWidths, type ImageSize } from '#util/image.ts'
+import { withValues } from '#util/message.ts'
 
 /**
  * The pixel limit of an image: enough for 8,064 × 6,048. Decoding takes up to four bytes of memory per pixel.

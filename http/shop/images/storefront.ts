@@ -4,8 +4,8 @@ import type { AppContext } from '#http/core/context.ts'
 import { sharedFile, type SharedVisit } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import type { Representation } from '#http/core/server/response-cache.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { imageNameSchema } from '#node/util/image.ts'
+import { SoukError } from '#util/errors.ts'
+import { imageNameSchema } from '#util/image.ts'
 
 /** Image URLs are content-addressed, so they can be cached forever. */
 const cacheImmutable = 'public, max-age=31536000, immutable'

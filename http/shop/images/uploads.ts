@@ -5,9 +5,9 @@ import { largeForm } from '#http/core/limits.ts'
 import { requireBody, requireType, readUpload } from '#http/core/routes/input.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import type { NodeApi } from '#node/api.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { findTypeMismatch } from '#node/util/image-types.ts'
-import { formatImageUrl, type ImageSize } from '#node/util/image.ts'
+import { SoukError } from '#util/errors.ts'
+import { findTypeMismatch } from '#util/image-types.ts'
+import { formatImageUrl, type ImageSize } from '#util/image.ts'
 import { resizeImage } from './resize.ts'
 
 /** The media types accepted for upload. SVG is excluded because it can contain scripts. */

@@ -1,7 +1,7 @@
 import type { AppContext } from '#http/core/context.ts'
 import { type Invoice, omitRetainedBuyer } from '#node/shop/invoices/invoice.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import { SoukError } from '#util/errors.ts'
+import type { OrderId } from '#util/ids.ts'
 import { isInvoiceNumber } from './schemas.ts'
 
 /** Returns the error for a document that does not exist, or that the caller may not see. */

@@ -1,6 +1,6 @@
 import type { MailRule } from '#http/core/ui/mail/content.ts'
 import { orderLink } from '#http/shop/orders/mail/blocks.ts'
-import { noPrimary } from '#node/util/timing.ts'
+import { noPrimary } from '#util/timing.ts'
 import { formatPdfName, renderInvoicePdf } from './pdf/file.ts'
 import { formatInvoiceTitle } from './sheet.ts'
 

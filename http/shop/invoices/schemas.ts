@@ -19,11 +19,11 @@ import {
 } from '#node/shop/invoices/invoice.ts'
 import { getRetainedUntil } from '#node/shop/invoices/retention.ts'
 import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
-import { bankAccountSchema } from '#node/util/bank-account.ts'
-import type { Currency } from '#node/util/currencies.ts'
-import { idSchema, omitUndefined } from '#node/util/id-schemas.ts'
-import { parseOrderId } from '#node/util/ids.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { bankAccountSchema } from '#util/bank-account.ts'
+import type { Currency } from '#util/currencies.ts'
+import { idSchema, omitUndefined } from '#util/id-schemas.ts'
+import { parseOrderId } from '#util/ids.ts'
+import { sumBy } from '#util/lists.ts'
 
 const numberPattern = new RegExp(`^[A-Z0-9-]{1,${invoiceNumberLengthMax}}$`)
 const numberField = z.string().regex(numberPattern, 'the number of an invoice or credit note')

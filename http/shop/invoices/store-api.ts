@@ -3,7 +3,7 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { requireOrder } from '#http/shop/orders/actions.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { omitRetainedBuyer } from '#node/shop/invoices/invoice.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { requireOwnInvoice } from './actions.ts'
 import { downloadPdf } from './pdf/file.ts'
 import {

@@ -20,7 +20,7 @@ import {
 import { lineList } from '#http/shop/orders/storefront/components.ts'
 import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
 import type { OrderReadResult } from '#node/shop/orders/order.ts'
-import { ignoreExpected, SoukError } from '#node/util/errors.ts'
+import { ignoreExpected, SoukError } from '#util/errors.ts'
 import { requireOwnInvoice } from './actions.ts'
 import { invoiceHtml, formatInvoiceTotal, printView } from './document.ts'
 import { downloadPdf } from './pdf/file.ts'

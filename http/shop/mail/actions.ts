@@ -6,7 +6,7 @@ import { pathId } from '#http/core/routes/input.ts'
 import { redactOrderLinks } from '#http/shop/orders/order-links.ts'
 import type { ShopEvent } from '#node/api.ts'
 import { audiences, type Audience, type Mail } from '#node/shop/mail/mail.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 
 /** Whom an e-mail is for. */
 export const audienceField = z.enum(audiences)

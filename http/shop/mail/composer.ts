@@ -8,7 +8,7 @@ import { createFrame } from '#http/shop/content/mail.ts'
 import { flattenLogo } from '#http/shop/images/resize.ts'
 import { mailSetting, type Attachment, type ComposeMail } from '#node/shop/mail/mail.ts'
 import type { ResolvedBrand } from '#node/shop/theme/schema/brand.ts'
-import { isSoukError } from '#node/util/errors.ts'
+import { isSoukError } from '#util/errors.ts'
 import { attachPhotos } from './photos.ts'
 
 type AttachedLogo = Logo & { readonly attachment: Attachment }

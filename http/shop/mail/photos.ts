@@ -8,9 +8,9 @@ import type { Block, Row } from '#http/core/ui/mail/content.ts'
 import { photoSize } from '#http/core/ui/mail/html.ts'
 import { toSquareJpeg } from '#http/shop/images/resize.ts'
 import type { Attachment } from '#node/shop/mail/mail.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import { imageWidths, parseImageUrl, type ImageUrlParts } from '#node/util/image.ts'
-import { LruMap } from '#node/util/lru.ts'
+import { isSoukError } from '#util/errors.ts'
+import { imageWidths, parseImageUrl, type ImageUrlParts } from '#util/image.ts'
+import { LruMap } from '#util/lru.ts'
 
 /** The most photos in an e-mail. Each has about 3 kB. */
 const photosMax = 20

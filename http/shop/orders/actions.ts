@@ -1,7 +1,7 @@
 import type { AppContext } from '#http/core/context.ts'
 import type { OrderRecord, OrderReadResult } from '#node/shop/orders/order.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { UserId } from '#node/util/ids.ts'
+import { SoukError } from '#util/errors.ts'
+import type { UserId } from '#util/ids.ts'
 
 /**
  * Returns an order of `user`, or of any user if `user` is null.

@@ -1,7 +1,7 @@
 import { trackingLengthMax, type Tracking } from '#node/shop/orders/order.ts'
 import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import { normalizeUnicode } from '#node/util/unicode.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { normalizeUnicode } from '#util/unicode.ts'
 
 /** The tracking URL prefix of each known carrier. The tracking number is appended. */
 const trackingPages = {

@@ -24,9 +24,9 @@ import {
 } from '#node/shop/orders/shipments/shipments.ts'
 import { restate } from '#node/shop/quotes/credits.ts'
 import { allocateTaxes, getAdjustment, type TaxLine } from '#node/shop/quotes/totals.ts'
-import type { Currency } from '#node/util/currencies.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { sumBy } from '#node/util/lists.ts'
+import type { Currency } from '#util/currencies.ts'
+import { SoukError } from '#util/errors.ts'
+import { sumBy } from '#util/lists.ts'
 import { toOrderQuery, type orderExportQuery } from './schemas.ts'
 import { serializeOrder } from './serializers.ts'
 

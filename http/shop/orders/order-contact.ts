@@ -10,8 +10,8 @@ import {
 } from '#http/shop/addresses/api-input.ts'
 import { isPricedByAddress, quoteHooks } from '#http/shop/quotes/hooks.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { ignoreNotFound } from '#node/util/errors.ts'
-import type { UserId } from '#node/util/ids.ts'
+import { ignoreNotFound } from '#util/errors.ts'
+import type { UserId } from '#util/ids.ts'
 
 /** An attempt to order. Its retries have the same idempotency `key`. */
 export type Attempt = { readonly shop: AppContext; readonly user: UserId; readonly key: string }

@@ -3,8 +3,8 @@ import { signToken, verifyToken, type TokenSigner } from '#http/core/auth/tokens
 import { defineService } from '#http/core/context.ts'
 import { sessionLifetimeMs } from '#http/core/limits.ts'
 import { isClosed, type OrderRecord } from '#node/shop/orders/order.ts'
-import { dayMs } from '#node/util/durations.ts'
-import { orderIdSchema } from '#node/util/id-schemas.ts'
+import { dayMs } from '#util/durations.ts'
+import { orderIdSchema } from '#util/id-schemas.ts'
 
 /** How long a payment link is valid. */
 export const paymentLinkLifetimeMs = sessionLifetimeMs

@@ -3,8 +3,8 @@
 import { hasPermission, type Permission, type Staff } from '#http/core/auth/roles.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { withValues } from '#node/util/message.ts'
+import { SoukError } from '#util/errors.ts'
+import { withValues } from '#util/message.ts'
 
 const permissions = {
   paid: 'payments:write',

@@ -38,10 +38,10 @@ import {
 } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { lowQuantityMax } from '#node/shop/stock/stock.ts'
-import { bankAccountSchema } from '#node/util/bank-account.ts'
-import { toStoredEmail } from '#node/util/email.ts'
-import { idSchema, omitUndefined } from '#node/util/id-schemas.ts'
-import { parseUserId, parseOrderId, type OrderId } from '#node/util/ids.ts'
+import { bankAccountSchema } from '#util/bank-account.ts'
+import { toStoredEmail } from '#util/email.ts'
+import { idSchema, omitUndefined } from '#util/id-schemas.ts'
+import { parseUserId, parseOrderId, type OrderId } from '#util/ids.ts'
 import { fitsTracking, parseLink } from './carriers.ts'
 
 /** The query of a shopper's order list. */

@@ -26,7 +26,7 @@ import { countUnshipped, isBackordered } from '#node/shop/orders/shipments/fulfi
 import { countShipped, listAllShipments, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { allocateTaxes, getAdjustment } from '#node/shop/quotes/totals.ts'
-import type { Currency } from '#node/util/currencies.ts'
+import type { Currency } from '#util/currencies.ts'
 import { trackingUrl } from './carriers.ts'
 import { createEpcPayload } from './payment/epc-qr.ts'
 import { findWayToPay } from './payment/provider.ts'

@@ -10,7 +10,7 @@ import { defineAdminSlot, defineVisitorSlot } from '#http/core/ui/html-slots.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import type { OrderReadResult, OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentRecord } from '#node/shop/payments/payment.ts'
-import type { UserId } from '#node/util/ids.ts'
+import type { UserId } from '#util/ids.ts'
 import type { OrderAccess } from './storefront/access.ts'
 import type { Challenge } from './storefront/challenge.ts'
 

@@ -16,10 +16,10 @@ import {
   turnSchema,
   type PaymentRecord,
 } from '#node/shop/payments/payment.ts'
-import { bankAccountSchema } from '#node/util/bank-account.ts'
-import { countryCodes } from '#node/util/countries.ts'
-import type { OrderId } from '#node/util/ids.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { bankAccountSchema } from '#util/bank-account.ts'
+import { countryCodes } from '#util/countries.ts'
+import type { OrderId } from '#util/ids.ts'
+import { sumBy } from '#util/lists.ts'
 import { preparePaymentSettings } from './settings.ts'
 
 const source = { gateway: z.string(), provider: z.string().describe('The name of the gateway’s provider') }

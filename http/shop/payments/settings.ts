@@ -4,9 +4,9 @@ import { isQRIBAN, isValidBIC, isValidIBAN } from 'ibantools'
 import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { PaymentSettings } from '#node/shop/orders/payment-methods.ts'
-import type { BankAccount } from '#node/util/bank-account.ts'
-import { isCountry } from '#node/util/countries.ts'
-import { requireValid, type FieldError } from '#node/util/field-errors.ts'
+import type { BankAccount } from '#util/bank-account.ts'
+import { isCountry } from '#util/countries.ts'
+import { requireValid, type FieldError } from '#util/field-errors.ts'
 
 function normalizeAccount({ holder, iban, bic, bank }: BankAccount): BankAccount {
   const toLine = (text: string): string => text.replaceAll(/\s+/g, ' ')

@@ -5,7 +5,7 @@ import { getOrderLinks } from '#http/shop/orders/order-links.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import type { Recipient } from '#node/shop/payments/gateway.ts'
-import { hourMs } from '#node/util/durations.ts'
+import { hourMs } from '#util/durations.ts'
 
 /** Returns who gets an order's parcel, or null if none is delivered or the address is incomplete. */
 function toRecipient(order: OrderRecord): Recipient | null {

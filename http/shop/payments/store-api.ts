@@ -6,7 +6,7 @@ import { writeProblems } from '#http/core/routes/problems.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
-import { invalidField } from '#node/util/field-errors.ts'
+import { invalidField } from '#util/field-errors.ts'
 import { describeMethod } from './actions.ts'
 
 /** The response schema of a payment method. */

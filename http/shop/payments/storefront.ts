@@ -20,7 +20,7 @@ import {
   type OrderAccess,
 } from '#http/shop/orders/storefront/access.ts'
 import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
-import { isSoukError } from '#node/util/errors.ts'
+import { isSoukError } from '#util/errors.ts'
 import { startPayment } from './start.ts'
 
 /**

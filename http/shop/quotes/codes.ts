@@ -4,7 +4,7 @@ import type { AppContext, AppRequest } from '#http/core/context.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import type { DiscountRefusal } from '#node/shop/discounts/discount.ts'
-import type { UserId } from '#node/util/ids.ts'
+import type { UserId } from '#util/ids.ts'
 import type { CartQuote } from './serializers.ts'
 
 /**

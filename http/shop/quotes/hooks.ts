@@ -6,7 +6,7 @@ import { defineSlot } from '#http/core/slots.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
 import { offeredOptionsMax, type Offer } from '#node/shop/quotes/offer.ts'
-import type { Metadata } from '#node/util/metadata.ts'
+import type { Metadata } from '#util/metadata.ts'
 
 /** What a shopper has entered, as far as hooks get it. */
 export type HookInput = { readonly contact?: Contact | undefined; readonly metadata?: Metadata | undefined }

@@ -3,8 +3,8 @@ import { serializeMoney } from '#http/core/routes/money.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import type { ShippingOption } from '#node/shop/quotes/shipping.ts'
 import type { TaxLine } from '#node/shop/quotes/totals.ts'
-import type { Currency } from '#node/util/currencies.ts'
-import { sumBy } from '#node/util/lists.ts'
+import type { Currency } from '#util/currencies.ts'
+import { sumBy } from '#util/lists.ts'
 import type { HookAnswer } from './hooks.ts'
 
 /** A cart's quote with its `hash`, shipping options and problems. */

@@ -9,7 +9,7 @@ import { listRegions } from '#http/shop/addresses/regions.ts'
 import { getHome, type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import { otherCountries, type Destination } from '#node/shop/quotes/places.ts'
 import { findOtherMemberState, findTax, listCountryRates } from '#node/shop/quotes/tax.ts'
-import { countryCodes } from '#node/util/countries.ts'
+import { countryCodes } from '#util/countries.ts'
 import { describeCountries } from './admin/places.ts'
 
 /** What the merchant has yet to decide. */

@@ -4,7 +4,7 @@ import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { getAdjustment, listNamedTaxes } from '#node/shop/quotes/totals.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { sumBy } from '#util/lists.ts'
 
 type Formats = Pick<I18n, 't' | 'money' | 'percent'>
 type Amount = { readonly label: string; readonly value: string }

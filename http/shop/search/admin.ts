@@ -9,7 +9,7 @@ import {
   synonyms,
   type Synonyms,
 } from '#node/shop/search/synonyms.ts'
-import { invalidField } from '#node/util/field-errors.ts'
+import { invalidField } from '#util/field-errors.ts'
 
 /** Formats synonym groups as text, one group per line. */
 export function formatSynonyms(groups: Synonyms): string {

@@ -5,8 +5,8 @@ import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { ApiKey, PutKeyResult } from '#node/shop/staff/api-key.ts'
 import type { Person } from '#node/shop/staff/person.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { invalidField } from '#node/util/field-errors.ts'
+import { SoukError } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
 
 /**
  * Names that people and API keys may not have, because order and catalog histories use them for other actors.

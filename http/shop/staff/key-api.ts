@@ -8,7 +8,7 @@ import { writeProblems } from '#http/core/routes/problems.ts'
 import { keyHeader, pathField, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import type { ApiKey } from '#node/shop/staff/api-key.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 import { isOrphaned, parseNewName, putKey } from './actions.ts'
 
 const role = z

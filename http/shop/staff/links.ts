@@ -12,7 +12,7 @@ import type { Block, Content } from '#http/core/ui/mail/content.ts'
 import { renderHtml } from '#http/core/ui/mail/html.ts'
 import { renderText } from '#http/core/ui/mail/text.ts'
 import type { Person } from '#node/shop/staff/person.ts'
-import { hourMs } from '#node/util/durations.ts'
+import { hourMs } from '#util/durations.ts'
 
 /** The page that a link opens. */
 export const linkPath = '/admin/new-password'

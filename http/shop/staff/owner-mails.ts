@@ -6,8 +6,8 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Block } from '#http/core/ui/mail/content.ts'
 import { actorKinds, label, nouns, subjects, verbs } from '#http/shop/audit/labels.ts'
 import type { Person } from '#node/shop/staff/person.ts'
-import type { Audited } from '#node/util/audit.ts'
-import { indexBy } from '#node/util/lists.ts'
+import type { Audited } from '#util/audit.ts'
+import { indexBy } from '#util/lists.ts'
 import { send } from './links.ts'
 
 /** The most changes whose e-mails wait on one node. */

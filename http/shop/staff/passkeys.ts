@@ -12,8 +12,8 @@ import type { Content } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Passkey, Person } from '#node/shop/staff/person.ts'
-import { minuteMs } from '#node/util/durations.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { minuteMs } from '#util/durations.ts'
+import { SoukError } from '#util/errors.ts'
 
 /** The script of `passkeyForm`. */
 export const passkeyScript = defineAsset('passkeys.js', new URL('./passkeys.js', import.meta.url))

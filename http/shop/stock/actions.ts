@@ -18,9 +18,9 @@ import {
   type TrackedFilter,
   type StockConflict,
 } from '#node/shop/stock/stock.ts'
-import { hasErrorCode } from '#node/util/errors.ts'
-import { invalidField } from '#node/util/field-errors.ts'
-import type { VariantId } from '#node/util/ids.ts'
+import { hasErrorCode } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
+import type { VariantId } from '#util/ids.ts'
 
 /** The query of the stock list. */
 export const stockQuery = pageQuery.extend({

@@ -20,11 +20,11 @@ import {
   type StockChange,
   type StockItem,
 } from '#node/shop/stock/stock.ts'
-import { hasErrorCode, SoukError } from '#node/util/errors.ts'
-import { invalidField } from '#node/util/field-errors.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import { parseSku, type Sku, type VariantId } from '#node/util/ids.ts'
-import { nested, withValues, type Message } from '#node/util/message.ts'
+import { hasErrorCode, SoukError } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { parseSku, type Sku, type VariantId } from '#util/ids.ts'
+import { nested, withValues, type Message } from '#util/message.ts'
 import { listStock, readLevels, stockQuery, readConflicts } from './actions.ts'
 
 /** The response schema of a variant's stock. */

@@ -7,7 +7,7 @@ import { listTextErrors } from '#http/core/ui/theme/checks.ts'
 import { allowPaymentTexts, allowLivePaymentTexts } from '#http/shop/content/permissions.ts'
 import { presets } from '#node/shop/theme/schema/presets.ts'
 import { applyFields, type Theme, type ThemeField, type ThemeFields } from '#node/shop/theme/schema/theme.ts'
-import { getRevision, requireRevision } from '#node/util/revisions.ts'
+import { getRevision, requireRevision } from '#util/revisions.ts'
 
 /** The fields that the role `catalog` may change: those that put no words on the checkout or an order. */
 const catalogFields: ReadonlySet<string> = new Set([

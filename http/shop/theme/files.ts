@@ -4,9 +4,9 @@ import { check, decodeText, parseJson } from '#http/core/routes/input.ts'
 import { checkBrand } from '#http/core/ui/theme/checks.ts'
 import { type Brand, brandBody, logoExtensions, logoFiles } from '#node/shop/theme/schema/brand.ts'
 import { splitFields, themeBody, type ThemeFields } from '#node/shop/theme/schema/theme.ts'
-import { invalidRequest } from '#node/util/field-errors.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import { withValues } from '#node/util/message.ts'
+import { invalidRequest } from '#util/field-errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { withValues } from '#util/message.ts'
 
 /** Files by their paths, such as `fonts/brand.woff2`. */
 export type ThemeFiles = ReadonlyMap<string, Buffer>

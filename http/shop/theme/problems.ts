@@ -7,8 +7,8 @@ import { listAdjustments } from '#http/core/ui/theme/colors.ts'
 import { listBrokenUrls } from '#http/core/ui/theme/styles.ts'
 import { isHero, type Link, listSectionCollections, type Section } from '#node/shop/theme/schema/sections.ts'
 import type { Theme } from '#node/shop/theme/schema/theme.ts'
-import type { Handle } from '#node/util/ids.ts'
-import { parseImageUrl } from '#node/util/image.ts'
+import type { Handle } from '#util/ids.ts'
+import { parseImageUrl } from '#util/image.ts'
 import { findTarget } from './storefront/navigation.ts'
 
 const adjustmentTexts = {

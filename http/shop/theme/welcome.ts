@@ -13,7 +13,7 @@ import {
   type Section,
 } from '#node/shop/theme/schema/sections.ts'
 import { themeSetting } from '#node/shop/theme/settings.ts'
-import { lengthsMax, trimmed } from '#node/util/content-fields.ts'
+import { lengthsMax, trimmed } from '#util/content-fields.ts'
 
 /** Validates a welcome. */
 export const welcomeSchema = z.strictObject({

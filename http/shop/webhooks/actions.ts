@@ -9,7 +9,7 @@ import {
   webhookNamePattern,
   webhookUrlLengthMax,
 } from '#node/shop/webhooks/webhook.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 
 /** The request body that creates or updates a webhook. */
 export const webhookBody = requestObject('NewWebhook', {

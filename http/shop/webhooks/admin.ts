@@ -34,9 +34,9 @@ import {
 } from '#http/shop/events/schemas.ts'
 import type { ReaderState } from '#node/shop/events/delivery/delivery.ts'
 import { webhookNamePattern, type WebhookView } from '#node/shop/webhooks/webhook.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import { getFieldErrors, invalidRequest, invalidField } from '#node/util/field-errors.ts'
-import { atField } from '#node/util/message.ts'
+import { isSoukError } from '#util/errors.ts'
+import { getFieldErrors, invalidRequest, invalidField } from '#util/field-errors.ts'
+import { atField } from '#util/message.ts'
 import { requireWebhook, unknownWebhook, webhookBody, webhookName } from './actions.ts'
 
 type WebhookDetails = Awaited<ReturnType<typeof requireWebhook>>

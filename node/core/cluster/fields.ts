@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { assert } from '#node/util/errors.ts'
+import { assert } from '#util/errors.ts'
 
 /** Fields that a module adds to a message of the core. A module lists them in `fields` of its definition. */
 export type Fields<Values = unknown> = {

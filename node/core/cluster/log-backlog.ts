@@ -1,6 +1,6 @@
 import type { RaftDriver } from '#node/core/log/driver.ts'
-import type { Environment } from '#node/util/environment.ts'
-import { LagTracker } from '#node/util/lag.ts'
+import type { Environment } from '#util/environment.ts'
+import { LagTracker } from '#util/lag.ts'
 import type { Announcer } from './announcements.ts'
 import type { PrimaryTracker } from './primary-tracker.ts'
 import type { BacklogSource } from './replication.ts'

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { releaseSchema } from '#node/core/log/feature-level.ts'
-import type { Environment } from '#node/util/environment.ts'
-import { memberIdSchema, nodeNameSchema, text, zoneSchema } from '#node/util/id-schemas.ts'
-import type { NodeName } from '#node/util/ids.ts'
+import type { Environment } from '#util/environment.ts'
+import { memberIdSchema, nodeNameSchema, text, zoneSchema } from '#util/id-schemas.ts'
+import type { NodeName } from '#util/ids.ts'
 
 /** The name and public URL of a node. */
 export type NodeAddress = { readonly node: NodeName; readonly url: string }

@@ -10,8 +10,8 @@ import {
   memberIdSchema,
   text,
   zoneSchema,
-} from '#node/util/id-schemas.ts'
-import { logLevels } from '#node/util/log-level.ts'
+} from '#util/id-schemas.ts'
+import { logLevels } from '#util/log-level.ts'
 import { backlogsSchema } from './backlog.ts'
 import { slowCauses } from './latency/verdict.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'

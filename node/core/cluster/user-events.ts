@@ -1,5 +1,5 @@
-import { SoukError } from '#node/util/errors.ts'
-import type { UserId } from '#node/util/ids.ts'
+import { SoukError } from '#util/errors.ts'
+import type { UserId } from '#util/ids.ts'
 
 /** An event on a user's event stream. `UserEventKind.is` narrows its `data`. */
 export type UserEvent<Data = unknown> = { readonly kind: string; readonly data: Data }

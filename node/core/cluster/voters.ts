@@ -1,5 +1,5 @@
 import type { RaftConfig } from '#node/core/raft/types.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 
 /** A member as the primary sees it when choosing voters. Removed and replaced members have no such record. */
 export type VoterCandidate = {

@@ -1,6 +1,6 @@
 import type { RequestOf, ResponseOf } from '#node/core/network/messages.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
+import { SoukError } from '#util/errors.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 import type { AssignmentStore } from './assignments.ts'
 import type { HomeContext } from './context.ts'
 import type { HomeHints } from './hints.ts'

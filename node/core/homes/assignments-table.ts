@@ -1,5 +1,5 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 import type { HomeAssignment } from './messages.ts'
 
 /** A user's home assignment and last activity, in cluster time. */

@@ -11,9 +11,9 @@ import type { ClusterClock } from '#node/core/log/cluster-clock.ts'
 import type { Transport } from '#node/core/network/port.ts'
 import type { RpcRouter } from '#node/core/network/rpc.ts'
 import type { Durability } from '#node/core/sqlite/connection.ts'
-import type { Environment } from '#node/util/environment.ts'
-import type { UserId } from '#node/util/ids.ts'
-import type { Trace } from '#node/util/trace.ts'
+import type { Environment } from '#util/environment.ts'
+import type { UserId } from '#util/ids.ts'
+import type { Trace } from '#util/trace.ts'
 import type { AssignmentTable } from './assignments-table.ts'
 
 /** The part of `local.db` that home servers use. */

@@ -1,5 +1,5 @@
-import type { MemberId, NodeName, UserId } from '#node/util/ids.ts'
-import { LruMap } from '#node/util/lru.ts'
+import type { MemberId, NodeName, UserId } from '#util/ids.ts'
+import { LruMap } from '#util/lru.ts'
 import type { HomeContext } from './context.ts'
 
 /** The maximum number of hints in memory, about 150 bytes each. */

@@ -1,5 +1,5 @@
-import { SoukError } from '#node/util/errors.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import { SoukError } from '#util/errors.ts'
+import type { MemberId } from '#util/ids.ts'
 import type { HomeContext } from './context.ts'
 import { pingRpc } from './messages.ts'
 

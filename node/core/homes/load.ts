@@ -1,7 +1,7 @@
 import { effectiveCapacity } from '#node/core/cluster/capacity/overload.ts'
 import type { Heartbeat } from '#node/core/cluster/failure-detector.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
-import { LruMap } from '#node/util/lru.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
+import { LruMap } from '#util/lru.ts'
 import type { HomeContext } from './context.ts'
 import type { Load } from './placement.ts'
 

@@ -1,6 +1,6 @@
 import type { ResponseOf, Rpc } from '#node/core/network/messages.ts'
-import { isSoukError, type SoukError } from '#node/util/errors.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
+import { isSoukError, type SoukError } from '#util/errors.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 import type { HomeContext } from './context.ts'
 import { homeAssumeRpc, homeLookupRpc, type HomeAssignment } from './messages.ts'
 import { isHigher, type LookupResponse } from './selection.ts'

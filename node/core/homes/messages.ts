@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { rpc } from '#node/core/network/messages.ts'
-import { memberIdSchema, userIdSchema } from '#node/util/id-schemas.ts'
-import { traceSchema } from '#node/util/trace.ts'
+import { memberIdSchema, userIdSchema } from '#util/id-schemas.ts'
+import { traceSchema } from '#util/trace.ts'
 
 /**
  * A user's home server and the epoch of that choice. Replication messages carry it along with the user's

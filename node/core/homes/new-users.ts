@@ -3,7 +3,7 @@
  * member.
  */
 
-import type { MemberId, UserId } from '#node/util/ids.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 import type { HomeContext } from './context.ts'
 import type { LoadTracker } from './load.ts'
 import { listNearest, serverSet, shouldPassOn, unitHash } from './placement.ts'

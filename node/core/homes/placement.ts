@@ -5,7 +5,7 @@
 
 import { hash } from 'node:crypto'
 import { effectiveCapacity, type PlacementMember } from '#node/core/cluster/capacity/overload.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 
 /** The number of hash bits used for a score: six and a half bytes, as many as a double holds exactly. */
 const hashBits = 52

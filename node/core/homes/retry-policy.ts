@@ -1,4 +1,4 @@
-import { SoukError, type ErrorCode } from '#node/util/errors.ts'
+import { SoukError, type ErrorCode } from '#util/errors.ts'
 import type { HomeAssignment } from './messages.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 import type { HomeAssignment } from './messages.ts'
 import { chooseHome, type Loads } from './placement.ts'
 

@@ -1,6 +1,6 @@
 import type { RequestOf, ResponseOf } from '#node/core/network/messages.ts'
-import type { LogIndex, MemberId, UserId } from '#node/util/ids.ts'
-import { every } from '#node/util/timing.ts'
+import type { LogIndex, MemberId, UserId } from '#util/ids.ts'
+import { every } from '#util/timing.ts'
 import type { HomeContext } from './context.ts'
 import { stallToleranceMs } from './liveness-probe.ts'
 import { homeTakeoversRpc, takeoversMax } from './messages.ts'

@@ -1,5 +1,5 @@
-import type { MemberId } from '#node/util/ids.ts'
-import { pause } from '#node/util/timing.ts'
+import type { MemberId } from '#util/ids.ts'
+import { pause } from '#util/timing.ts'
 import type { HomeContext } from './context.ts'
 
 /** The longest wait. It leaves a request enough of its eight seconds for a quorum read and a write. */

@@ -1,4 +1,4 @@
-import type { MemberId, UserId } from '#node/util/ids.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 
 /** The hooks of the module that replicates each user's data within the user's server set. */
 export type UserData = {

@@ -1,6 +1,6 @@
-import type { Environment } from '#node/util/environment.ts'
-import type { LogIndex } from '#node/util/ids.ts'
-import { pause, repeatingTask } from '#node/util/timing.ts'
+import type { Environment } from '#util/environment.ts'
+import type { LogIndex } from '#util/ids.ts'
+import { pause, repeatingTask } from '#util/timing.ts'
 import type { LogClient } from './client.ts'
 
 const pollIntervalMs = 2_000

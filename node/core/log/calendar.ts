@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { dayMs } from '#node/util/durations.ts'
+import { dayMs } from '#util/durations.ts'
 
 /**
  * The calendar's state. While it `isDoubted`, the wall clocks disagree with it, and an operator must decide.

@@ -1,4 +1,4 @@
-import type { CatalogVersion } from '#node/util/ids.ts'
+import type { CatalogVersion } from '#util/ids.ts'
 
 /**
  * What the core needs from the module that replicates the catalog, the versioned rows that the primary

@@ -1,7 +1,7 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { Meta } from '#node/core/sqlite/meta.ts'
-import { emptyDigest } from '#node/util/digest.ts'
-import type { CatalogVersion, Digest } from '#node/util/ids.ts'
+import { emptyDigest } from '#util/digest.ts'
+import type { CatalogVersion, Digest } from '#util/ids.ts'
 import { Readers } from './readers.ts'
 
 /** The number of catalog versions kept for lagging members. One that is further behind is sent a snapshot. */

@@ -1,9 +1,9 @@
-import type { CancelTimer } from '#node/util/clock.ts'
-import type { Environment } from '#node/util/environment.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import type { LogIndex, MemberId } from '#node/util/ids.ts'
-import { LagTracker } from '#node/util/lag.ts'
-import { yieldToEventLoop } from '#node/util/timing.ts'
+import type { CancelTimer } from '#util/clock.ts'
+import type { Environment } from '#util/environment.ts'
+import { isSoukError } from '#util/errors.ts'
+import type { LogIndex, MemberId } from '#util/ids.ts'
+import { LagTracker } from '#util/lag.ts'
+import { yieldToEventLoop } from '#util/timing.ts'
 import type { LogClient } from './client.ts'
 
 const pullOptions = { timeoutMs: 2_000, lane: 'bulk' } as const

@@ -1,12 +1,12 @@
 import { crc32 } from 'node:zlib'
 import { isDiskFull } from '#node/core/sqlite/disk-full.ts'
-import { Emitter } from '#node/util/emitter.ts'
-import { ignoreExpected, SoukError, isSoukError } from '#node/util/errors.ts'
-import { compiled } from '#node/util/id-schemas.ts'
-import { randomCommandId, type CommandId, type LogIndex, type MemberId, type Term } from '#node/util/ids.ts'
-import { findMissingField } from '#node/util/json.ts'
-import { parseStored } from '#node/util/stored.ts'
-import { noPrimary, outcomeUnknown, withTimeout, overloaded } from '#node/util/timing.ts'
+import { Emitter } from '#util/emitter.ts'
+import { ignoreExpected, SoukError, isSoukError } from '#util/errors.ts'
+import { compiled } from '#util/id-schemas.ts'
+import { randomCommandId, type CommandId, type LogIndex, type MemberId, type Term } from '#util/ids.ts'
+import { findMissingField } from '#util/json.ts'
+import { parseStored } from '#util/stored.ts'
+import { noPrimary, outcomeUnknown, withTimeout, overloaded } from '#util/timing.ts'
 import {
   unsupported,
   type Command,

@@ -1,5 +1,5 @@
 import { writeDurably } from '#node/core/sqlite/group-commit.ts'
-import type { Clock, Logger, ClusterTime } from '#node/util/clock.ts'
+import type { Clock, Logger, ClusterTime } from '#util/clock.ts'
 import { checkCalendar, clockToleranceMs, isSameCalendar, type Calendar } from './calendar.ts'
 import {
   advanceClusterTimeMs,

@@ -2,7 +2,7 @@
  * Cluster time is the replicated clock that measures durations. A wrong wall clock can only change its rate.
  */
 
-import { dayMs } from '#node/util/durations.ts'
+import { dayMs } from '#util/durations.ts'
 
 /**
  * The most that one update advances cluster time, in case the monotonic clock jumps, as on a restored virtual

@@ -1,7 +1,7 @@
 /** The log compaction policy (Raft dissertation, section 5.1.3). */
 
 import type { MemberProgress } from '#node/core/raft/types.ts'
-import type { LogIndex, MemberId, Term } from '#node/util/ids.ts'
+import type { LogIndex, MemberId, Term } from '#util/ids.ts'
 import { productionLimits, type Limits } from './limits.ts'
 import type { LogStore } from './store.ts'
 

@@ -1,6 +1,6 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import { dayMs } from '#node/util/durations.ts'
-import type { CommandId, LogIndex } from '#node/util/ids.ts'
+import { dayMs } from '#util/durations.ts'
+import type { CommandId, LogIndex } from '#util/ids.ts'
 
 /**
  * A command's result is kept for this many log entries, so that a retry is recognized as a duplicate. That is

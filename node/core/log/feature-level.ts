@@ -4,8 +4,8 @@
  */
 
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
-import { seePage } from '#node/util/pages.ts'
+import { text } from '#util/id-schemas.ts'
+import { seePage } from '#util/pages.ts'
 
 /** Something that an older release can't read. `level` is the feature level of the release that added it. */
 export type Feature = { readonly level: number }

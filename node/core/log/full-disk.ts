@@ -1,10 +1,10 @@
 import type { Raft } from '#node/core/raft/raft.ts'
 import type { RaftInput } from '#node/core/raft/types.ts'
 import { isDiskFull } from '#node/core/sqlite/disk-full.ts'
-import type { Clock, Logger } from '#node/util/clock.ts'
-import type { SoukError } from '#node/util/errors.ts'
-import type { MemberId, Term } from '#node/util/ids.ts'
-import { exponentialDelayMs } from '#node/util/timing.ts'
+import type { Clock, Logger } from '#util/clock.ts'
+import type { SoukError } from '#util/errors.ts'
+import type { MemberId, Term } from '#util/ids.ts'
+import { exponentialDelayMs } from '#util/timing.ts'
 import type { LogStore } from './store.ts'
 
 /**

@@ -1,5 +1,5 @@
-import type { Clock } from '#node/util/clock.ts'
-import { isSoukError, type SoukError } from '#node/util/errors.ts'
+import type { Clock } from '#util/clock.ts'
+import { isSoukError, type SoukError } from '#util/errors.ts'
 
 /** The response of the first attempt that succeeded, or undefined if a wait has ended without one. */
 type Response = { readonly value: unknown } | undefined

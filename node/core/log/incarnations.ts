@@ -1,4 +1,4 @@
-import type { IncarnationId, LogIndex, Term } from '#node/util/ids.ts'
+import type { IncarnationId, LogIndex, Term } from '#util/ids.ts'
 
 /** One run of a node on its data directory. */
 export type Incarnation = {

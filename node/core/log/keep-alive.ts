@@ -1,7 +1,7 @@
 import type { Raft } from '#node/core/raft/raft.ts'
 import type { RaftEffects, RaftInput } from '#node/core/raft/types.ts'
-import type { Environment } from '#node/util/environment.ts'
-import { WaitMeter } from '#node/util/wait-meter.ts'
+import type { Environment } from '#util/environment.ts'
+import { WaitMeter } from '#util/wait-meter.ts'
 
 /**
  * How long heartbeats continue during one wait for the disk. A primary whose disk hangs for longer is

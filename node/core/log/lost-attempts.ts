@@ -1,6 +1,6 @@
-import type { Clock } from '#node/util/clock.ts'
-import type { CommandId, MemberId, Term } from '#node/util/ids.ts'
-import { LruMap } from '#node/util/lru.ts'
+import type { Clock } from '#util/clock.ts'
+import type { CommandId, MemberId, Term } from '#util/ids.ts'
+import { LruMap } from '#util/lru.ts'
 
 const commandsMax = 10_000
 /** Long enough for a supervisor to restart a node, which then reports whether the request has ended it. */

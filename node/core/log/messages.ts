@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { rpc } from '#node/core/network/messages.ts'
-import { actorSchema } from '#node/util/actor.ts'
-import { commandIdSchema, text } from '#node/util/id-schemas.ts'
+import { actorSchema } from '#util/actor.ts'
+import { commandIdSchema, text } from '#util/id-schemas.ts'
 import { commandResultSchema } from './outcome.ts'
 
 const index = z.int().min(0)

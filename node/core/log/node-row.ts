@@ -6,8 +6,8 @@
 import { crc32 } from 'node:zlib'
 import { emptyConfig } from '#node/core/raft/config.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import { CorruptDatabaseError } from '#node/util/errors.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import { CorruptDatabaseError } from '#util/errors.ts'
+import type { MemberId } from '#util/ids.ts'
 
 type NodeRow = {
   readonly member_id: string

@@ -5,9 +5,9 @@ import {
   type ErrorCode,
   type ErrorData,
   staleRevisionMessage,
-} from '#node/util/errors.ts'
-import { messageSchema, text } from '#node/util/id-schemas.ts'
-import type { Message } from '#node/util/message.ts'
+} from '#util/errors.ts'
+import { messageSchema, text } from '#util/id-schemas.ts'
+import type { Message } from '#util/message.ts'
 
 /** Validates the result of a command. Results are stored by command id, so that a retry gets the same one. */
 export const commandResultSchema = z.discriminatedUnion('ok', [

@@ -1,7 +1,7 @@
 import type { RaftEffects, RejectionReason } from '#node/core/raft/types.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { LogIndex, Term } from '#node/util/ids.ts'
-import { outcomeUnknown, overloaded, noPrimary } from '#node/util/timing.ts'
+import { SoukError } from '#util/errors.ts'
+import type { LogIndex, Term } from '#util/ids.ts'
+import { outcomeUnknown, overloaded, noPrimary } from '#util/timing.ts'
 
 /** The index and term of an appended entry. */
 export type LogPosition = { readonly index: LogIndex; readonly term: Term }

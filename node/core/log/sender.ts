@@ -1,6 +1,6 @@
 import type { Transport } from '#node/core/network/port.ts'
 import type { RaftEffects } from '#node/core/raft/types.ts'
-import type { LogIndex, MemberId } from '#node/util/ids.ts'
+import type { LogIndex, MemberId } from '#util/ids.ts'
 import { isDamaged } from './checksums.ts'
 
 type Outgoing = RaftEffects['messages'][number]

@@ -1,5 +1,5 @@
 import type { LogEntry } from '#node/core/raft/types.ts'
-import type { LogIndex } from '#node/util/ids.ts'
+import type { LogIndex } from '#util/ids.ts'
 
 /**
  * The size limit of the log cache: a few seconds of entries at full load. Older entries are read from disk.

@@ -1,7 +1,7 @@
 import type { RaftInput, RaftOptions } from '#node/core/raft/types.ts'
-import type { CancelTimer } from '#node/util/clock.ts'
-import type { Environment } from '#node/util/environment.ts'
-import type { NodeConfig } from '#node/util/node-config.ts'
+import type { CancelTimer } from '#util/clock.ts'
+import type { Environment } from '#util/environment.ts'
+import type { NodeConfig } from '#util/node-config.ts'
 
 /** The number of Raft ticks per heartbeat interval. Election timeouts are counted in ticks of this length. */
 const heartbeatTicks = 4

@@ -4,10 +4,10 @@ import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import { isIP, isIPv4, isIPv6 } from 'node:net'
 import { multiaddr, type Multiaddr } from '@multiformats/multiaddr'
-import type { Clock } from '#node/util/clock.ts'
-import { Semaphore } from '#node/util/concurrency.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { Clock } from '#util/clock.ts'
+import { Semaphore } from '#util/concurrency.ts'
+import { SoukError } from '#util/errors.ts'
+import type { MemberId } from '#util/ids.ts'
 
 /** A host name or IP address, and a port. */
 export type Address = { readonly host: string; readonly port: number }

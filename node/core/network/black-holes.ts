@@ -4,9 +4,9 @@
  * echo a full-size packet before it is used. Until one does, the link counts as cut.
  */
 
-import type { Clock } from '#node/util/clock.ts'
-import type { MemberId } from '#node/util/ids.ts'
-import { LruMap } from '#node/util/lru.ts'
+import type { Clock } from '#util/clock.ts'
+import type { MemberId } from '#util/ids.ts'
+import { LruMap } from '#util/lru.ts'
 import { fullPacketPadding } from './frames.ts'
 import type { Hello } from './handshake.ts'
 import { pingAfterTicks, type PeerConnection } from './peer-connection.ts'

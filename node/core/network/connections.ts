@@ -1,5 +1,5 @@
 import type { Connection, Stream } from '@libp2p/interface'
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 import type { GossipPeerFilter } from './gossip/peers.ts'
 import type { GossipTrafficCounter } from './gossip/traffic.ts'
 import { toMemberId, toPeerId } from './identity.ts'

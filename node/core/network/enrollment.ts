@@ -5,7 +5,7 @@ import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
-import { requestSizeBytesMax, type HostService } from '#node/util/host-services.ts'
+import { requestSizeBytesMax, type HostService } from '#util/host-services.ts'
 import { parseRemoteAddress, toMultiaddr } from './address.ts'
 
 const toProtocol = (service: string): string => `/souk/${service}/1`

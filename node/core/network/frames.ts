@@ -2,9 +2,9 @@
 
 import { z } from 'zod'
 import type { RaftMessage } from '#node/core/raft/types.ts'
-import { SoukError, errorCodes, isSoukError } from '#node/util/errors.ts'
-import { boundedMessage, compiled, memberIdSchema, text } from '#node/util/id-schemas.ts'
-import { tryParseJson } from '#node/util/json.ts'
+import { SoukError, errorCodes, isSoukError } from '#util/errors.ts'
+import { boundedMessage, compiled, memberIdSchema, text } from '#util/id-schemas.ts'
+import { tryParseJson } from '#util/json.ts'
 import { helloSchema, proofSchema } from './handshake.ts'
 import { raftMessageSchema } from './raft-messages.ts'
 

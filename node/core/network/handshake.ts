@@ -6,12 +6,12 @@
 
 import { z } from 'zod'
 import { describeOldRelease } from '#node/core/sqlite/format.ts'
-import type { Emitter } from '#node/util/emitter.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { generationsSchema } from '#node/util/generations.ts'
-import { clusterIdSchema, incarnationIdSchema, text } from '#node/util/id-schemas.ts'
-import type { ClusterId, MemberId } from '#node/util/ids.ts'
-import { seePage } from '#node/util/pages.ts'
+import type { Emitter } from '#util/emitter.ts'
+import { SoukError } from '#util/errors.ts'
+import { generationsSchema } from '#util/generations.ts'
+import { clusterIdSchema, incarnationIdSchema, text } from '#util/id-schemas.ts'
+import type { ClusterId, MemberId } from '#util/ids.ts'
+import { seePage } from '#util/pages.ts'
 
 /**
  * The supported range of peer protocol versions. Two nodes need one version in common, so each release also

@@ -6,8 +6,8 @@ import { generateKeyPairSync } from 'node:crypto'
 import { privateKeyFromProtobuf, privateKeyFromRaw, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import type { Ed25519PrivateKey, PeerId, PrivateKey } from '@libp2p/interface'
 import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
-import { assert } from '#node/util/errors.ts'
-import { parseMemberId, type MemberId } from '#node/util/ids.ts'
+import { assert } from '#util/errors.ts'
+import { parseMemberId, type MemberId } from '#util/ids.ts'
 
 /** Generates an identity. `privateKey` is in libp2p's protobuf encoding. */
 export function createIdentity(): { memberId: MemberId; privateKey: Uint8Array } {

@@ -1,9 +1,9 @@
 import type { RaftMessage } from '#node/core/raft/types.ts'
-import type { Clock, Logger } from '#node/util/clock.ts'
-import { SoukError, isSoukError } from '#node/util/errors.ts'
-import type { MemberId } from '#node/util/ids.ts'
-import { formatMessage } from '#node/util/message.ts'
-import type { ThrottledLog } from '#node/util/throttled-log.ts'
+import type { Clock, Logger } from '#util/clock.ts'
+import { SoukError, isSoukError } from '#util/errors.ts'
+import type { MemberId } from '#util/ids.ts'
+import { formatMessage } from '#util/message.ts'
+import type { ThrottledLog } from '#util/throttled-log.ts'
 import {
   errorToWire,
   type Frame,

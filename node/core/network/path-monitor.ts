@@ -4,7 +4,7 @@
  * again.
  */
 
-import type { CancelTimer, Clock } from '#node/util/clock.ts'
+import type { CancelTimer, Clock } from '#util/clock.ts'
 import type { ProbeResult } from './port.ts'
 
 /** The interval between probes. They overlap, because each may wait for a packet that was dropped. */

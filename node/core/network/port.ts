@@ -1,6 +1,6 @@
 import type { RaftMessage } from '#node/core/raft/types.ts'
-import type { SoukError } from '#node/util/errors.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { SoukError } from '#util/errors.ts'
+import type { MemberId } from '#util/ids.ts'
 import type { Hello } from './handshake.ts'
 import type { GossipVerdict, PeerRequest, Protocol } from './messages.ts'
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { RaftMessage } from '#node/core/raft/types.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 const index = z.int().min(0)
 const term = z.int().min(0)

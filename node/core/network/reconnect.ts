@@ -1,6 +1,6 @@
-import type { CancelTimer, Clock, Logger, Random } from '#node/util/clock.ts'
-import type { MemberId } from '#node/util/ids.ts'
-import { exponentialDelayMs } from '#node/util/timing.ts'
+import type { CancelTimer, Clock, Logger, Random } from '#util/clock.ts'
+import type { MemberId } from '#util/ids.ts'
+import { exponentialDelayMs } from '#util/timing.ts'
 
 /** Jitter for the first dials, so that nodes that start together don't all dial at once. */
 const initialJitterMs = 100

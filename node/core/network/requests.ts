@@ -1,8 +1,8 @@
 import type { z } from 'zod'
-import type { CancelTimer } from '#node/util/clock.ts'
-import type { Environment } from '#node/util/environment.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { compiled } from '#node/util/id-schemas.ts'
+import type { CancelTimer } from '#util/clock.ts'
+import type { Environment } from '#util/environment.ts'
+import { SoukError } from '#util/errors.ts'
+import { compiled } from '#util/id-schemas.ts'
 import { errorFromWire, formatIssues, type WireError, type RawRequest } from './frames.ts'
 import type { Pipe } from './pipe.ts'
 

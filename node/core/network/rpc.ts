@@ -1,7 +1,7 @@
-import type { Logger } from '#node/util/clock.ts'
-import { Emitter } from '#node/util/emitter.ts'
-import { assert, isSoukError } from '#node/util/errors.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { Logger } from '#util/clock.ts'
+import { Emitter } from '#util/emitter.ts'
+import { assert, isSoukError } from '#util/errors.ts'
+import type { MemberId } from '#util/ids.ts'
 import type { GossipVerdict, Protocol, Rpc, Topic } from './messages.ts'
 import type { PeerInfo, RequestOptions, Transport } from './port.ts'
 

@@ -1,6 +1,6 @@
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
-import type { MemberId } from '#node/util/ids.ts'
-import { afterBurst } from '#node/util/timing.ts'
+import type { MemberId } from '#util/ids.ts'
+import { afterBurst } from '#util/timing.ts'
 import {
   frameSizeBytesMax,
   FrameReader,

@@ -1,9 +1,9 @@
 import type { Connection } from '@libp2p/interface'
 import type { RaftMessage } from '#node/core/raft/types.ts'
-import type { CancelTimer, Clock, Logger, Random } from '#node/util/clock.ts'
-import { SoukError, isSoukError } from '#node/util/errors.ts'
-import type { MemberId } from '#node/util/ids.ts'
-import { withTimeout } from '#node/util/timing.ts'
+import type { CancelTimer, Clock, Logger, Random } from '#util/clock.ts'
+import { SoukError, isSoukError } from '#util/errors.ts'
+import type { MemberId } from '#util/ids.ts'
+import { withTimeout } from '#util/timing.ts'
 import {
   DnsResolver,
   resolveDialTargets,

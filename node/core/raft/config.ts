@@ -1,5 +1,5 @@
-import type { LogIndex, MemberId } from '#node/util/ids.ts'
-import { tryParseJson } from '#node/util/json.ts'
+import type { LogIndex, MemberId } from '#util/ids.ts'
+import { tryParseJson } from '#util/json.ts'
 import type { RaftConfig } from './types.ts'
 
 /** The configuration of a node that has not joined a cluster. */

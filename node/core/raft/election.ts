@@ -2,7 +2,7 @@
  * Elections: pre-vote, leader stickiness and fast failover (Raft 5.2 and 5.4.1; dissertation 4.2.3 and 9.6).
  */
 
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 import { revertConfig } from './proposals.ts'
 import { isMajority, voteResult } from './quorum.ts'
 import { becomeCandidate, becomeFollower, becomePreCandidate, becomePrimary } from './roles.ts'

@@ -1,5 +1,5 @@
-import { assert } from '#node/util/errors.ts'
-import type { LogIndex, Term } from '#node/util/ids.ts'
+import { assert } from '#util/errors.ts'
+import type { LogIndex, Term } from '#util/ids.ts'
 import type { LogEntry, LogReader } from './types.ts'
 
 /** The number of committed entries cached in memory: about 100 ms at the target peak throughput. */

@@ -1,5 +1,5 @@
-import { assert } from '#node/util/errors.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import { assert } from '#util/errors.ts'
+import type { MemberId } from '#util/ids.ts'
 import { ignoresVote, onPreVote, onPreVoteReply, onTimeoutNow, onVote, onVoteReply } from './election.ts'
 import { isWellFormedAppend, onAppend, onAppendReply, onHeartbeat, onHeartbeatReply } from './replication.ts'
 import { becomeFollower } from './roles.ts'

@@ -1,4 +1,4 @@
-import type { LogIndex } from '#node/util/ids.ts'
+import type { LogIndex } from '#util/ids.ts'
 import type { ProgressState } from './types.ts'
 
 /** The limit of unacknowledged entries per member: about 100 ms at the target peak throughput. */

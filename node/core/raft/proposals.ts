@@ -1,4 +1,4 @@
-import type { LogIndex } from '#node/util/ids.ts'
+import type { LogIndex } from '#util/ids.ts'
 import { encodeConfig, isAllowedChange } from './config.ts'
 import { entrySizeBytes } from './log.ts'
 import { syncProgress } from './roles.ts'

@@ -1,4 +1,4 @@
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 
 /** Returns the size of a majority of `voterCount` voters. */
 export function quorumSize(voterCount: number): number {

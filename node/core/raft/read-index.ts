@@ -1,4 +1,4 @@
-import type { LogIndex } from '#node/util/ids.ts'
+import type { LogIndex } from '#util/ids.ts'
 
 /**
  * The limit of pending linearizable reads. More are rejected, so that a partitioned primary does not

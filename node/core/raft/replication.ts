@@ -1,7 +1,7 @@
 /** Log replication and commitment (Raft 5.3 and 5.4.2; modeled on etcd/raft). */
 
-import { assert } from '#node/util/errors.ts'
-import type { LogIndex, MemberId, Term } from '#node/util/ids.ts'
+import { assert } from '#util/errors.ts'
+import type { LogIndex, MemberId, Term } from '#util/ids.ts'
 import { decodeConfig } from './config.ts'
 import { entrySizeBytes } from './log.ts'
 import type { Progress } from './progress.ts'

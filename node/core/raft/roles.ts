@@ -1,7 +1,7 @@
 /** Role transitions (Raft, Figure 4, plus the pre-candidate of dissertation 9.6). */
 
-import { assert } from '#node/util/errors.ts'
-import type { MemberId, Term } from '#node/util/ids.ts'
+import { assert } from '#util/errors.ts'
+import type { MemberId, Term } from '#util/ids.ts'
 import { Lease } from './lease.ts'
 import { Progress } from './progress.ts'
 import type { RaftState } from './state.ts'

@@ -1,5 +1,5 @@
-import { assert } from '#node/util/errors.ts'
-import type { LogIndex, MemberId, Term } from '#node/util/ids.ts'
+import { assert } from '#util/errors.ts'
+import type { LogIndex, MemberId, Term } from '#util/ids.ts'
 import { ConfigHistory, decodeConfig } from './config.ts'
 import { Lease } from './lease.ts'
 import { entrySizeBytes, RaftLog, scanBytesMax } from './log.ts'

@@ -1,6 +1,6 @@
 /** Primary transfer (leadership transfer; dissertation 3.10). */
 
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 import { campaign } from './election.ts'
 import { becomeFollower, failTransfer } from './roles.ts'
 import type { RaftState } from './state.ts'

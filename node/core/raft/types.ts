@@ -1,4 +1,4 @@
-import type { LogIndex, MemberId, Term } from '#node/util/ids.ts'
+import type { LogIndex, MemberId, Term } from '#util/ids.ts'
 
 /**
  * A Raft configuration. Learners replicate but do not vote. It takes effect when appended (dissertation 4.1).

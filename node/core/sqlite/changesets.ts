@@ -4,8 +4,8 @@
  */
 
 import { z } from 'zod'
-import { SoukError, assert } from '#node/util/errors.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { SoukError, assert } from '#util/errors.ts'
+import { text } from '#util/id-schemas.ts'
 import type { Connection, RowKey, Value } from './connection.ts'
 import type { TableSchema, TableSchemas } from './migrations.ts'
 

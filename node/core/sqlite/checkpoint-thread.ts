@@ -5,9 +5,9 @@
 
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads'
 import Database from 'better-sqlite3'
-import { lowerThreadPriority } from '#node/core/thread.ts'
-import { closing } from '#node/util/closing.ts'
-import { StorageError, assert } from '#node/util/errors.ts'
+import { closing } from '#util/closing.ts'
+import { StorageError, assert } from '#util/errors.ts'
+import { lowerThreadPriority } from '#util/thread.ts'
 import { checkpointStates, type CheckpointJob } from './checkpoints.ts'
 import { translateError } from './connection.ts'
 

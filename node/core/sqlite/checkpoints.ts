@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads'
-import { Emitter } from '#node/util/emitter.ts'
+import { Emitter } from '#util/emitter.ts'
 
 /** A request to the checkpoint thread, which reports through the shared `state`. */
 export type CheckpointJob = { readonly file: string; readonly state: Int32Array }

@@ -6,7 +6,7 @@
 import { existsSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import Database from 'better-sqlite3'
-import { closing } from '#node/util/closing.ts'
+import { closing } from '#util/closing.ts'
 import { readHeader } from './format.ts'
 import { syncDirectory } from './open.ts'
 

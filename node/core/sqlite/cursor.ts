@@ -1,5 +1,5 @@
-import { SoukError } from '#node/util/errors.ts'
-import { tryParseJson } from '#node/util/json.ts'
+import { SoukError } from '#util/errors.ts'
+import { tryParseJson } from '#util/json.ts'
 
 /** A keyset pagination position: the sort key and id of a page's last row. */
 export type CursorPosition = { readonly key: string | number; readonly id: string }

@@ -1,5 +1,5 @@
-import type { Logger } from '#node/util/clock.ts'
-import { isSoukError, type SoukError } from '#node/util/errors.ts'
+import type { Logger } from '#util/clock.ts'
+import { isSoukError, type SoukError } from '#util/errors.ts'
 
 /**
  * Runs a non-essential write. If the disk is full, logs `consequence` and returns false instead of throwing.

@@ -1,5 +1,5 @@
 import { closeSync, fdatasyncSync, openSync } from 'node:fs'
-import { StorageError } from '#node/util/errors.ts'
+import { StorageError } from '#util/errors.ts'
 import { fsyncOnOwnThread } from './fsync-threads.ts'
 
 /**

@@ -6,7 +6,7 @@
 
 import { closeSync, fstatSync, openSync, readSync, statSync, type BigIntStats } from 'node:fs'
 import { endianness } from 'node:os'
-import { CorruptDatabaseError, UnlinkedFileError } from '#node/util/errors.ts'
+import { CorruptDatabaseError, UnlinkedFileError } from '#util/errors.ts'
 
 /** A file or directory that is held open, so that its inode can be compared with the one at its path. */
 export class OpenFile {

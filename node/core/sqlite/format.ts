@@ -4,8 +4,8 @@
  */
 
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
-import { SoukError } from '#node/util/errors.ts'
-import { seePage } from '#node/util/pages.ts'
+import { SoukError } from '#util/errors.ts'
+import { seePage } from '#util/pages.ts'
 
 /**
  * The format of a data directory, of a backup and of its log. It is frozen: a change is a migration.

@@ -1,7 +1,7 @@
-import type { CancelTimer } from '#node/util/clock.ts'
-import type { Environment } from '#node/util/environment.ts'
-import { afterBurst } from '#node/util/timing.ts'
-import { WaitMeter } from '#node/util/wait-meter.ts'
+import type { CancelTimer } from '#util/clock.ts'
+import type { Environment } from '#util/environment.ts'
+import { afterBurst } from '#util/timing.ts'
+import { WaitMeter } from '#util/wait-meter.ts'
 import type { Connection, Durability } from './connection.ts'
 import { isDiskFull } from './disk-full.ts'
 

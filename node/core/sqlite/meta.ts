@@ -1,5 +1,5 @@
-import { assert } from '#node/util/errors.ts'
-import type { ClusterId } from '#node/util/ids.ts'
+import { assert } from '#util/errors.ts'
+import type { ClusterId } from '#util/ids.ts'
 import type { Connection } from './connection.ts'
 
 /** A cached key-value store of JSON values, in a database's `meta` table. */

@@ -1,7 +1,7 @@
 import { closeSync, fdatasync, openSync, read } from 'node:fs'
 import { promisify } from 'node:util'
 import type Database from 'better-sqlite3'
-import { StorageError, assert } from '#node/util/errors.ts'
+import { StorageError, assert } from '#util/errors.ts'
 import { zeroUnusedBytes } from './unused-bytes.ts'
 import { WriteAheadLogReader } from './wal-reader.ts'
 

@@ -1,5 +1,5 @@
 import type Database from 'better-sqlite3'
-import { StorageError } from '#node/util/errors.ts'
+import { StorageError } from '#util/errors.ts'
 import { Checkpointer } from './checkpoints.ts'
 import { isDiskFull } from './disk-full.ts'
 import { FileFlusher } from './file-flusher.ts'

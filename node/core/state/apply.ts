@@ -4,7 +4,7 @@ import { applyClusterTimeMs } from '#node/core/log/cluster-time.ts'
 import type { Command } from '#node/core/log/commands.ts'
 import { failed, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import type { LogRows } from '#node/core/log/rows.ts'
-import { isRandomCommandId, type LogIndex } from '#node/util/ids.ts'
+import { isRandomCommandId, type LogIndex } from '#util/ids.ts'
 import type { CommandTable } from './commands.ts'
 
 /** Advances the stored cluster time. Runs for every command, including duplicates and rejected ones. */

@@ -8,8 +8,8 @@ import {
 } from '#node/core/log/commands.ts'
 import type { CommandResult } from '#node/core/log/outcome.ts'
 import type { LogRows } from '#node/core/log/rows.ts'
-import { SoukError, assert, isStorageFailure } from '#node/util/errors.ts'
-import { compiled } from '#node/util/id-schemas.ts'
+import { SoukError, assert, isStorageFailure } from '#util/errors.ts'
+import { compiled } from '#util/id-schemas.ts'
 
 function invalidCommand(path: readonly PropertyKey[], reason: string): SoukError {
   return new SoukError('invalid-request', `not a valid command: ${['body', ...path].join('.')}: ${reason}`)

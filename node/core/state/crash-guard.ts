@@ -6,9 +6,9 @@
 import { crashesMax } from '#node/core/cluster/messages.ts'
 import type { CommandRequest } from '#node/core/log/commands.ts'
 import { ignoreDiskFull } from '#node/core/sqlite/disk-full.ts'
-import { hourMs } from '#node/util/durations.ts'
-import type { Environment } from '#node/util/environment.ts'
-import { InvariantError } from '#node/util/errors.ts'
+import { hourMs } from '#util/durations.ts'
+import type { Environment } from '#util/environment.ts'
+import { InvariantError } from '#util/errors.ts'
 import type { LocalDatabase } from './local.ts'
 
 /** One crash proves nothing, because a busy primary that is killed is often in the middle of a request. */

@@ -4,9 +4,9 @@ import type { z } from 'zod'
 import { matchKey, type Changeset } from '#node/core/sqlite/changesets.ts'
 import type { Connection, RowKey } from '#node/core/sqlite/connection.ts'
 import type { TableSchemas } from '#node/core/sqlite/migrations.ts'
-import { assert } from '#node/util/errors.ts'
-import { findMissingField, tryParseJson } from '#node/util/json.ts'
-import { findDroppedField } from '#node/util/stored.ts'
+import { assert } from '#util/errors.ts'
+import { findMissingField, tryParseJson } from '#util/json.ts'
+import { findDroppedField } from '#util/stored.ts'
 
 /** A column of `shop.db` that holds JSON, and the schema with all the fields that this release knows. */
 export type JsonColumn = { readonly table: string; readonly column: string; readonly schema: z.ZodType }

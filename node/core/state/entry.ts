@@ -10,9 +10,9 @@ import {
   type Changeset,
 } from '#node/core/sqlite/changesets.ts'
 import { describeOldRelease } from '#node/core/sqlite/format.ts'
-import { InvariantError } from '#node/util/errors.ts'
-import { compiled, text } from '#node/util/id-schemas.ts'
-import { tryParseJson } from '#node/util/json.ts'
+import { InvariantError } from '#util/errors.ts'
+import { compiled, text } from '#util/id-schemas.ts'
+import { tryParseJson } from '#util/json.ts'
 
 /** The format of an entry's data. In version 1, that of 1.0.0-rc.2, it held the command itself. */
 const entryVersion = 2

@@ -20,7 +20,7 @@ import {
 } from 'node:fs'
 import { lstat, rm } from 'node:fs/promises'
 import { promisify } from 'node:util'
-import { Semaphore } from '#node/util/concurrency.ts'
+import { Semaphore } from '#util/concurrency.ts'
 
 /** The bytes that one step flushes or frees. */
 export const stepSizeBytes = 8 * 1024 * 1024

@@ -2,7 +2,7 @@
 
 import type { Migration, TableSchemas } from '#node/core/sqlite/migrations.ts'
 import { openMemory, type Schema } from '#node/core/sqlite/open.ts'
-import { assert } from '#node/util/errors.ts'
+import { assert } from '#util/errors.ts'
 import { readTableSchemas } from './table-schemas.ts'
 
 /**

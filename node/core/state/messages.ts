@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { rpc } from '#node/core/network/messages.ts'
-import { digestSchema, memberIdSchema, text } from '#node/util/id-schemas.ts'
+import { digestSchema, memberIdSchema, text } from '#util/id-schemas.ts'
 
 const index = z.int().min(0)
 

@@ -10,8 +10,8 @@ import { skipAhead } from '#node/core/cluster/timelines/timeline.ts'
 import { updateNode } from '#node/core/log/node-row.ts'
 import type { AppliedState } from '#node/core/log/rows.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import { StorageError } from '#node/util/errors.ts'
-import type { ClusterId, MemberId } from '#node/util/ids.ts'
+import { StorageError } from '#util/errors.ts'
+import type { ClusterId, MemberId } from '#util/ids.ts'
 import {
   connect,
   createStores,

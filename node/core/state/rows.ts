@@ -2,7 +2,7 @@ import { MemberTable } from '#node/core/cluster/members-table.ts'
 import { TimelineTable } from '#node/core/cluster/timelines/timelines-table.ts'
 import { LogRows } from '#node/core/log/rows.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import { assert } from '#node/util/errors.ts'
+import { assert } from '#util/errors.ts'
 import { select, type Declaration, type Layout } from './layout.ts'
 
 /** The `meta` keys that `startFromLog` keeps, because replaying the log would not restore them. */

@@ -1,4 +1,4 @@
-import { CorruptDatabaseError, StorageError } from '#node/util/errors.ts'
+import { CorruptDatabaseError, StorageError } from '#util/errors.ts'
 import { storeNames, type StorageBackend, type StoreName, type Connections } from './storage.ts'
 
 /**

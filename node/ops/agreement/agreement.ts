@@ -1,9 +1,9 @@
 import type { Core } from '#node/core/core.ts'
-import type { Emitter } from '#node/util/emitter.ts'
-import { formatList } from '#node/util/format-list.ts'
-import type { MemberId } from '#node/util/ids.ts'
-import { repeatingTask } from '#node/util/timing.ts'
-import type { Trouble } from '#node/util/troubles.ts'
+import type { Emitter } from '#util/emitter.ts'
+import { formatList } from '#util/format-list.ts'
+import type { MemberId } from '#util/ids.ts'
+import { repeatingTask } from '#util/timing.ts'
+import type { Trouble } from '#util/troubles.ts'
 import { fingerprintsRpc, settingsHeartbeat, type Fingerprints } from './messages.ts'
 
 /**

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 const digest = text().max(32)
 const signatures = z.array(digest).max(64)

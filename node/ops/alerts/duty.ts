@@ -1,7 +1,7 @@
 import type { Core } from '#node/core/core.ts'
 import { sanitizeResponse } from '#node/shop/events/delivery/history.ts'
-import type { MemberId } from '#node/util/ids.ts'
-import { backoffMs } from '#node/util/timing.ts'
+import type { MemberId } from '#util/ids.ts'
+import { backoffMs } from '#util/timing.ts'
 import { alertsHeartbeat, type AlertsReport, type DutyReport } from './messages.ts'
 
 /** Returns the last report of a member, or null if it is down or its release has no alerts. */

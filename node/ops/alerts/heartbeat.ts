@@ -1,5 +1,5 @@
 import type { Core } from '#node/core/core.ts'
-import { minuteMs } from '#node/util/durations.ts'
+import { minuteMs } from '#util/durations.ts'
 import { Duty } from './duty.ts'
 import type { AlertPorts } from './port.ts'
 

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The most troubles that a message or a notice lists. The most severe come first. */
 export const troublesMax = 30

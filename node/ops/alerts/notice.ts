@@ -1,6 +1,6 @@
 /** Decides when the owners get an e-mail, and what it lists. It reads no clock. */
 
-import { dayMs } from '#node/util/durations.ts'
+import { dayMs } from '#util/durations.ts'
 import { troublesMax, type Alert, type Notice, type NoticeVersion, type Trouble } from './messages.ts'
 import { holdKey, type TroubleTracker } from './troubles.ts'
 

@@ -5,7 +5,7 @@ import type { Health } from '#node/ops/monitoring/health.ts'
 import { collectReports } from '#node/shop/events/delivery/history.ts'
 import { outcomes } from '#node/shop/mail/classify.ts'
 import type { MailService } from '#node/shop/mail/mailer.ts'
-import { indexBy } from '#node/util/lists.ts'
+import { indexBy } from '#util/lists.ts'
 import { Duty, readReport } from './duty.ts'
 import {
   alertDetailsRpc,

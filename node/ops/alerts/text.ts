@@ -2,7 +2,7 @@
 
 import { formatMinute } from '#node/core/log/outcome.ts'
 import type { Mail } from '#node/shop/mail/mail.ts'
-import { formatDuration } from '#node/util/durations.ts'
+import { formatDuration } from '#util/durations.ts'
 import type { Alert, Notice } from './messages.ts'
 import type { ShopProfile } from './port.ts'
 import { waitingKey } from './troubles.ts'

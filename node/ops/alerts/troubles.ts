@@ -1,7 +1,7 @@
 /** Decides which troubles have lasted, and which have ended. It reads no clock. */
 
 import type { HealthIssue } from '#node/ops/monitoring/health.ts'
-import { isTroubleKind, troubleKinds } from '#node/util/trouble-kinds.ts'
+import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
 import { troublesMax, troubleTextLengthMax, type Trouble } from './messages.ts'
 
 /** Kinds that describe the same trouble. Members may disagree about which applies, and it may change. */

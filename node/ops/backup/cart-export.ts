@@ -1,11 +1,11 @@
 import type { Core } from '#node/core/core.ts'
 import type { RequestOf, ResponseOf } from '#node/core/network/messages.ts'
 import type { CartTable } from '#node/shop/carts/carts-table.ts'
-import { batches } from '#node/util/batches.ts'
-import type { Clock } from '#node/util/clock.ts'
-import type { MemberId, NodeName, UserId } from '#node/util/ids.ts'
-import { sumBy } from '#node/util/lists.ts'
-import { TimeSlice, pause } from '#node/util/timing.ts'
+import { batches } from '#util/batches.ts'
+import type { Clock } from '#util/clock.ts'
+import type { MemberId, NodeName, UserId } from '#util/ids.ts'
+import { sumBy } from '#util/lists.ts'
+import { TimeSlice, pause } from '#util/timing.ts'
 import { backupCartsRpc, type CartCopy } from './messages.ts'
 
 /** Carts scanned per request. */

@@ -1,7 +1,7 @@
 import type { Core } from '#node/core/core.ts'
 import { getTrustedMs } from '#node/core/log/calendar.ts'
 import { sanitizeResponse } from '#node/shop/events/delivery/history.ts'
-import { hourMs } from '#node/util/durations.ts'
+import { hourMs } from '#util/durations.ts'
 import { damageHeartbeat, type Damage } from './messages.ts'
 
 /**

@@ -12,8 +12,8 @@ import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { z } from 'zod'
 import { formerMemberSchema } from '#node/core/cluster/timelines/timelines-table.ts'
 import { checkBackupVersion, formatVersion } from '#node/core/sqlite/format.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { clusterIdSchema, nodeNameSchema } from '#node/util/id-schemas.ts'
+import { SoukError } from '#util/errors.ts'
+import { clusterIdSchema, nodeNameSchema } from '#util/id-schemas.ts'
 import { cartCopySchema, shopContentsSchema, type CartCopy } from './messages.ts'
 
 const magic = Buffer.from('soukbak')

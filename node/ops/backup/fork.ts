@@ -8,7 +8,7 @@ import type { FormerMember } from '#node/core/cluster/timelines/timelines-table.
 import type { FeedRows } from '#node/shop/events/events-table.ts'
 import type { ShopTimeline } from '#node/shop/events/timeline.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import type { ClusterId } from '#node/util/ids.ts'
+import type { ClusterId } from '#util/ids.ts'
 
 /**
  * Describes a restore or recovery: the new timeline, and the members of its parent. `replaces` need not

@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { generationIdSchema } from '#node/util/generations.ts'
-import { clusterIdSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
+import { generationIdSchema } from '#util/generations.ts'
+import { clusterIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 
 const index = z.int().min(0)
 const base64 = text().max(6 * 1024 * 1024)

@@ -1,6 +1,6 @@
 import type { Core } from '#node/core/core.ts'
-import { Emitter } from '#node/util/emitter.ts'
-import { repeatingTask } from '#node/util/timing.ts'
+import { Emitter } from '#util/emitter.ts'
+import { repeatingTask } from '#util/timing.ts'
 import type { CertificateService } from './certificates.ts'
 import type { HttpsPorts } from './port.ts'
 

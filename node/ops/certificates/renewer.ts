@@ -1,10 +1,10 @@
 import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
-import type { Semaphore } from '#node/util/concurrency.ts'
-import { formatDuration } from '#node/util/durations.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import { repeatingTask } from '#node/util/timing.ts'
+import type { Semaphore } from '#util/concurrency.ts'
+import { formatDuration } from '#util/durations.ts'
+import { isSoukError } from '#util/errors.ts'
+import { repeatingTask } from '#util/timing.ts'
 import { PrivateKeys } from './keys.ts'
 import {
   orderTimeoutMs,

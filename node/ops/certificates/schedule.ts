@@ -1,7 +1,7 @@
 /** Decides when to order a certificate. The numbers follow https://letsencrypt.org/docs/rate-limits/. */
 
-import { hourMs } from '#node/util/durations.ts'
-import { exponentialDelayMs } from '#node/util/timing.ts'
+import { hourMs } from '#util/durations.ts'
+import { exponentialDelayMs } from '#util/timing.ts'
 import type { Attempt, Reach, StoredCertificate } from './state.ts'
 
 /**

@@ -1,6 +1,6 @@
 import type { Core } from '#node/core/core.ts'
-import { formatList } from '#node/util/format-list.ts'
-import type { Trouble } from '#node/util/troubles.ts'
+import { formatList } from '#util/format-list.ts'
+import type { Trouble } from '#util/troubles.ts'
 import type { CertificateService, CertificateStatus } from './certificates.ts'
 
 function checkCertificate(certificate: CertificateStatus, self: string): Trouble[] {

@@ -3,7 +3,7 @@ import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { responseSchema } from '#node/shop/events/delivery/delivery.ts'
 import { defineSenderRpcs } from '#node/shop/events/delivery/senders.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { extensionsMax } from './port.ts'
 
 /** The length limit of the name of an extension's part. */

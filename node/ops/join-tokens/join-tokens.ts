@@ -2,8 +2,8 @@ import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { SoukError } from '#util/errors.ts'
+import { text } from '#util/id-schemas.ts'
 
 const tokensMax = 100
 const addressesMax = 50

@@ -1,7 +1,7 @@
 import { clockToleranceMs } from '#node/core/log/calendar.ts'
-import { formatDuration } from '#node/util/durations.ts'
-import { withValues } from '#node/util/message.ts'
-import type { Trouble } from '#node/util/troubles.ts'
+import { formatDuration } from '#util/durations.ts'
+import { withValues } from '#util/message.ts'
+import type { Trouble } from '#util/troubles.ts'
 
 /** How far this node's wall clock is ahead of other clocks. Negative if it is behind. */
 export type ClockLeads = {

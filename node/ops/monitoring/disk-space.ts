@@ -1,10 +1,10 @@
 /** Warns before a disk is full. All hosts store the same data, so their disks fill up together. */
 
-import type { DiskSpace } from '#node/util/clock.ts'
-import { dayMs, hourMs, minuteMs } from '#node/util/durations.ts'
-import { sum } from '#node/util/lists.ts'
-import { withValues, type Message } from '#node/util/message.ts'
-import type { Trouble } from '#node/util/troubles.ts'
+import type { DiskSpace } from '#util/clock.ts'
+import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
+import { sum } from '#util/lists.ts'
+import { withValues, type Message } from '#util/message.ts'
+import type { Trouble } from '#util/troubles.ts'
 
 /** The free space of the last days, oldest first. Times are cluster time, which a wrong clock can't move. */
 export type DiskSamples = readonly (readonly [atMs: number, freeBytes: number])[]

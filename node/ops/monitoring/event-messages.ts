@@ -2,8 +2,8 @@
 
 import type { Absence } from '#node/core/cluster/failure-detector.ts'
 import type { MemberRecord } from '#node/core/cluster/member.ts'
-import { formatDuration } from '#node/util/durations.ts'
-import { indexBy } from '#node/util/lists.ts'
+import { formatDuration } from '#util/durations.ts'
+import { indexBy } from '#util/lists.ts'
 import type { SelfReport } from './event.ts'
 
 type EventKind =

@@ -1,7 +1,7 @@
 import type { Primary } from '#node/core/cluster/primary-tracker.ts'
 import type { Core } from '#node/core/core.ts'
-import type { MemberId } from '#node/util/ids.ts'
-import { every, repeatingTask } from '#node/util/timing.ts'
+import type { MemberId } from '#util/ids.ts'
+import { every, repeatingTask } from '#util/timing.ts'
 import {
   describeReturn,
   describeDeparture,

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The number of events retained: enough for a busy night, at about 150 bytes each. */
 export const eventsMax = 200

@@ -1,5 +1,5 @@
 import { formatInstant } from '#node/core/log/outcome.ts'
-import type { Environment } from '#node/util/environment.ts'
+import type { Environment } from '#util/environment.ts'
 import type { EventMessage } from './event-messages.ts'
 import { eventsMax, type ClusterEvent } from './event.ts'
 

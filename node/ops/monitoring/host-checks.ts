@@ -2,8 +2,8 @@
 
 import type { Core } from '#node/core/core.ts'
 import { writeDurably } from '#node/core/sqlite/group-commit.ts'
-import { hourMs } from '#node/util/durations.ts'
-import { withValues } from '#node/util/message.ts'
+import { hourMs } from '#util/durations.ts'
+import { withValues } from '#util/message.ts'
 import { ClockSkew, type ClockLeads } from './clock-skew.ts'
 import { DiskForecast, type DiskSamples } from './disk-space.ts'
 

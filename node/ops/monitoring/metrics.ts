@@ -1,5 +1,5 @@
-import type { Collector } from '#node/util/metrics.ts'
-import { troubleKinds } from '#node/util/trouble-kinds.ts'
+import type { Collector } from '#util/metrics.ts'
+import { troubleKinds } from '#util/trouble-kinds.ts'
 import type { StatusReporter } from './status.ts'
 
 /** Returns the collector for this node's view of the cluster. */

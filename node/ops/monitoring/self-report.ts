@@ -1,6 +1,6 @@
 import type { Heartbeat } from '#node/core/cluster/failure-detector.ts'
 import type { Core } from '#node/core/core.ts'
-import { dayMs } from '#node/util/durations.ts'
+import { dayMs } from '#util/durations.ts'
 import type { SelfReport } from './event.ts'
 import { reportHeartbeat } from './messages.ts'
 

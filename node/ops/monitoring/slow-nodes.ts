@@ -1,7 +1,7 @@
 import type { SlowCause } from '#node/core/cluster/latency/verdict.ts'
 import type { Core } from '#node/core/core.ts'
-import { withValues } from '#node/util/message.ts'
-import type { Trouble } from '#node/util/troubles.ts'
+import { withValues } from '#util/message.ts'
+import type { Trouble } from '#util/troubles.ts'
 
 const texts: Record<SlowCause | 'packets', (node: string) => Pick<Trouble, 'sentence' | 'remedy'>> = {
   disk: (node) => ({

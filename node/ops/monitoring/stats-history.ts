@@ -1,7 +1,7 @@
 import { createHistogram } from 'node:perf_hooks'
 import type { Core } from '#node/core/core.ts'
 import type { OrderTable } from '#node/shop/orders/orders-table.ts'
-import { every } from '#node/util/timing.ts'
+import { every } from '#util/timing.ts'
 import { statsHeartbeat } from './messages.ts'
 import {
   measures,

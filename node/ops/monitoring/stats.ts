@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The number of samples retained: one hour. */
 export const samplesMax = 360

@@ -10,9 +10,9 @@ import type { BackupDamage } from '#node/ops/backup/damage.ts'
 import type { CertificateService } from '#node/ops/certificates/certificates.ts'
 import { cartsHeartbeat } from '#node/shop/carts/messages.ts'
 import type { OrderTable } from '#node/shop/orders/orders-table.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { MemberId, NodeName } from '#node/util/ids.ts'
-import type { Trouble } from '#node/util/troubles.ts'
+import { SoukError } from '#util/errors.ts'
+import type { MemberId, NodeName } from '#util/ids.ts'
+import type { Trouble } from '#util/troubles.ts'
 import {
   collectReports,
   computeHealth,

@@ -7,9 +7,9 @@ import type { CoreRows } from '#node/core/state/rows.ts'
 import type { HealthIssue } from '#node/ops/monitoring/health.ts'
 import { monitoringModule } from '#node/ops/monitoring/module.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { idSchema } from '#node/util/id-schemas.ts'
-import { parseNodeName, type NodeName } from '#node/util/ids.ts'
+import { SoukError } from '#util/errors.ts'
+import { idSchema } from '#util/id-schemas.ts'
+import { parseNodeName, type NodeName } from '#util/ids.ts'
 
 /**
  * Long enough to wait two minutes for a release that never gets ready, and to go back to the previous one.

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import type { HomeLocation } from '#node/core/homes/homes.ts'
-import { omitUndefined, text, userIdSchema } from '#node/util/id-schemas.ts'
-import type { LogIndex, UserId } from '#node/util/ids.ts'
-import { addressSchema } from '#node/util/postal-address.ts'
+import { omitUndefined, text, userIdSchema } from '#util/id-schemas.ts'
+import type { LogIndex, UserId } from '#util/ids.ts'
+import { addressSchema } from '#util/postal-address.ts'
 
 /**
  * An account as voters store it. `passwordHash` is a scrypt hash that includes its parameters, or empty for

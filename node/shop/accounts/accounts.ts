@@ -4,8 +4,8 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { ignoreDiskFull } from '#node/core/sqlite/disk-full.ts'
 import type { CartService } from '#node/shop/carts/carts.ts'
 import { isExpiredGuest } from '#node/shop/carts/guest-expiry.ts'
-import type { CancelTimer } from '#node/util/clock.ts'
-import { hasErrorCode, rethrowAfterSideEffect, SoukError, assert, isSoukError } from '#node/util/errors.ts'
+import type { CancelTimer } from '#util/clock.ts'
+import { hasErrorCode, rethrowAfterSideEffect, SoukError, assert, isSoukError } from '#util/errors.ts'
 import {
   createAccountId,
   createGuestId,
@@ -13,8 +13,8 @@ import {
   type CommandId,
   type LogIndex,
   type UserId,
-} from '#node/util/ids.ts'
-import { backoffMs } from '#node/util/timing.ts'
+} from '#util/ids.ts'
+import { backoffMs } from '#util/timing.ts'
 import {
   accountRecordSchema,
   accountSummarySchema,

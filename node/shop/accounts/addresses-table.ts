@@ -1,6 +1,6 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { UserId } from '#node/util/ids.ts'
-import type { Address } from '#node/util/postal-address.ts'
+import type { UserId } from '#util/ids.ts'
+import type { Address } from '#util/postal-address.ts'
 import type { SavedAddress } from './account.ts'
 
 /** Tables `addresses` and `linked_guests`: the saved addresses and linked guests of accounts. */

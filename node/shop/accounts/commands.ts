@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { formatInstant, succeeded, failed, type ApplyOutcome } from '#node/core/log/outcome.ts'
-import { RunningDigest } from '#node/util/digest.ts'
-import { clientIdSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
-import { isGuest, type LogIndex, type UserId } from '#node/util/ids.ts'
+import { RunningDigest } from '#util/digest.ts'
+import { clientIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { isGuest, type LogIndex, type UserId } from '#util/ids.ts'
 import {
   addressesMax,
   accountRecordSchema,

@@ -4,8 +4,8 @@
  */
 
 import type { RunningDigestSpec } from '#node/core/state/layout.ts'
-import type { UserId } from '#node/util/ids.ts'
-import type { Address } from '#node/util/postal-address.ts'
+import type { UserId } from '#util/ids.ts'
+import type { Address } from '#util/postal-address.ts'
 import type { AccountRecord, SavedAddress } from './account.ts'
 
 /** Returns the digest input for a guest's link to an account. */

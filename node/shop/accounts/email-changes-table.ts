@@ -1,7 +1,7 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
-import { normalizeEmail } from '#node/util/email.ts'
-import type { UserId } from '#node/util/ids.ts'
+import { normalizeEmail } from '#util/email.ts'
+import type { UserId } from '#util/ids.ts'
 import { previousEmailsMax, type accountEventTypes } from './account.ts'
 
 /** Identifies a change of an e-mail address. `number` counts the account's changes, and is never reused. */

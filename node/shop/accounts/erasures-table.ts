@@ -1,6 +1,6 @@
 import { CachedMax } from '#node/core/sqlite/cached-max.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { LogIndex, OrderId, UserId } from '#node/util/ids.ts'
+import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
 
 /** The guests and orders that one log entry erased. Their ids are random and contain no personal data. */
 type Erasure = { index: LogIndex; guests: UserId[]; orders: OrderId[] }

@@ -3,7 +3,7 @@ import { changes } from '#node/core/cluster/changes.ts'
 import { fields } from '#node/core/cluster/fields.ts'
 import { memberListSchema } from '#node/core/cluster/messages.ts'
 import { rpc, topic } from '#node/core/network/messages.ts'
-import { orderIdSchema, userIdSchema } from '#node/util/id-schemas.ts'
+import { orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import { revokedTokenSchema, revokedTokensMax } from './account.ts'
 
 const index = z.int().min(0)

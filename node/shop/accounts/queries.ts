@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { query } from '#node/core/module.ts'
-import { text, userIdSchema } from '#node/util/id-schemas.ts'
+import { text, userIdSchema } from '#util/id-schemas.ts'
 import { accountRecordSchema, accountSummarySchema, accountsPerPage } from './account.ts'
 
 /** Longest e-mail address in a lookup. Must match the limit in `accountRecordSchema`. */

@@ -1,7 +1,7 @@
 import { pageEnd } from '#node/core/log/change-puller.ts'
 import type { ResponseOf } from '#node/core/network/messages.ts'
 import { writeDurably } from '#node/core/sqlite/group-commit.ts'
-import type { LogIndex, UserId } from '#node/util/ids.ts'
+import type { LogIndex, UserId } from '#util/ids.ts'
 import type { AccountContext } from './accounts-table.ts'
 import { revocationsMemberList, revocationChanges } from './messages.ts'
 

@@ -1,7 +1,7 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { Meta } from '#node/core/sqlite/meta.ts'
-import type { LogIndex, UserId } from '#node/util/ids.ts'
-import { LruMap } from '#node/util/lru.ts'
+import type { LogIndex, UserId } from '#util/ids.ts'
+import { LruMap } from '#util/lru.ts'
 import type { RevokedToken } from './account.ts'
 
 /** Most sessions whose revocation status is cached, which takes about one megabyte. */

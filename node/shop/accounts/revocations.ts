@@ -1,7 +1,7 @@
 import type { GossipVerdict, MessageOf } from '#node/core/network/messages.ts'
 import { ignoreDiskFull } from '#node/core/sqlite/disk-full.ts'
 import { writeDurably } from '#node/core/sqlite/group-commit.ts'
-import { isSoukError } from '#node/util/errors.ts'
+import { isSoukError } from '#util/errors.ts'
 import { revokedGraceMs, revokedTokensMax, type RevokedToken } from './account.ts'
 import type { AccountContext } from './accounts-table.ts'
 import { revokeTokens } from './commands.ts'

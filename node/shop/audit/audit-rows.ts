@@ -1,7 +1,7 @@
 /** Reads the rows of `audit_log`. Their ids begin with 1 and have no gaps. */
 
 import type { Reader } from '#node/core/state/reports/report.ts'
-import type { Actor } from '#node/util/actor.ts'
+import type { Actor } from '#util/actor.ts'
 import type { AuditEntry } from './entry.ts'
 
 /** The ids from `first` through `last`. It is empty if `last` is lower. */

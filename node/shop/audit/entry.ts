@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { actorSchema } from '#node/util/actor.ts'
-import { auditedSchema } from '#node/util/audit.ts'
-import { createSearchPageSchema, text } from '#node/util/id-schemas.ts'
+import { actorSchema } from '#util/actor.ts'
+import { auditedSchema } from '#util/audit.ts'
+import { createSearchPageSchema, text } from '#util/id-schemas.ts'
 
 /** An entry of the audit log. It never holds a secret, or the personal data of a customer. */
 const auditEntrySchema = z.object({ at: text(), actor: actorSchema, ...auditedSchema.shape })

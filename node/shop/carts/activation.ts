@@ -1,6 +1,6 @@
-import { Emitter } from '#node/util/emitter.ts'
-import type { UserId } from '#node/util/ids.ts'
-import { LruMap } from '#node/util/lru.ts'
+import { Emitter } from '#util/emitter.ts'
+import type { UserId } from '#util/ids.ts'
+import { LruMap } from '#util/lru.ts'
 import type { CartContext } from './carts-table.ts'
 
 /**

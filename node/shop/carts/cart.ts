@@ -9,9 +9,9 @@ import {
   text,
   userIdSchema,
   variantIdSchema,
-} from '#node/util/id-schemas.ts'
-import { metadataSchema } from '#node/util/metadata.ts'
-import { currencySchema } from '#node/util/money.ts'
+} from '#util/id-schemas.ts'
+import { metadataSchema } from '#util/metadata.ts'
+import { currencySchema } from '#util/money.ts'
 
 /** Largest quantity of one cart change. */
 export const quantityMax = 999

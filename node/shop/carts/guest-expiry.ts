@@ -1,7 +1,7 @@
 /** A guest id contains its day of creation, so every node computes a guest's expiry without coordination. */
 
-import { dayMs } from '#node/util/durations.ts'
-import { guestDay, isGuest, type UserId } from '#node/util/ids.ts'
+import { dayMs } from '#util/durations.ts'
+import { guestDay, isGuest, type UserId } from '#util/ids.ts'
 
 /** Days between a guest's expiry and the deletion of its data. */
 const guestGraceDays = 7

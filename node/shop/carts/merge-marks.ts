@@ -1,5 +1,5 @@
 import { isDiskFull } from '#node/core/sqlite/disk-full.ts'
-import type { UserId } from '#node/util/ids.ts'
+import type { UserId } from '#util/ids.ts'
 import type { CartContext } from './carts-table.ts'
 import { guestsMergedRpc } from './messages.ts'
 

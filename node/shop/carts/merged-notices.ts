@@ -1,7 +1,7 @@
 import type { CartLine } from '#crdt/types.ts'
-import type { Clock } from '#node/util/clock.ts'
-import type { VariantId, UserId } from '#node/util/ids.ts'
-import { LruMap } from '#node/util/lru.ts'
+import type { Clock } from '#util/clock.ts'
+import type { VariantId, UserId } from '#util/ids.ts'
+import { LruMap } from '#util/lru.ts'
 
 const cartsMax = 10_000
 /**

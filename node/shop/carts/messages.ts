@@ -4,8 +4,8 @@ import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { homeAssignmentSchema, homeRequestFields } from '#node/core/homes/messages.ts'
 import { frameSizeBytesMax } from '#node/core/network/frames.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { batches } from '#node/util/batches.ts'
-import { memberIdSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
+import { batches } from '#util/batches.ts'
+import { memberIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { cartChangeSchema, cartViewSchema } from './cart.ts'
 
 /** Most carts in one message, which bounds the work per event loop tick. */

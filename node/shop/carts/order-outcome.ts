@@ -1,6 +1,6 @@
 import type { CartDocument } from '#crdt/cart.ts'
 import type { OrderOutcome } from '#crdt/types.ts'
-import type { OrderId, Tag } from '#node/util/ids.ts'
+import type { OrderId, Tag } from '#util/ids.ts'
 import type { Sale } from './sales-table.ts'
 import { findSales } from './sold-entries.ts'
 

@@ -1,12 +1,12 @@
 import { hash as hashOnce } from 'node:crypto'
 import { compareLines } from '#crdt/lines.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { VariantId, Sku } from '#node/util/ids.ts'
-import { sumBy } from '#node/util/lists.ts'
-import { withValues } from '#node/util/message.ts'
-import type { Metadata } from '#node/util/metadata.ts'
-import { priceAmountMax } from '#node/util/money.ts'
+import { SoukError } from '#util/errors.ts'
+import type { VariantId, Sku } from '#util/ids.ts'
+import { sumBy } from '#util/lists.ts'
+import { withValues } from '#util/message.ts'
+import type { Metadata } from '#util/metadata.ts'
+import { priceAmountMax } from '#util/money.ts'
 import { orderLinesMax } from './cart.ts'
 
 type HashedLine = {

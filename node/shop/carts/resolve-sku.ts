@@ -7,9 +7,9 @@ import type { CartDocument } from '#crdt/cart.ts'
 import { toLineId, type LineKey } from '#crdt/lines.ts'
 import type { CartEdit, RequestKey } from '#crdt/types.ts'
 import type { VariantTable } from '#node/shop/catalog/variants-table.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { Sku, VariantId } from '#node/util/ids.ts'
-import { withValues } from '#node/util/message.ts'
+import { SoukError } from '#util/errors.ts'
+import type { Sku, VariantId } from '#util/ids.ts'
+import { withValues } from '#util/message.ts'
 import type { CartChange } from './cart.ts'
 
 /** Most variants with one SKU that are considered, and listed in an error. */

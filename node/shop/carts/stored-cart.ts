@@ -1,8 +1,8 @@
 import type { CartDocument } from '#crdt/cart.ts'
 import { orderDetailFields } from '#crdt/order-details.ts'
 import type { OrderIntent } from '#crdt/types.ts'
-import type { UserId } from '#node/util/ids.ts'
-import type { LruMap } from '#node/util/lru.ts'
+import type { UserId } from '#util/ids.ts'
+import type { LruMap } from '#util/lru.ts'
 import type { CartHead } from './carts-table.ts'
 
 /**

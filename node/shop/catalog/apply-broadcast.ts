@@ -1,5 +1,5 @@
 import type { CatalogState } from '#node/core/log/catalog-versions.ts'
-import { RunningDigest } from '#node/util/digest.ts'
+import { RunningDigest } from '#util/digest.ts'
 import { decodeProduct, encodeProduct, parseProduct, readPriceHistories } from './canonical.ts'
 import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'

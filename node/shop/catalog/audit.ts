@@ -1,4 +1,4 @@
-import { describeBatch, type Audited } from '#node/util/audit.ts'
+import { describeBatch, type Audited } from '#util/audit.ts'
 import type { CatalogRows } from './rows.ts'
 
 /** A command that creates more products is recorded as one import. */

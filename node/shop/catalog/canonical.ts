@@ -1,4 +1,4 @@
-import type { Money } from '#node/util/money.ts'
+import type { Money } from '#util/money.ts'
 import type { ImageCopy, Product, StoredProduct } from './product.ts'
 import type { PriceHistories } from './sales.ts'
 import type { PriceHistory, Variant } from './variant.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
-import { nodeNameSchema, text } from '#node/util/id-schemas.ts'
+import { nodeNameSchema, text } from '#util/id-schemas.ts'
 import { applyCatalogChange } from './apply.ts'
 import { watchProducts } from './audit.ts'
 import {

@@ -1,5 +1,5 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { Handle } from '#node/util/ids.ts'
+import type { Handle } from '#util/ids.ts'
 
 /** The products of one import batch whose remote images are to be copied. `atMs` is cluster time. */
 export type CopyRequest = { readonly id: number; readonly atMs: number; readonly handles: readonly Handle[] }

@@ -1,7 +1,7 @@
 import type { Core } from '#node/core/core.ts'
 import type { Rpc } from '#node/core/network/messages.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { overloaded } from '#node/util/timing.ts'
+import { SoukError } from '#util/errors.ts'
+import { overloaded } from '#util/timing.ts'
 import { importJobsRpc, importPreviewedRpc } from './messages.ts'
 
 /** Timeout for asking a peer about its import jobs. Short, because the admin UI polls every second. */

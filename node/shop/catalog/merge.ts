@@ -1,9 +1,9 @@
 /** Computes a product's fields after a change. */
 
-import type { VariantId } from '#node/util/ids.ts'
-import { indexBy } from '#node/util/lists.ts'
-import { nested, withValues, type MessageValue } from '#node/util/message.ts'
-import { mergeMetadata } from '#node/util/metadata.ts'
+import type { VariantId } from '#util/ids.ts'
+import { indexBy } from '#util/lists.ts'
+import { nested, withValues, type MessageValue } from '#util/message.ts'
+import { mergeMetadata } from '#util/metadata.ts'
 import { productDefaults, type ProductChange, type ProductFields } from './product.ts'
 import { invalid, type Rejection } from './validation.ts'
 import { matchVariants } from './variant-matching.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { rpc, topic } from '#node/core/network/messages.ts'
-import { digestSchema, text } from '#node/util/id-schemas.ts'
+import { digestSchema, text } from '#util/id-schemas.ts'
 import { catalogVersionSchema } from './product.ts'
 
 const index = z.int().min(0)

@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { fieldChangeSchema, fieldChangesMax } from '#node/util/audit.ts'
-import type { ErrorCode } from '#node/util/errors.ts'
-import { digestSchema, handleSchema, text } from '#node/util/id-schemas.ts'
-import type { Handle } from '#node/util/ids.ts'
-import { focalPointSchema } from '#node/util/image.ts'
-import type { Message } from '#node/util/message.ts'
-import { metadataPatchSchema, metadataSchema } from '#node/util/metadata.ts'
+import { fieldChangeSchema, fieldChangesMax } from '#util/audit.ts'
+import type { ErrorCode } from '#util/errors.ts'
+import { digestSchema, handleSchema, text } from '#util/id-schemas.ts'
+import type { Handle } from '#util/ids.ts'
+import { focalPointSchema } from '#util/image.ts'
+import type { Message } from '#util/message.ts'
+import { metadataPatchSchema, metadataSchema } from '#util/metadata.ts'
 import {
   priceHistorySchema,
   variantPatchSchema,

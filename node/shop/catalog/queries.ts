@@ -1,4 +1,4 @@
-import type { Handle, Sku, VariantId } from '#node/util/ids.ts'
+import type { Handle, Sku, VariantId } from '#util/ids.ts'
 import type { CatalogHistoryEntry, ProductStatus } from './product.ts'
 
 /** The variant data that carts and orders need. `price` is in minor units. */

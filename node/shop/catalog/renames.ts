@@ -1,5 +1,5 @@
 import type { Command, Observer } from '#node/core/log/commands.ts'
-import type { LogIndex } from '#node/util/ids.ts'
+import type { LogIndex } from '#util/ids.ts'
 import type { CatalogChangeResult } from './product.ts'
 
 /**

@@ -1,8 +1,8 @@
 import type { Core } from '#node/core/core.ts'
 import { getTrustedMs } from '#node/core/log/calendar.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
-import { ignoreExpected } from '#node/util/errors.ts'
-import { repeatingTask } from '#node/util/timing.ts'
+import { ignoreExpected } from '#util/errors.ts'
+import { repeatingTask } from '#util/timing.ts'
 import { writeCatalog } from './commands.ts'
 import type { CatalogRows } from './rows.ts'
 

@@ -4,10 +4,10 @@
  */
 
 import { formatInstant } from '#node/core/log/outcome.ts'
-import { dayMs } from '#node/util/durations.ts'
-import type { VariantId } from '#node/util/ids.ts'
-import { indexBy } from '#node/util/lists.ts'
-import { withValues } from '#node/util/message.ts'
+import { dayMs } from '#util/durations.ts'
+import type { VariantId } from '#util/ids.ts'
+import { indexBy } from '#util/lists.ts'
+import { withValues } from '#util/message.ts'
 import type { ProductFields } from './product.ts'
 import { invalid, type Rejection } from './validation.ts'
 import {

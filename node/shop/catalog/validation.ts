@@ -1,7 +1,7 @@
-import type { ErrorCode } from '#node/util/errors.ts'
-import type { Handle, VariantId } from '#node/util/ids.ts'
-import { nested, withValues, type Message } from '#node/util/message.ts'
-import { hasTooManyKeys, sumMetadataSizeBytes, tooManyKeys } from '#node/util/metadata.ts'
+import type { ErrorCode } from '#util/errors.ts'
+import type { Handle, VariantId } from '#util/ids.ts'
+import { nested, withValues, type Message } from '#util/message.ts'
+import { hasTooManyKeys, sumMetadataSizeBytes, tooManyKeys } from '#util/metadata.ts'
 import { productMetadataSizeBytesMax, type ProductFields } from './product.ts'
 import { describeVariant, variantsMax, type Variant } from './variant.ts'
 

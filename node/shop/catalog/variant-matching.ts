@@ -1,4 +1,4 @@
-import { indexBy } from '#node/util/lists.ts'
+import { indexBy } from '#util/lists.ts'
 import type { Variant, VariantPatch } from './variant.ts'
 
 /** Returns the text by which a rule compares variants, or null if the rule does not apply to this one. */

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { skuSchema, text, variantIdSchema } from '#node/util/id-schemas.ts'
-import type { VariantId } from '#node/util/ids.ts'
-import { metadataPatchSchema, metadataSchema } from '#node/util/metadata.ts'
-import { currencySchema, priceAmountMax, type Money } from '#node/util/money.ts'
+import { skuSchema, text, variantIdSchema } from '#util/id-schemas.ts'
+import type { VariantId } from '#util/ids.ts'
+import { metadataPatchSchema, metadataSchema } from '#util/metadata.ts'
+import { currencySchema, priceAmountMax, type Money } from '#util/money.ts'
 import { measurementSchema } from './unit-price.ts'
 
 /** Maximum variants of one product, as at Shopify. */

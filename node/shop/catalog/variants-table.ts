@@ -1,7 +1,7 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import { Emitter } from '#node/util/emitter.ts'
-import type { Handle, Sku, VariantId } from '#node/util/ids.ts'
-import { LruMap } from '#node/util/lru.ts'
+import { Emitter } from '#util/emitter.ts'
+import type { Handle, Sku, VariantId } from '#util/ids.ts'
+import { LruMap } from '#util/lru.ts'
 import { fullTitle, type Product } from './product.ts'
 import type { VariantInfo, VariantLabel } from './queries.ts'
 

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { defineRecords } from '#node/shop/records/kind.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The maximum number of content pages. */
 const contentPagesMax = 1_000

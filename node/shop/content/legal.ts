@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The legal texts that have a place in the shop, in the order of their links. */
 export const legalPageKinds = ['imprint', 'terms', 'privacy', 'withdrawal', 'shipping', 'guarantee'] as const

@@ -1,5 +1,5 @@
 import type { Meta } from '#node/core/sqlite/meta.ts'
-import type { Currency } from '#node/util/currencies.ts'
+import type { Currency } from '#util/currencies.ts'
 
 /** The `shop.db` rows of the currency module. */
 export type CurrencyRows = { readonly currency: CurrencyTable }

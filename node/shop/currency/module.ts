@@ -9,9 +9,9 @@ import { fields } from '#node/core/cluster/fields.ts'
 import { bootstrapSchema, joinSchema, memberListSchema } from '#node/core/cluster/messages.ts'
 import type { Core } from '#node/core/core.ts'
 import { defineModule } from '#node/core/module.ts'
-import { checkCurrencyFlag, initialCurrency, type Currency } from '#node/util/currencies.ts'
-import { currencyDigitsSchema as digits, currencySchema as code } from '#node/util/money.ts'
-import { noPrimary } from '#node/util/timing.ts'
+import { checkCurrencyFlag, initialCurrency, type Currency } from '#util/currencies.ts'
+import { currencyDigitsSchema as digits, currencySchema as code } from '#util/money.ts'
+import { noPrimary } from '#util/timing.ts'
 import { CurrencyTable, type CurrencyRows } from './currency-table.ts'
 
 const inBootstrap = fields(bootstrapSchema, { currency: code })

@@ -4,9 +4,9 @@ import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { collectionRecords } from '#node/shop/collections/collection.ts'
 import { writeRecords, type RecordsWrite } from '#node/shop/records/commands.ts'
-import { watch, type Describe } from '#node/util/audit.ts'
-import { withValues, type Message } from '#node/util/message.ts'
-import { describeUnknownField, findUnknownField } from '#node/util/stored.ts'
+import { watch, type Describe } from '#util/audit.ts'
+import { withValues, type Message } from '#util/message.ts'
+import { describeUnknownField, findUnknownField } from '#util/stored.ts'
 import {
   automaticDiscountsMax,
   discountCodeSchema,

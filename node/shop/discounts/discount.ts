@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { toFieldErrors, type FieldError } from '#node/util/field-errors.ts'
-import { omitUndefined, text, variantIdSchema } from '#node/util/id-schemas.ts'
-import { percentSchema, priceAmountSchema } from '#node/util/money.ts'
-import { normalizeUnicode } from '#node/util/unicode.ts'
+import { toFieldErrors, type FieldError } from '#util/field-errors.ts'
+import { omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
+import { percentSchema, priceAmountSchema } from '#util/money.ts'
+import { normalizeUnicode } from '#util/unicode.ts'
 
 /** Longest discount code, in characters. */
 export const discountCodeLengthMax = 40

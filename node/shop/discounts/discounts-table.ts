@@ -3,9 +3,9 @@ import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { SettingsTable } from '#node/shop/settings/settings-table.ts'
-import { foldEmail } from '#node/util/email.ts'
-import type { LogIndex, OrderId, UserId } from '#node/util/ids.ts'
-import { ascending } from '#node/util/lists.ts'
+import { foldEmail } from '#util/email.ts'
+import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
+import { ascending } from '#util/lists.ts'
 import {
   automaticDiscountsMax,
   checkConditions,

@@ -14,7 +14,7 @@ import {
 import { toProductId } from '#node/shop/records/product-ids.ts'
 import type { RecordRows } from '#node/shop/records/records-table.ts'
 import { normalize } from '#node/shop/search/text/characters.ts'
-import type { Handle, VariantId } from '#node/util/ids.ts'
+import type { Handle, VariantId } from '#util/ids.ts'
 import type { AppliedDiscount } from './discount.ts'
 
 /** The tables that decide what a discount covers. Every node has them. */

@@ -10,9 +10,9 @@ import { isErasable } from '#node/shop/orders/changes/pending-erasure.ts'
 import type { OrderRows, OrderHead } from '#node/shop/orders/orders-table.ts'
 import { personalPageLength } from '#node/shop/records/messages.ts'
 import type { RecordRows } from '#node/shop/records/records-table.ts'
-import { named } from '#node/util/audit.ts'
-import { orderIdSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
-import { isGuest, type LogIndex, type OrderId, type UserId } from '#node/util/ids.ts'
+import { named } from '#util/audit.ts'
+import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { isGuest, type LogIndex, type OrderId, type UserId } from '#util/ids.ts'
 import { buyersPerCommandMax, emailChangesSchema, ordersPerCommandMax } from './erasure.ts'
 
 function eraseOrder(tables: OrderRows, order: OrderHead): void {

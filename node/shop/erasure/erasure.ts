@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { orderIdSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
-import type { UserId } from '#node/util/ids.ts'
+import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import type { UserId } from '#util/ids.ts'
 
 /**
  * Maximum orders erased by one command. Marking an open order puts its personal data into the log entry, and

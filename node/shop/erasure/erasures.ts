@@ -9,12 +9,12 @@ import { isErasable } from '#node/shop/orders/changes/pending-erasure.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { RecordRows } from '#node/shop/records/records-table.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
-import { dayMs } from '#node/util/durations.ts'
-import { isEmail, toComparableEmail, toStoredEmail } from '#node/util/email.ts'
-import { isSoukError, ignoreNotFound, rethrowAfterSideEffect } from '#node/util/errors.ts'
-import { orderIdSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
-import type { OrderId, UserId } from '#node/util/ids.ts'
-import { repeatingTask } from '#node/util/timing.ts'
+import { dayMs } from '#util/durations.ts'
+import { isEmail, toComparableEmail, toStoredEmail } from '#util/email.ts'
+import { isSoukError, ignoreNotFound, rethrowAfterSideEffect } from '#util/errors.ts'
+import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
+import { repeatingTask } from '#util/timing.ts'
 import {
   eraseOrders,
   eraseAccount,

@@ -1,6 +1,6 @@
 import type { Report } from '#node/core/state/reports/report.ts'
-import { toComparableEmail } from '#node/util/email.ts'
-import type { LogIndex, OrderId, UserId } from '#node/util/ids.ts'
+import { toComparableEmail } from '#util/email.ts'
+import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
 
 /** Order contacts per step (about 20 ms). */
 export const contactsPerStep = 10_000

@@ -1,9 +1,9 @@
 import { writeDurably } from '#node/core/sqlite/group-commit.ts'
 import type { AccountContext } from '#node/shop/accounts/accounts-table.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
-import { isSoukError, ignoreExpected } from '#node/util/errors.ts'
-import type { LogIndex } from '#node/util/ids.ts'
-import { repeatingTask, pause } from '#node/util/timing.ts'
+import { isSoukError, ignoreExpected } from '#util/errors.ts'
+import type { LogIndex } from '#util/ids.ts'
+import { repeatingTask, pause } from '#util/timing.ts'
 
 const pollIntervalMs = 2_000
 /**

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The fields that every event has. The module that declares its type adds others. */
 export const feedEventSchema = z.object({

@@ -1,7 +1,7 @@
 import type { Events, StoredEvent } from '#node/core/module.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { CoreRows } from '#node/core/state/rows.ts'
-import { assert } from '#node/util/errors.ts'
+import { assert } from '#util/errors.ts'
 import { countSkipped } from './timeline.ts'
 
 /** How many events the feed retains: a month's worth at 60,000 a day. Each takes about 80 bytes. */

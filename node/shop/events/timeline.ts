@@ -1,5 +1,5 @@
 import type { Timeline } from '#node/core/cluster/timelines/timeline.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { sumBy } from '#util/lists.ts'
 
 /**
  * A timeline (the history that begins with a restore or recovery), with the order and event numbers at which

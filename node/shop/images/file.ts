@@ -6,9 +6,9 @@
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
-import { imageSizeBytesMax, type ImageName, type ImageSize } from '#node/util/image.ts'
-import { tryParseJson } from '#node/util/json.ts'
+import { text } from '#util/id-schemas.ts'
+import { imageSizeBytesMax, type ImageName, type ImageSize } from '#util/image.ts'
+import { tryParseJson } from '#util/json.ts'
 
 const lengthSizeBytes = 4
 /** Maximum size of an image file's JSON header, which takes about 90 bytes per resolution. */

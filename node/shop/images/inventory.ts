@@ -1,9 +1,9 @@
 import type { Core } from '#node/core/core.ts'
 import type { CatalogReplicator } from '#node/shop/catalog/replicator.ts'
 import type { CatalogRows } from '#node/shop/catalog/rows.ts'
-import { Emitter } from '#node/util/emitter.ts'
-import type { ImageName } from '#node/util/image.ts'
-import { yieldToEventLoop } from '#node/util/timing.ts'
+import { Emitter } from '#util/emitter.ts'
+import type { ImageName } from '#util/image.ts'
+import { yieldToEventLoop } from '#util/timing.ts'
 import { imagesPerPageMax } from './messages.ts'
 import type { StoredImage, ImageStorage } from './storage.ts'
 

@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { text } from '#node/util/id-schemas.ts'
-import { imageNameSchema } from '#node/util/image.ts'
+import { text } from '#util/id-schemas.ts'
+import { imageNameSchema } from '#util/image.ts'
 
 /** The most bytes of an image in one message. */
 export const chunkSizeBytesMax = 1024 * 1024

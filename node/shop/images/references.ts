@@ -1,6 +1,6 @@
 import { settingsKind } from '#node/shop/records/commands.ts'
-import { findImageNames, type ImageName } from '#node/util/image.ts'
-import { TimeSlice } from '#node/util/timing.ts'
+import { findImageNames, type ImageName } from '#util/image.ts'
+import { TimeSlice } from '#util/timing.ts'
 import type { ImageContext } from './inventory.ts'
 
 /** Most products searched for image references before yielding to the event loop. */

@@ -1,4 +1,4 @@
-import type { ImageName } from '#node/util/image.ts'
+import type { ImageName } from '#util/image.ts'
 
 /** An image on disk, and when it was last known to be referenced. */
 export type StoredImage = { readonly name: ImageName; readonly neededAtMs: number }

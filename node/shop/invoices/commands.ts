@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
-import { watch } from '#node/util/audit.ts'
-import type { FieldError } from '#node/util/field-errors.ts'
-import { withValues } from '#node/util/message.ts'
+import { watch } from '#util/audit.ts'
+import type { FieldError } from '#util/field-errors.ts'
+import { withValues } from '#util/message.ts'
 import type { InvoiceRows, InvoiceTable } from './invoices-table.ts'
 import { formatNumber, numberingSchema, type Numbering } from './numbering.ts'
 

@@ -5,7 +5,7 @@
 
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { computeTaxes } from '#node/shop/quotes/totals.ts'
-import { sum, sumBy } from '#node/util/lists.ts'
+import { sum, sumBy } from '#util/lists.ts'
 import type { Invoice } from './invoice.ts'
 import { toPeriod } from './periods.ts'
 

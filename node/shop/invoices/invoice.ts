@@ -3,10 +3,10 @@ import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { omittedText } from '#node/shop/quotes/offer.ts'
 import { sellerSchema } from '#node/shop/quotes/seller.ts'
 import { taxLineSchema } from '#node/shop/quotes/totals.ts'
-import { bankAccountSchema } from '#node/util/bank-account.ts'
-import { orderIdSchema, text } from '#node/util/id-schemas.ts'
-import { currencySchema } from '#node/util/money.ts'
-import { addressSchema, billingAddressSchema } from '#node/util/postal-address.ts'
+import { bankAccountSchema } from '#util/bank-account.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
+import { currencySchema } from '#util/money.ts'
+import { addressSchema, billingAddressSchema } from '#util/postal-address.ts'
 
 /** Longest number of a document. */
 export const invoiceNumberLengthMax = 40

@@ -3,8 +3,8 @@ import type { CoreRows } from '#node/core/state/rows.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { QuoteRows } from '#node/shop/quotes/pricing-table.ts'
 import type { SettingValue } from '#node/shop/settings/setting.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { LogIndex, OrderId } from '#node/util/ids.ts'
+import { SoukError } from '#util/errors.ts'
+import type { LogIndex, OrderId } from '#util/ids.ts'
 import { addToTotals } from './invoice-totals.ts'
 import {
   omitOffered,

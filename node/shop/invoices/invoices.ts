@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { query } from '#node/core/module.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { createPageSchema, orderIdSchema, text } from '#node/util/id-schemas.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import { SoukError } from '#util/errors.ts'
+import { createPageSchema, orderIdSchema, text } from '#util/id-schemas.ts'
+import type { OrderId } from '#util/ids.ts'
 import { setNumbering } from './commands.ts'
 import {
   invoiceHeadSchema,

@@ -6,8 +6,8 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
 import type { SettingsTable } from '#node/shop/settings/settings-table.ts'
-import { text } from '#node/util/id-schemas.ts'
-import { tryParseJson } from '#node/util/json.ts'
+import { text } from '#util/id-schemas.ts'
+import { tryParseJson } from '#util/json.ts'
 import { logoSchema, type Invoice, type Logo } from './invoice.ts'
 
 /** The shop's locale, its own texts for printed documents, the text of its footer, and its logo. */

@@ -1,5 +1,5 @@
 import type { Reader, Report } from '#node/core/state/reports/report.ts'
-import { Temporal } from '#node/util/temporal.ts'
+import { Temporal } from '#util/temporal.ts'
 import { addMonths, toMonths, type MonthAmounts, type MonthSummary } from './month.ts'
 import { getWidestRange } from './periods.ts'
 

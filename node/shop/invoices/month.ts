@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** Matches a month, such as `2026-12`. */
 export const monthPattern = /^2\d{3}-(?:0[1-9]|1[0-2])$/

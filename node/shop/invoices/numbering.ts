@@ -1,7 +1,7 @@
 /** How documents are numbered: `PREFIX-000123`, or `PREFIX-TIMELINE-000123` after a restore or recovery. */
 
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** With a timeline and ten digits, a number then has the 35 characters that France allows (BR-FR-01). */
 export const prefixLengthMax = 15

@@ -4,7 +4,7 @@
  */
 
 import { formatInstant, parseInstant } from '#node/core/log/outcome.ts'
-import { hourMs, minuteMs } from '#node/util/durations.ts'
+import { hourMs, minuteMs } from '#util/durations.ts'
 import { addMonths } from './month.ts'
 
 /** No time zone is further from UTC. */

@@ -4,7 +4,7 @@
  */
 
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import { Temporal } from '#node/util/temporal.ts'
+import { Temporal } from '#util/temporal.ts'
 
 type Retention = Pick<CheckoutSettings, 'invoiceRetentionYears' | 'timeZone'>
 

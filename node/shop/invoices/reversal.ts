@@ -4,8 +4,8 @@
  */
 
 import { sumGross, type TaxLine } from '#node/shop/quotes/totals.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { sumBy } from '#util/lists.ts'
 import type { Invoice } from './invoice.ts'
 
 /**

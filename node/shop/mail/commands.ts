@@ -6,7 +6,7 @@ import { createCheckpointSchema } from '#node/shop/events/delivery/delivery.ts'
 import type { ProgressTable } from '#node/shop/events/delivery/progress-table.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { RecordRows } from '#node/shop/records/records-table.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import {
   listExpiredMails,
   queuedCountsMax,

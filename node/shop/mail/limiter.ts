@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
-import { hourMs } from '#node/util/durations.ts'
-import { toComparableEmail } from '#node/util/email.ts'
-import { LruMap } from '#node/util/lru.ts'
+import { hourMs } from '#util/durations.ts'
+import { toComparableEmail } from '#util/email.ts'
+import { LruMap } from '#util/lru.ts'
 import { defaultMailLimits, type MailSettings } from './mail.ts'
 
 /**

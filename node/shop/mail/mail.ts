@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { runSchema, type Run } from '#node/shop/events/delivery/delivery.ts'
 import type { FeedEvent } from '#node/shop/events/event.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /**
  * Who an e-mail is for. Each audience reads the event feed on its own, so one's failure never repeats the

@@ -4,7 +4,7 @@ import { rpc } from '#node/core/network/messages.ts'
 import { readerStateSchema, recentDeliveriesMax } from '#node/shop/events/delivery/delivery.ts'
 import { defineSenderRpcs } from '#node/shop/events/delivery/senders.ts'
 import type { FeedEvent } from '#node/shop/events/event.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { audiences } from './mail.ts'
 import { mailDeliverySchema, mailResultSchema } from './status.ts'
 

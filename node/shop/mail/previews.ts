@@ -1,6 +1,6 @@
 import { matchesTypeFilter, type FeedEvent } from '#node/shop/events/event.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { yieldToEventLoop } from '#node/util/timing.ts'
+import { SoukError } from '#util/errors.ts'
+import { yieldToEventLoop } from '#util/timing.ts'
 import type { MailContext } from './channel.ts'
 import { audiences, type Audience, type Mail } from './mail.ts'
 import { defineMailEventsQuery, eventsPerQuery } from './messages.ts'

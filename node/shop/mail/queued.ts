@@ -5,8 +5,8 @@
 
 import { z } from 'zod'
 import type { RecordsTable } from '#node/shop/records/records-table.ts'
-import { dayMs } from '#node/util/durations.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { dayMs } from '#util/durations.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The dot keeps `records.write` from changing it, and with the colon, no cache of settings follows it. */
 export const queuedKind = 'souk.mail:queued'

@@ -1,5 +1,5 @@
-import { diffValues, type Audited, fieldChange } from '#node/util/audit.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import { diffValues, type Audited, fieldChange } from '#util/audit.ts'
+import type { OrderId } from '#util/ids.ts'
 import type { TransitionBody } from './changes/order-change.ts'
 import { getCurrent } from './ledger/current.ts'
 import { listDocuments } from './ledger/invoicing.ts'

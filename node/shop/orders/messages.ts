@@ -6,7 +6,7 @@ import { rpc } from '#node/core/network/messages.ts'
 import { cartViewSchema, shownCartLengthMax } from '#node/shop/carts/cart.ts'
 import { keySchema } from '#node/shop/carts/messages.ts'
 import { offerSchema } from '#node/shop/quotes/offer.ts'
-import { clientIdSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
+import { clientIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { orderRecordSchema, orderUpdateSchema } from './order.ts'
 import { choiceFields } from './placing/intent.ts'
 

@@ -5,8 +5,8 @@
 
 import { z } from 'zod'
 import { withMetadata } from '#crdt/lines.ts'
-import { text } from '#node/util/id-schemas.ts'
-import { mergeMetadata, metadataKeyLengthMax, metadataKeysMax, type Metadata } from '#node/util/metadata.ts'
+import { text } from '#util/id-schemas.ts'
+import { mergeMetadata, metadataKeyLengthMax, metadataKeysMax, type Metadata } from '#util/metadata.ts'
 import type { OrderRecord } from './order.ts'
 
 /** The keys of staff's metadata that are declared fields. The primary may lack their extension. */

@@ -14,9 +14,9 @@ import { creditSchema } from '#node/shop/quotes/credits.ts'
 import type { Offer } from '#node/shop/quotes/offer.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
-import { orderIdSchema, tagSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
-import { metadataSchema } from '#node/util/metadata.ts'
-import { currencySchema } from '#node/util/money.ts'
+import { orderIdSchema, tagSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { metadataSchema } from '#util/metadata.ts'
+import { currencySchema } from '#util/money.ts'
 import { paymentMethodSchema, type PaymentMethod } from './payment-methods.ts'
 
 /** The most tracking numbers of one shipment. */

@@ -1,5 +1,5 @@
-import { foldEmail } from '#node/util/email.ts'
-import type { UserId } from '#node/util/ids.ts'
+import { foldEmail } from '#util/email.ts'
+import type { UserId } from '#util/ids.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 

@@ -3,9 +3,9 @@
 import { z } from 'zod'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { bankAccountSchema, type BankAccount } from '#node/util/bank-account.ts'
-import { hourMs } from '#node/util/durations.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { bankAccountSchema, type BankAccount } from '#util/bank-account.ts'
+import { hourMs } from '#util/durations.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** Longest payment instructions, in characters. */
 export const instructionsLengthMax = 2_000

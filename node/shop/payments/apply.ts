@@ -21,9 +21,9 @@ import {
 } from '#node/shop/orders/ledger/state-machine.ts'
 import { omitPersonalData, type HistoryEntry, type OrderRecord } from '#node/shop/orders/order.ts'
 import { reportChange } from '#node/shop/orders/placing/apply.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import type { OrderId } from '#node/util/ids.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import type { OrderId } from '#util/ids.ts'
+import { sumBy } from '#util/lists.ts'
 import {
   canWithdraw,
   findSession,

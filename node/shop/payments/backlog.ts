@@ -3,9 +3,9 @@
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { getCashLedger, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import type { OrderId } from '#node/util/ids.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import type { OrderId } from '#util/ids.ts'
+import { sumBy } from '#util/lists.ts'
 import {
   isPending,
   isRefundBarred,

@@ -1,7 +1,7 @@
 /** Runs a payment and a refund against a provider's sandbox, with the calls that a node makes. */
 
-import { isSoukError } from '#node/util/errors.ts'
-import { pause } from '#node/util/timing.ts'
+import { isSoukError } from '#util/errors.ts'
+import { pause } from '#util/timing.ts'
 import type { GatewayPayment } from './gateway.ts'
 import { GuardedGateway, toKey, type GatewayEnvironment, type RemoteSession } from './guard.ts'
 import { gatewayError, type GatewayPort } from './port.ts'

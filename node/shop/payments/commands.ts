@@ -5,8 +5,8 @@ import { watchOrder } from '#node/shop/orders/audit.ts'
 import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { resultByReference } from '#node/shop/orders/commands.ts'
 import { referenceLengthMax } from '#node/shop/orders/order.ts'
-import { named } from '#node/util/audit.ts'
-import { orderIdSchema, text } from '#node/util/id-schemas.ts'
+import { named } from '#util/audit.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
 import {
   applyRefundRequest,
   applyRefunds,

@@ -5,8 +5,8 @@ import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { succeeded } from '#node/core/module.ts'
 import { updateHold } from '#node/shop/orders/changes/marks.ts'
 import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
-import type { OrderId } from '#node/util/ids.ts'
-import { indexBy, sumBy } from '#node/util/lists.ts'
+import type { OrderId } from '#util/ids.ts'
+import { indexBy, sumBy } from '#util/lists.ts'
 import { appendReport, applyRefunds, byProvider, store } from './apply.ts'
 import {
   disputeSchema,

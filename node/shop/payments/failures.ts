@@ -1,4 +1,4 @@
-import { minuteMs } from '#node/util/durations.ts'
+import { minuteMs } from '#util/durations.ts'
 import type { Failure } from './payment.ts'
 
 /** A kind of call to a gateway. */

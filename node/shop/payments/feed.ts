@@ -1,10 +1,10 @@
 /** Reads the lists in which a provider says what has changed, so that no webhook is needed. */
 
-import { dayMs, minuteMs } from '#node/util/durations.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import { orderIdSchema } from '#node/util/id-schemas.ts'
-import { LruMap } from '#node/util/lru.ts'
-import { repeatingTask } from '#node/util/timing.ts'
+import { dayMs, minuteMs } from '#util/durations.ts'
+import { isSoukError } from '#util/errors.ts'
+import { orderIdSchema } from '#util/id-schemas.ts'
+import { LruMap } from '#util/lru.ts'
+import { repeatingTask } from '#util/timing.ts'
 import type { GatewayClient } from './client.ts'
 import { endCatchUp } from './commands.ts'
 import type { GuardedGateway, Notice } from './guard.ts'

@@ -2,12 +2,12 @@
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import type { Clock } from '#node/util/clock.ts'
-import { findIsoCurrency, type Currency } from '#node/util/currencies.ts'
-import type { SoukError } from '#node/util/errors.ts'
-import { text } from '#node/util/id-schemas.ts'
-import { tryParseJson } from '#node/util/json.ts'
-import { withTimeout } from '#node/util/timing.ts'
+import type { Clock } from '#util/clock.ts'
+import { findIsoCurrency, type Currency } from '#util/currencies.ts'
+import type { SoukError } from '#util/errors.ts'
+import { text } from '#util/id-schemas.ts'
+import { tryParseJson } from '#util/json.ts'
+import { withTimeout } from '#util/timing.ts'
 import type {
   GatewayDefinition,
   GatewayHost,

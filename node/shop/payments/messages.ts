@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { query } from '#node/core/log/reads.ts'
 import { rpc } from '#node/core/network/messages.ts'
 import { orderRecordSchema } from '#node/shop/orders/order.ts'
-import { orderIdSchema } from '#node/util/id-schemas.ts'
+import { orderIdSchema } from '#util/id-schemas.ts'
 import {
   backlogSchema,
   gatewayIdSchema,

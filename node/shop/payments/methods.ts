@@ -10,7 +10,7 @@ import {
 } from '#node/shop/orders/payment-methods.ts'
 import type { SettingValue } from '#node/shop/settings/setting.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
-import { invalidRequest } from '#node/util/field-errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import type { GatewayDefinition } from './gateway.ts'
 
 /** The part of `GatewayService` that decides whether an order can be paid online. */

@@ -3,8 +3,8 @@
 import { z } from 'zod'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { nodeNameSchema, orderIdSchema, text } from '#node/util/id-schemas.ts'
-import { sum, sumBy } from '#node/util/lists.ts'
+import { nodeNameSchema, orderIdSchema, text } from '#util/id-schemas.ts'
+import { sum, sumBy } from '#util/lists.ts'
 
 /** The id of an object at the provider. */
 export const providerIdSchema = text().regex(/^[\w-]{1,200}$/)

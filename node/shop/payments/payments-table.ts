@@ -2,7 +2,7 @@ import type { Core } from '#node/core/core.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { Meta } from '#node/core/sqlite/meta.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import type { LogIndex, OrderId } from '#node/util/ids.ts'
+import type { LogIndex, OrderId } from '#util/ids.ts'
 import {
   isActive,
   isPending,

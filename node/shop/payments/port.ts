@@ -1,6 +1,6 @@
 /** What the process gives the payments module, and the errors of gateways. */
 
-import { SoukError, isSoukError } from '#node/util/errors.ts'
+import { SoukError, isSoukError } from '#util/errors.ts'
 import type { GatewayDefinition, GatewayHost, GatewayRequest } from './gateway.ts'
 import { failureSchema, type Failure } from './payment.ts'
 

@@ -1,7 +1,7 @@
 /** Releases the orders that wait for a gateway which the shop no longer has. */
 
-import { dayMs, hourMs } from '#node/util/durations.ts'
-import { repeatingTask } from '#node/util/timing.ts'
+import { dayMs, hourMs } from '#util/durations.ts'
+import { repeatingTask } from '#util/timing.ts'
 import { giveUpSession } from './commands.ts'
 import { isActive, type Session } from './payment.ts'
 import type { PaymentContext } from './payments-table.ts'

@@ -1,8 +1,8 @@
 /** Reports what keeps shoppers from paying. The provider's own messages stay in the admin. */
 
-import { withValues, type Message } from '#node/util/message.ts'
-import type { TroubleKind } from '#node/util/trouble-kinds.ts'
-import type { Trouble } from '#node/util/troubles.ts'
+import { withValues, type Message } from '#util/message.ts'
+import type { TroubleKind } from '#util/trouble-kinds.ts'
+import type { Trouble } from '#util/troubles.ts'
 import type { GatewayClient } from './client.ts'
 import { generalFailures } from './failures.ts'
 import type { PaymentMethodService } from './methods.ts'

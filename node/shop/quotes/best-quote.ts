@@ -3,7 +3,7 @@
 import { checkConditions, type AppliedDiscount } from '#node/shop/discounts/discount.ts'
 import type { DiscountRows } from '#node/shop/discounts/discounts-table.ts'
 import { applyToLines } from '#node/shop/discounts/scope.ts'
-import { ascending, sumBy } from '#node/util/lists.ts'
+import { ascending, sumBy } from '#util/lists.ts'
 import type { PricedLine, QuoteRows } from './pricing-table.ts'
 import type { QuoteChoices, QuoteResult } from './quote.ts'
 

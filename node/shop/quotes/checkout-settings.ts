@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { countrySchema, otherCountries, regionSchema, type Destination } from './places.ts'
 import { postalRatesSummarySchema } from './postal-rates.ts'
 import { sellerSchema } from './seller.ts'

@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod'
-import { sum } from '#node/util/lists.ts'
+import { sum } from '#util/lists.ts'
 import { allocate, scale } from './rounding.ts'
 import { computeTaxes, sumGross, taxLineSchema, withSums, type TaxLine, type Totals } from './totals.ts'
 

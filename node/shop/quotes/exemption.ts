@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** Longest note of an exemption, in characters. */
 export const exemptionNoteLengthMax = 300

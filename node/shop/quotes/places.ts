@@ -1,8 +1,8 @@
 /** Matches the destination of an order with the places that shipping and tax rates name. */
 
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
-import type { Address } from '#node/util/postal-address.ts'
+import { text } from '#util/id-schemas.ts'
+import type { Address } from '#util/postal-address.ts'
 
 /** In a rate, it stands for every country that no rate names. */
 export const otherCountries = '*'

@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { countrySchema } from './places.ts'
 import { taxRateSchema, type TaxRate } from './tax-rate.ts'
 

@@ -7,8 +7,8 @@ import {
   type AppliedDiscount,
   type FreeShipping,
 } from '#node/shop/discounts/discount.ts'
-import { text } from '#node/util/id-schemas.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { text } from '#util/id-schemas.ts'
+import { sumBy } from '#util/lists.ts'
 import { chargesTax, getHome } from './checkout-settings.ts'
 import { exemptionSchema, type Exemption } from './exemption.ts'
 import { addOffered, type Offer } from './offer.ts'

@@ -1,6 +1,6 @@
 /** Exact arithmetic on amounts in minor units. No step uses binary fractions. */
 
-import { sum, sumBy } from '#node/util/lists.ts'
+import { sum, sumBy } from '#util/lists.ts'
 
 /** 100% in the unit of `parsePercent`. */
 export const wholePercent = 1_000_000

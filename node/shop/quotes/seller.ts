@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The days in which an invoice is due, unless the seller has set another term. */
 export const paymentTermDaysDefault = 14

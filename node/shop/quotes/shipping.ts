@@ -1,8 +1,8 @@
 /** Shipping rates, and the options that they give an order. */
 
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
-import { priceAmountSchema } from '#node/util/money.ts'
+import { text } from '#util/id-schemas.ts'
+import { priceAmountSchema } from '#util/money.ts'
 import { countryOrOthersSchema, otherCountries, placeSchema, rankPlaces, type Destination } from './places.ts'
 
 /** Longest name of a shipping method, in characters. */

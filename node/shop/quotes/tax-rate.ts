@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { taxClassSchema } from '#node/shop/catalog/variant.ts'
-import { text } from '#node/util/id-schemas.ts'
-import { ascending } from '#node/util/lists.ts'
-import { percentSchema } from '#node/util/money.ts'
+import { text } from '#util/id-schemas.ts'
+import { ascending } from '#util/lists.ts'
+import { percentSchema } from '#util/money.ts'
 import { exemptionSchema } from './exemption.ts'
 import { countryOrOthersSchema, postalPrefixSchema, regionSchema } from './places.ts'
 

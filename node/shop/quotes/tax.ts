@@ -1,7 +1,7 @@
 /** Chooses the tax rates for a destination. */
 
-import { isInEuropeanUnion } from '#node/util/european-union.ts'
-import { ascending } from '#node/util/lists.ts'
+import { isInEuropeanUnion } from '#util/european-union.ts'
+import { ascending } from '#util/lists.ts'
 import { getHome, type CheckoutSettings } from './checkout-settings.ts'
 import type { Exemption } from './exemption.ts'
 import { listPostalPrefixes, otherCountries, rankPlace, type Destination } from './places.ts'

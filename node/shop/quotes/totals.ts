@@ -1,8 +1,8 @@
 /** The arithmetic of an order. `test/cases/totals.json` states the rules. */
 
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
-import { sum, sumBy } from '#node/util/lists.ts'
+import { text } from '#util/id-schemas.ts'
+import { sum, sumBy } from '#util/lists.ts'
 import { allocate, parsePercent, scale, wholePercent } from './rounding.ts'
 import type { TaxPart } from './tax-rate.ts'
 

@@ -1,10 +1,10 @@
 /** Normalizes typed checkout settings, and checks the rules that their schema can't express. */
 
-import { isCountry } from '#node/util/countries.ts'
-import { toFieldErrors, type FieldError } from '#node/util/field-errors.ts'
-import { nested, withValues } from '#node/util/message.ts'
-import { normalizePercent } from '#node/util/money.ts'
-import { Temporal } from '#node/util/temporal.ts'
+import { isCountry } from '#util/countries.ts'
+import { toFieldErrors, type FieldError } from '#util/field-errors.ts'
+import { nested, withValues } from '#util/message.ts'
+import { normalizePercent } from '#util/money.ts'
+import { Temporal } from '#util/temporal.ts'
 import { checkoutSettingsSchema, hasRates, type CheckoutSettings } from './checkout-settings.ts'
 import { otherCountries, rangeMark, type Place } from './places.ts'
 import { sumPercents } from './rounding.ts'

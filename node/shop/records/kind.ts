@@ -1,7 +1,7 @@
 /** The declaration of a kind of records. */
 
 import type { z } from 'zod'
-import { describeChange, type Audited, type SecretFields } from '#node/util/audit.ts'
+import { describeChange, type Audited, type SecretFields } from '#util/audit.ts'
 
 /** How values are stored, read and audited. Records and settings both have one. */
 export type Codec<Value> = {

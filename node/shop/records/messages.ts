@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { tableChanges } from '#node/core/cluster/changes.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The most records that one log entry changes: enough to replace 1,000 pages with others. */
 export const changesMax = 2_000

@@ -2,8 +2,8 @@ import { hash } from 'node:crypto'
 import { z } from 'zod'
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import { orderIdSchema, text } from '#node/util/id-schemas.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
+import type { OrderId } from '#util/ids.ts'
 import { personalPageLength } from './messages.ts'
 
 /** A page ends with the record that reaches this many characters. */

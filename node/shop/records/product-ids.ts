@@ -3,7 +3,7 @@
  * two handles. So each handle has exactly one id, also before its product exists and after it was deleted.
  */
 
-import type { LogIndex } from '#node/util/ids.ts'
+import type { LogIndex } from '#util/ids.ts'
 import type { Stored } from './kind.ts'
 import type { RecordsTable, NamingRecord } from './records-table.ts'
 

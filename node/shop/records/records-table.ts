@@ -1,7 +1,7 @@
 import type { ClusterRows } from '#node/core/cluster/members-table.ts'
 import { CachedMax } from '#node/core/sqlite/cached-max.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { LogIndex } from '#node/util/ids.ts'
+import type { LogIndex } from '#util/ids.ts'
 import type { RecordRow } from './messages.ts'
 import { PersonalTable } from './personal-table.ts'
 import { findPositionBetween } from './positions.ts'

@@ -3,7 +3,7 @@ import { expandProductJson } from '#node/shop/catalog/canonical.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { ProductTable } from '#node/shop/catalog/products-table.ts'
 import type { AvailabilityTable } from '#node/shop/stock/availability-table.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { sumBy } from '#util/lists.ts'
 import { ListColumn, ensureLength } from './arrays.ts'
 import type { Cacheable, Part, TakePart } from './cache/parts.ts'
 import {

@@ -1,5 +1,5 @@
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { sumBy } from '#util/lists.ts'
 import type { ListColumn } from './arrays.ts'
 import type { ProductColumns } from './columns.ts'
 import { filtersKey, filterBits, computeFilterMisses, selectFound, selectIds } from './filters.ts'

@@ -1,5 +1,5 @@
-import type { Clock, Logger } from '#node/util/clock.ts'
-import { yieldToEventLoop } from '#node/util/timing.ts'
+import type { Clock, Logger } from '#util/clock.ts'
+import { yieldToEventLoop } from '#util/timing.ts'
 import type { StructureCache } from './cache/cache.ts'
 import type { TextIndex } from './index/text-index.ts'
 import type { ProductLists } from './lists.ts'

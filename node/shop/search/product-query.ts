@@ -1,5 +1,5 @@
 import type { ProductStatus } from '#node/shop/catalog/product.ts'
-import type { VariantId } from '#node/util/ids.ts'
+import type { VariantId } from '#util/ids.ts'
 
 /**
  * The sort order of a product list. `-price` is descending, and `manual` is the order of the scope's handles.

@@ -1,7 +1,7 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { variantsMax, type Variant } from '#node/shop/catalog/variant.ts'
-import { LruMap } from '#node/util/lru.ts'
+import { LruMap } from '#util/lru.ts'
 import type { ProductColumns } from './columns.ts'
 import { computeFilterMisses, filtersKey } from './filters.ts'
 import type { TextIndex } from './index/text-index.ts'

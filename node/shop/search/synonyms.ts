@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** Maximum number of synonym groups. */
 export const synonymGroupsMax = 500

@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import type { SecretFields } from '#node/util/audit.ts'
+import type { SecretFields } from '#util/audit.ts'
 
 /**
  * The definition of a shop-wide setting: a named JSON document. The module that uses it supplies the schema.

@@ -1,6 +1,6 @@
 import { settingsKind } from '#node/shop/records/commands.ts'
 import type { RecordRows, RecordsTable } from '#node/shop/records/records-table.ts'
-import type { LogIndex } from '#node/util/ids.ts'
+import type { LogIndex } from '#util/ids.ts'
 
 type SettingRow = { readonly name: string; readonly revision: LogIndex; readonly json: string }
 

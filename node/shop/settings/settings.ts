@@ -2,8 +2,8 @@ import type { Batch } from '#node/shop/records/batch.ts'
 import { settingsKind } from '#node/shop/records/commands.ts'
 import type { Codec } from '#node/shop/records/kind.ts'
 import { attemptsMax, type RecordService } from '#node/shop/records/records.ts'
-import { describeChange } from '#node/util/audit.ts'
-import { hasErrorCode } from '#node/util/errors.ts'
+import { describeChange } from '#util/audit.ts'
+import { hasErrorCode } from '#util/errors.ts'
 import type { Setting, SettingValue } from './setting.ts'
 
 /** A setting's codec, and its value as it was read last. */

@@ -2,8 +2,8 @@
 
 import { z } from 'zod'
 import { defineRecords } from '#node/shop/records/kind.ts'
-import { text } from '#node/util/id-schemas.ts'
-import { roles } from '#node/util/staff.ts'
+import { text } from '#util/id-schemas.ts'
+import { roles } from '#util/staff.ts'
 
 const keysMax = 500
 

@@ -2,8 +2,8 @@
 
 import type { Batch } from '#node/shop/records/batch.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { Role, Staff } from '#node/util/staff.ts'
+import { SoukError } from '#util/errors.ts'
+import type { Role, Staff } from '#util/staff.ts'
 import { apiKeyRecords, apiKeyUseRecords, type ApiKey } from './api-key.ts'
 import { personRecords, type Person } from './person.ts'
 

@@ -3,8 +3,8 @@
 import { z } from 'zod'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { text } from '#node/util/id-schemas.ts'
-import { jobRoles } from '#node/util/staff.ts'
+import { text } from '#util/id-schemas.ts'
+import { jobRoles } from '#util/staff.ts'
 
 const passkeySchema = z.object({
   /** The credential id and the COSE key, in base64url. */

@@ -2,10 +2,10 @@ import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
-import { dayMs, minuteMs } from '#node/util/durations.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import { text } from '#node/util/id-schemas.ts'
-import { LruMap } from '#node/util/lru.ts'
+import { dayMs, minuteMs } from '#util/durations.ts'
+import { isSoukError } from '#util/errors.ts'
+import { text } from '#util/id-schemas.ts'
+import { LruMap } from '#util/lru.ts'
 
 /** How often a session's use is written to the log. Other nodes may end a session this much too early. */
 const writeIntervalMs = 5 * minuteMs

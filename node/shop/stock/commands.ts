@@ -5,9 +5,9 @@ import { watchProducts } from '#node/shop/catalog/audit.ts'
 import { catalogOptionsShape, restoreResult, shrinkResult } from '#node/shop/catalog/commands.ts'
 import { catalogChangeItemsMax, fullTitle, type CatalogChangeResult } from '#node/shop/catalog/product.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import { diffValues, describeBatch } from '#node/util/audit.ts'
-import { sumBy } from '#node/util/lists.ts'
-import { withValues } from '#node/util/message.ts'
+import { diffValues, describeBatch } from '#util/audit.ts'
+import { sumBy } from '#util/lists.ts'
+import { withValues } from '#util/message.ts'
 import type { StockRows } from './stock-table.ts'
 import {
   importedProductSchema,

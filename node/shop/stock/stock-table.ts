@@ -4,8 +4,8 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import type { CatalogRows } from '#node/shop/catalog/rows.ts'
 import type { VariantTable } from '#node/shop/catalog/variants-table.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
-import { dayMs } from '#node/util/durations.ts'
-import type { LogIndex, VariantId } from '#node/util/ids.ts'
+import { dayMs } from '#util/durations.ts'
+import type { LogIndex, VariantId } from '#util/ids.ts'
 import type { AvailabilityTable } from './availability-table.ts'
 import {
   applyImportedStock,

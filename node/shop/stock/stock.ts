@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { fullTitle, productChangeSchema, productStatusSchema } from '#node/shop/catalog/product.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
 import { variantReferenceShape, variantsMax } from '#node/shop/catalog/variant.ts'
-import { handleSchema, skuSchema, text, variantIdSchema } from '#node/util/id-schemas.ts'
-import type { VariantId } from '#node/util/ids.ts'
+import { handleSchema, skuSchema, text, variantIdSchema } from '#util/id-schemas.ts'
+import type { VariantId } from '#util/ids.ts'
 
 /** The largest quantity that staff can set, add or subtract. */
 export const stockQuantityMax = 1_000_000_000

@@ -1,7 +1,7 @@
 /** The places where a theme names products, collections and pages. */
 
-import { lengthsMax } from '#node/util/content-fields.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
+import { lengthsMax } from '#util/content-fields.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { listSectionCollections, type Section } from './schema/sections.ts'
 import type { ThemeFields } from './schema/theme.ts'
 

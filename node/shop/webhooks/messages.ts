@@ -7,7 +7,7 @@ import {
   responseSchema,
 } from '#node/shop/events/delivery/delivery.ts'
 import { defineSenderRpcs } from '#node/shop/events/delivery/senders.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { webhookNamePattern, webhooksMax } from './webhook.ts'
 
 /**

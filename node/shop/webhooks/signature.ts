@@ -1,7 +1,7 @@
 /** Webhook signatures according to the Standard Webhooks specification. */
 
 import { createHmac } from 'node:crypto'
-import type { Random } from '#node/util/clock.ts'
+import type { Random } from '#util/clock.ts'
 
 const prefix = 'whsec_'
 /** The size of a signing secret. The Standard Webhooks specification requires 24 to 64 bytes. */

@@ -1,6 +1,6 @@
 import { listFailingReaders } from '#node/shop/events/delivery/failing.ts'
-import { withValues, type Message } from '#node/util/message.ts'
-import type { Trouble } from '#node/util/troubles.ts'
+import { withValues, type Message } from '#util/message.ts'
+import type { Trouble } from '#util/troubles.ts'
 import type { WebhookChannel, WebhookContext } from './channel.ts'
 import { webhookRecords } from './webhook.ts'
 

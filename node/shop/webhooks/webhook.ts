@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { readerNamePattern, runSchema, type ReaderState } from '#node/shop/events/delivery/delivery.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /**
  * Maximum webhooks per shop. Each costs the primary time, and enlarges the delivery progress saved in the

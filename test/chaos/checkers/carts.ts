@@ -3,7 +3,6 @@
  * duplicated. Replays each client's operations against the simulator's `CartModel`.
  */
 
-import type { NodeName, OrderId, VariantId } from '#node/util/ids.ts'
 import {
   cartChangeKinds,
   type CartSeen,
@@ -14,6 +13,7 @@ import {
 } from '#test/chaos/history.ts'
 import type { Timeline } from '#test/chaos/timeline.ts'
 import { CartModel, type Entry, type Stamp } from '#test/sim/clients/cart-model.ts'
+import type { NodeName, OrderId, VariantId } from '#util/ids.ts'
 import { finalOrders, getOrder, wasPlaced } from './orders.ts'
 import type { Checker, Violation } from './violation.ts'
 

@@ -5,7 +5,6 @@
 
 import { cartHash } from '#node/shop/carts/pricing.ts'
 import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
-import type { UserId } from '#node/util/ids.ts'
 import type {
   RecordedResponse,
   RecordedRequest,
@@ -18,6 +17,7 @@ import type {
   View,
 } from '#test/chaos/history.ts'
 import { seededRandom, type SeededRandom } from '#test/sim/machines/random.ts'
+import type { UserId } from '#util/ids.ts'
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5']
 const skus = ['A', 'B', 'C']

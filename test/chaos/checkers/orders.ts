@@ -5,8 +5,8 @@
  */
 
 import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
-import type { UserId } from '#node/util/ids.ts'
 import type { Attempt, History, Line, Operation, OrderSeen } from '#test/chaos/history.ts'
+import type { UserId } from '#util/ids.ts'
 import type { Checker, Violation } from './violation.ts'
 
 /** Returns whether the order was ever placed, whatever its current status. */

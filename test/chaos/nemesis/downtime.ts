@@ -4,11 +4,11 @@
  */
 
 import { clockToleranceMs } from '#node/core/log/calendar.ts'
-import { dayMs } from '#node/util/durations.ts'
 import { until, type ChaosCluster } from '#test/chaos/harness/cluster.ts'
 import type { Host } from '#test/chaos/harness/host.ts'
 import type { ScenarioRecord } from '#test/chaos/history.ts'
 import { sendRequest } from '#test/chaos/workload/http.ts'
+import { dayMs } from '#util/durations.ts'
 import { ShopClient, downtimeDays, restartAfterDowntime, toDay } from './scenario.ts'
 
 /**

@@ -1,10 +1,10 @@
 /** What the scripted faults at the end of a run share. They use a healed shop, without the workload. */
 
 import { randomUUID } from 'node:crypto'
-import { dayMs } from '#node/util/durations.ts'
 import { until, type ChaosCluster } from '#test/chaos/harness/cluster.ts'
 import type { Host } from '#test/chaos/harness/host.ts'
 import { sendRequest, type Request } from '#test/chaos/workload/http.ts'
+import { dayMs } from '#util/durations.ts'
 
 /** An order as staff get it. */
 export type PlacedOrder = {

@@ -1,13 +1,13 @@
 /** The orders of the recorded shop, and all that can happen to them. */
 
 import { randomUUID } from 'node:crypto'
-import { minuteMs } from '#node/util/durations.ts'
 import { buyerContact } from '#test/fixtures/invoices.ts'
 import { signEvent as signPayPalEvent } from '#test/fixtures/paypal/account.ts'
 import { until } from '#test/fixtures/real-cluster.ts'
 import { adminToken, fetchFrom, followLink, guest } from '#test/fixtures/shop.ts'
 import { signEvent } from '#test/fixtures/stripe/connection.ts'
 import { company } from '#test/http/shop/invoices/documents.ts'
+import { minuteMs } from '#util/durations.ts'
 import { call, paypal, shop, stripe } from './client.ts'
 
 /** Returns an amount of cents. */

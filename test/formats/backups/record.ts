@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import Database from 'better-sqlite3'
-import { application } from '#node/lifecycle/modules.ts'
+import { application } from '#server/modules.ts'
 import { extractShopDatabase } from '#test/fixtures/backups.ts'
 import type { Json } from '#test/fixtures/shop.ts'
 import {

@@ -2,11 +2,10 @@
 
 import assert from 'node:assert/strict'
 import sharp from 'sharp'
-import { recoveryCodesSetting } from '#http/shop/setup/recovery.ts'
+import { recoveryCodesSetting } from '#features/setup/recovery.ts'
 import { acmeSetting } from '#node/ops/certificates/state.ts'
 import { rangeLengthMax } from '#node/shop/audit/audit-table.ts'
 import { themeDefaultsSetting, brandDefaultsSetting } from '#node/shop/theme/settings.ts'
-import { dayMs, minuteMs } from '#node/util/durations.ts'
 import { takeBackup } from '#test/fixtures/backups.ts'
 import { buyerContact } from '#test/fixtures/invoices.ts'
 import { until } from '#test/fixtures/real-cluster.ts'
@@ -14,6 +13,7 @@ import { fetchFrom, guest, stock } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { seller, transfer } from '#test/http/shop/invoices/documents.ts'
 import { SoftwarePasskey, hire, password, readToken } from '#test/http/staff.ts'
+import { dayMs, minuteMs } from '#util/durations.ts'
 import { call, importCsv, open, privateReads, shop, stripe, type Shop } from './client.ts'
 import {
   changeOrders,

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { combineFeatures, type Feature } from '#http/core/feature.ts'
-import { featureParts, features } from '#node/lifecycle/features.ts'
-import { application } from '#node/lifecycle/modules.ts'
+import { featureParts, features } from '#server/features.ts'
+import { application } from '#server/modules.ts'
 
 const add = (parts: Partial<Feature>) => combineFeatures([...features, { routes: [], ...parts }])
 const eventTypes = application.events.flatMap(({ types }) => types)

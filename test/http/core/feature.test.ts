@@ -9,7 +9,7 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { defineSlot } from '#http/core/slots.ts'
 import { appendTo, definedAssets } from '#http/core/ui/assets/sources.ts'
 import { defineAdminSlot } from '#http/core/ui/html-slots.ts'
-import { features } from '#node/lifecycle/features.ts'
+import { features } from '#server/features.ts'
 import { fetchFrom, startShop } from '#test/fixtures/shop.ts'
 
 const empty = (): Response => new Response()

@@ -2,11 +2,11 @@
 
 import { expect, test } from 'vitest'
 import { forkTimeline } from '#node/ops/backup/fork.ts'
-import type { ClusterId } from '#node/util/ids.ts'
 import { withGateway } from '#test/fixtures/paypal/connection.ts'
 import { fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 import { putSnippets } from '#test/fixtures/snippets.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
+import type { ClusterId } from '#util/ids.ts'
 
 test('a copy has a banner and noindex, but no sitemap, no snippet and no online payment', async () => {
   const { app } = await stockedShop(withGateway())

@@ -5,7 +5,6 @@ import { expect, test, vi } from 'vitest'
 import { encodeEntry } from '#node/core/state/entry.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { ordersPerCommandMax } from '#node/shop/erasure/erasure.ts'
-import { metadataKeysMax, metadataValueLengthMax } from '#node/util/metadata.ts'
 import {
   createStateMachine,
   orderId,
@@ -16,6 +15,7 @@ import {
   type CommandBody,
   type TestStateMachine,
 } from '#test/fixtures/stores.ts'
+import { metadataKeysMax, metadataValueLengthMax } from '#util/metadata.ts'
 
 /** Returns a text whose characters are spread evenly over `count` code points from `first`. */
 function noise(seed: string, length: number, first = 35, count = 92): string {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ClusterClient } from '#cli/client.ts'
 import { waitForLease } from '#cli/restart.ts'
-import { createBackupKey } from '#node/process/backup/backup-key.ts'
+import { createBackupKey } from '#server/backup/backup-key.ts'
 import { createHosts, createShop, requirements } from './hosts.ts'
 
 test('configure keeps a single host private, reachable and able to start', requirements, async () => {

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { Host } from '#cli/host/host.ts'
 import type { Machine } from '#cli/host/machine.ts'
 import { receiveChange } from '#cli/host/receive.ts'
-import type { Variables } from '#node/process/flags/command-line.ts'
+import type { Variables } from '#server/flags/command-line.ts'
 import { soukCommand } from '#test/fixtures/bundle.ts'
 
 /**

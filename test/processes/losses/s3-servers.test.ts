@@ -5,14 +5,14 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { concurrentRequestsMax } from '#node/ops/backup/bucket/port.ts'
-import { checkBucket, openBucket } from '#node/process/backup/backup-target.ts'
-import { mapConcurrently } from '#node/util/concurrency.ts'
-import { ignoreExpected } from '#node/util/errors.ts'
+import { checkBucket, openBucket } from '#server/backup/backup-target.ts'
 import { until } from '#test/fixtures/real-cluster.ts'
 import { s3Kinds, s3Program, startS3Server, type S3Server } from '#test/fixtures/s3-server.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
 import { needs } from '#test/harness/requirements.ts'
 import { cases } from '#test/harness/settings.ts'
+import { mapConcurrently } from '#util/concurrency.ts'
+import { ignoreExpected } from '#util/errors.ts'
 
 for (const kind of s3Kinds)
   describe(`with ${kind}`, needs(s3Program(kind)), () => {

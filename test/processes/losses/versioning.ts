@@ -1,7 +1,7 @@
 /** Helpers for buckets with versioning in a real S3 server. */
 
 import { expect } from 'vitest'
-import { openBucket } from '#node/process/backup/backup-target.ts'
+import { openBucket } from '#server/backup/backup-target.ts'
 import { type S3Server } from '#test/fixtures/s3-server.ts'
 import { souk } from '#test/fixtures/souk.ts'
 

@@ -12,8 +12,8 @@ import { z } from 'zod'
 import { defineApplication } from '#node/core/application.ts'
 import type { LogRows } from '#node/core/log/rows.ts'
 import { command, defineModule, query, succeeded, type Database } from '#node/core/module.ts'
-import { application } from '#node/lifecycle/modules.ts'
-import { isSoukError } from '#node/util/errors.ts'
+import { application } from '#server/modules.ts'
+import { isSoukError } from '#util/errors.ts'
 
 type Rows = { readonly memos: Database['connection'] }
 

@@ -4,13 +4,13 @@
 
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { hoarderClient } from '#test/sim/clients/hoarder.ts'
 import { wasPlaced } from '#test/sim/clients/order-book.ts'
 import type { SimShopper } from '#test/sim/clients/shopper.ts'
 import { unpaidUnitsMax, type StoreManager } from '#test/sim/clients/store-manager.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { SimIncarnation } from '#test/sim/machines/host.ts'
+import type { OrderId } from '#util/ids.ts'
 import {
   checkBooks,
   countCoverage,

@@ -6,11 +6,11 @@
 import { decodeProduct } from '#node/shop/catalog/canonical.ts'
 import type { CatalogVersionRecord } from '#node/shop/catalog/product.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
-import type { CatalogVersion, VariantId } from '#node/util/ids.ts'
 import { computeCatalogDigest } from '#test/fixtures/catalog-digest.ts'
 import { toUnedited, wasPlaced } from '#test/sim/clients/order-book.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { SimIncarnation } from '#test/sim/machines/host.ts'
+import type { CatalogVersion, VariantId } from '#util/ids.ts'
 import { allOrders, voters } from './convergence.ts'
 
 /** Larger than the whole version history of any simulated catalog. */

@@ -1,9 +1,9 @@
 /** Checks that send requests as a client. Each waits at most `limitMs` of virtual time for one client. */
 
-import type { NodeName } from '#node/util/ids.ts'
 import type { AccountOwner } from '#test/sim/clients/account-owner.ts'
 import type { SimShopper } from '#test/sim/clients/shopper.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
+import type { NodeName } from '#util/ids.ts'
 import { checkConservation } from './convergence.ts'
 
 /**

@@ -2,13 +2,13 @@
 
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
-import type { OrderId, VariantId, UserId } from '#node/util/ids.ts'
 import { storedCart } from '#test/fixtures/stored-cart.ts'
 import { isOfVariant } from '#test/sim/clients/cart-model.ts'
 import { toUnedited, wasPlaced } from '#test/sim/clients/order-book.ts'
 import type { SimShopper } from '#test/sim/clients/shopper.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { Host, SimIncarnation } from '#test/sim/machines/host.ts'
+import type { OrderId, VariantId, UserId } from '#util/ids.ts'
 
 type RunningHost = { host: Host; incarnation: SimIncarnation }
 

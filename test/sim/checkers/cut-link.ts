@@ -4,12 +4,12 @@
 
 import { z } from 'zod'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import type { VariantId } from '#node/util/ids.ts'
 import { cutLink } from '#test/sim/faults/network-faults.ts'
 import type { Scene } from '#test/sim/faults/scene.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { isSoukError } from '#util/errors.ts'
+import type { VariantId } from '#util/ids.ts'
 
 /** The time to detect the cut and open a relayed connection. */
 const detourMs = 4_000

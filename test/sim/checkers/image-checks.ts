@@ -4,9 +4,9 @@
  */
 
 import { isValidImageFile } from '#node/shop/images/file.ts'
-import type { ImageName } from '#node/util/image.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { Host, SimIncarnation } from '#test/sim/machines/host.ts'
+import type { ImageName } from '#util/image.ts'
 
 function findMissing({ images }: Host, names: Iterable<ImageName>): ImageName[] {
   return [...names].filter(

@@ -1,7 +1,7 @@
 /** Checks that a node shows exactly the rows of the entries that it has applied (P26). */
 
-import type { VariantId } from '#node/util/ids.ts'
 import type { SimIncarnation } from '#test/sim/machines/host.ts'
+import type { VariantId } from '#util/ids.ts'
 
 /** Describes an uncommitted row that a read shows, or a cache that differs from its rows, or returns null. */
 export function findWrongRead({ stores: { shop, connections } }: SimIncarnation): string | null {

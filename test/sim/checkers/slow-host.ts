@@ -1,9 +1,9 @@
 /** Checks P31: how long shoppers wait while one host is slow. */
 
-import type { UserId, VariantId } from '#node/util/ids.ts'
 import { slowHosts, type SlowHostKind } from '#test/sim/faults/slow-hosts.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { UserId, VariantId } from '#util/ids.ts'
 
 const stepBackMs = 30_000
 /** The limit for each step of a purchase. A healthy simulated disk sometimes takes 400 ms for one fsync. */

@@ -1,10 +1,10 @@
 import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
-import { dayMs } from '#node/util/durations.ts'
-import type { LogIndex, MemberId, UserId } from '#node/util/ids.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
 import { wallStartMs } from '#test/sim/machines/scheduler.ts'
+import { dayMs } from '#util/durations.ts'
+import type { LogIndex, MemberId, UserId } from '#util/ids.ts'
 import type { Client } from './client.ts'
 
 /**

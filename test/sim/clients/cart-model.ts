@@ -4,7 +4,7 @@
  */
 
 import { sumByVariant, type LineKey } from '#crdt/lines.ts'
-import type { NodeName, OrderId, VariantId } from '#node/util/ids.ts'
+import type { NodeName, OrderId, VariantId } from '#util/ids.ts'
 
 /** Returns the name by which the model knows a line: its variant's id, followed by its metadata. */
 export function nameLine({ variant, metadata }: LineKey): VariantId {

@@ -1,9 +1,9 @@
-import { isSoukError, type SoukError, type ErrorCode } from '#node/util/errors.ts'
-import type { NodeName, UserId } from '#node/util/ids.ts'
 import type { Cluster, Tally } from '#test/sim/machines/cluster.ts'
 import type { Host, SimIncarnation } from '#test/sim/machines/host.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
 import { silentCloseMs } from '#test/sim/machines/wire.ts'
+import { isSoukError, type SoukError, type ErrorCode } from '#util/errors.ts'
+import type { NodeName, UserId } from '#util/ids.ts'
 
 const requestTimeoutMs = 8_000
 const retriesMax = 6

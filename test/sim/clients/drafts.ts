@@ -3,9 +3,9 @@
  * refused.
  */
 
-import type { Draft } from '#node/shop/staff-orders/draft.ts'
-import type { OrderId, VariantId } from '#node/util/ids.ts'
+import type { Draft } from '#features/staff-orders/node/draft.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
+import type { OrderId, VariantId } from '#util/ids.ts'
 
 /** What a draft chooses from. */
 export type Range = { readonly variants: readonly VariantId[]; readonly codes: readonly string[] }

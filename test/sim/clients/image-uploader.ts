@@ -1,8 +1,8 @@
-import { formatImageUrl, type ImageName } from '#node/util/image.ts'
 import { replace, variant } from '#test/fixtures/stores.ts'
 import { hasImageReplica } from '#test/sim/faults/losses.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
+import { formatImageUrl, type ImageName } from '#util/image.ts'
 import type { Client } from './client.ts'
 
 const pauseMinMs = 300

@@ -1,7 +1,7 @@
 import type { ProductChange, ProductPatch, ProductStatus } from '#node/shop/catalog/product.ts'
-import type { CommandId, Handle, VariantId, Sku } from '#node/util/ids.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
+import type { CommandId, Handle, VariantId, Sku } from '#util/ids.ts'
 import type { Client } from './client.ts'
 
 const productsCount = 8

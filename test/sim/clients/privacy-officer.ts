@@ -1,10 +1,10 @@
 /** Erases the personal data of random orders during faults. */
 
 import { isClosed } from '#node/shop/orders/order.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { allOrders, voters } from '#test/sim/checkers/convergence.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
+import type { OrderId } from '#util/ids.ts'
 import type { Client } from './client.ts'
 import type { SimShopper } from './shopper.ts'
 

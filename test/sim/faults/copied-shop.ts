@@ -10,10 +10,6 @@ import { listHistories, type History } from '#node/ops/backup/history/histories.
 import type { TakeoverPorts } from '#node/ops/backup/history/takeover.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { hourMs } from '#node/util/durations.ts'
-import { ignoreExpected } from '#node/util/errors.ts'
-import { findForkIndex } from '#node/util/generations.ts'
-import type { OrderId, Sku } from '#node/util/ids.ts'
 import { attachBucket, isCopied, restoreInMemory, type BucketSpec } from '#test/fixtures/buckets.ts'
 import { recoverHost } from '#test/fixtures/recovered-host.ts'
 import { SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
@@ -23,6 +19,10 @@ import type { Host } from '#test/sim/machines/host.ts'
 import { SimKeyring } from '#test/sim/machines/network.ts'
 import { seededRandom, type SeededRandom } from '#test/sim/machines/random.ts'
 import { Scheduler } from '#test/sim/machines/scheduler.ts'
+import { hourMs } from '#util/durations.ts'
+import { ignoreExpected } from '#util/errors.ts'
+import { findForkIndex } from '#util/generations.ts'
+import type { OrderId, Sku } from '#util/ids.ts'
 
 /** A copy of one host's disk, with the member id and the machine that the host had. */
 export type Disk = Pick<Host, 'diskCount' | 'machineId'> & { readonly image: SerializedStores }

@@ -6,14 +6,14 @@
  */
 
 import { fenceShop } from '#node/ops/backup/history/takeover.ts'
-import { dayMs, minuteMs } from '#node/util/durations.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import type { ClusterId } from '#node/util/ids.ts'
 import { isCopied, restoreInMemory } from '#test/fixtures/buckets.ts'
 import { allowReplacement } from '#test/fixtures/simulated-cluster.ts'
 import { SimBucket } from '#test/sim/machines/bucket.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { wallStartMs } from '#test/sim/machines/scheduler.ts'
+import { dayMs, minuteMs } from '#util/durations.ts'
+import { isSoukError } from '#util/errors.ts'
+import type { ClusterId } from '#util/ids.ts'
 import { CopiedShop, copyDisk, isOnHold, owner, type Disk } from './copied-shop.ts'
 
 /** Two checks of the bucket by each side. */

@@ -3,13 +3,13 @@ import type { Hello } from '#node/core/network/handshake.ts'
 import type { MessageOf } from '#node/core/network/messages.ts'
 import type { TransportHandlers } from '#node/core/network/port.ts'
 import type { RaftMessage } from '#node/core/raft/types.ts'
-import { application } from '#node/lifecycle/modules.ts'
-import type { Logger } from '#node/util/clock.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { ClusterId, Digest, IncarnationId, MemberId, Term } from '#node/util/ids.ts'
+import { application } from '#server/modules.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import { SimClock } from '#test/sim/machines/scheduler.ts'
 import type { SimTransport } from '#test/sim/machines/transport.ts'
+import type { Logger } from '#util/clock.ts'
+import { SoukError } from '#util/errors.ts'
+import type { ClusterId, Digest, IncarnationId, MemberId, Term } from '#util/ids.ts'
 
 const maxInteger = Number.MAX_SAFE_INTEGER
 const digest = 'f'.repeat(64) as Digest

@@ -2,9 +2,9 @@
 
 import { afterEach, expect, test } from 'vitest'
 import { CartDocument, newLineage } from '#crdt/cart.ts'
-import type { UserId, VariantId } from '#node/util/ids.ts'
 import { Cluster } from '#test/sim/machines/cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { UserId, VariantId } from '#util/ids.ts'
 import { findSoleReplicas } from './losses.ts'
 
 const user = 'g20454-000000000000000000000001' as UserId

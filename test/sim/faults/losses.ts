@@ -8,11 +8,11 @@ import type { MemberRecord } from '#node/core/cluster/member.ts'
 import { serverSet } from '#node/core/homes/placement.ts'
 import type { RaftConfig } from '#node/core/raft/types.ts'
 import type { Stores } from '#node/core/state/databases.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
-import type { ImageName } from '#node/util/image.ts'
 import { storedCart } from '#test/fixtures/stored-cart.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
+import type { ImageName } from '#util/image.ts'
 
 /** Large enough to read any simulated log in one call. */
 const entriesBytesMax = 64 * 1024 * 1024

@@ -1,7 +1,7 @@
-import type { MemberId } from '#node/util/ids.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { healthyNetwork } from '#test/sim/machines/network.ts'
 import type { NetworkSettings } from '#test/sim/machines/wire.ts'
+import type { MemberId } from '#util/ids.ts'
 import type { Action, Scene } from './scene.ts'
 
 /** From a brief cut to one that can outlast the idle timeout of connections (`silentCloseMs`). */

@@ -1,10 +1,10 @@
 import type { MemberRecord } from '#node/core/cluster/member.ts'
 import type { Incarnation as LogLife } from '#node/core/log/incarnations.ts'
 import type { SerializedStores } from '#node/core/state/storage.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import type { MemberId, NodeName, UserId } from '#node/util/ids.ts'
 import { watchRemoval } from '#test/sim/checkers/image-checks.ts'
 import type { Host, SimIncarnation } from '#test/sim/machines/host.ts'
+import { isSoukError } from '#util/errors.ts'
+import type { MemberId, NodeName, UserId } from '#util/ids.ts'
 import { breaksMajority, hasImageReplica, newestMembers, slowDownImages, findSoleReplicas } from './losses.ts'
 import type { Action, Scene } from './scene.ts'
 

@@ -1,6 +1,6 @@
-import { dayMs } from '#node/util/durations.ts'
 import type { WriteFault, StoreName } from '#test/sim/machines/disk.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { dayMs } from '#util/durations.ts'
 import type { Action, Scene } from './scene.ts'
 
 /**

@@ -4,8 +4,6 @@
  */
 
 import { mailSetting } from '#node/shop/mail/mail.ts'
-import { minuteMs } from '#node/util/durations.ts'
-import { isSoukError } from '#node/util/errors.ts'
 import { recoverHost } from '#test/fixtures/recovered-host.ts'
 import type { SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import {
@@ -18,6 +16,8 @@ import {
 } from '#test/node/ops/backup/bucket-shop.ts'
 import type { SimBucket } from '#test/sim/machines/bucket.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { minuteMs } from '#util/durations.ts'
+import { isSoukError } from '#util/errors.ts'
 
 /** A disaster and its rescue. */
 export type Rescue = (seed: number) => Promise<string[]>

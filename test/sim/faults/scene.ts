@@ -1,9 +1,9 @@
-import type { ImageName } from '#node/util/image.ts'
 import type { SimShopper } from '#test/sim/clients/shopper.ts'
 import type { SimBucket } from '#test/sim/machines/bucket.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
+import type { ImageName } from '#util/image.ts'
 
 /** A fault or operator action. `perform` returns false if it is not possible right now. */
 export type Action = { readonly name: string; readonly weight: number; readonly perform: () => boolean }

@@ -5,8 +5,6 @@
 
 import type { ShopEvent } from '#node/api.ts'
 import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
-import { hourMs } from '#node/util/durations.ts'
-import { isSoukError } from '#node/util/errors.ts'
 import { bootFromBackup } from '#test/fixtures/backups.ts'
 import { newCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { replace, variant } from '#test/fixtures/stores.ts'
@@ -22,6 +20,8 @@ import {
 } from '#test/sim/checkers/timelines.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { hourMs } from '#util/durations.ts'
+import { isSoukError } from '#util/errors.ts'
 
 const readLimitMs = 60_000
 const retryPauseMs = 200

@@ -1,7 +1,7 @@
 import type { Bucket, ListedObject, ListOptions } from '#node/ops/backup/bucket/port.ts'
-import type { Clock } from '#node/util/clock.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { pause } from '#node/util/timing.ts'
+import type { Clock } from '#util/clock.ts'
+import { SoukError } from '#util/errors.ts'
+import { pause } from '#util/timing.ts'
 import type { SeededRandom } from './random.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { PasswordHasher } from '#node/util/clock.ts'
+import type { PasswordHasher } from '#util/clock.ts'
 
 /** Replaces scrypt, which would dominate the run time. */
 export const quickHasher: PasswordHasher = {

@@ -1,8 +1,8 @@
 /** Tests that the simulated disk intercepts every write, whichever store method makes it. */
 
 import { describe, expect, test } from 'vitest'
-import { StorageError } from '#node/util/errors.ts'
 import { clusterId, memoryStores } from '#test/fixtures/stores.ts'
+import { StorageError } from '#util/errors.ts'
 import { FaultyDisk, Killed, type DiskHooks } from './disk.ts'
 import { FlushTimes } from './flush-times.ts'
 import { seededRandom } from './random.ts'

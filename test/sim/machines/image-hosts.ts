@@ -1,6 +1,6 @@
-import type { DownloadResult, RemoteImagePorts } from '#node/shop/remote-images/port.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { ImageSize } from '#node/util/image.ts'
+import type { DownloadResult, RemoteImagePorts } from '#features/remote-images/node/port.ts'
+import { SoukError } from '#util/errors.ts'
+import type { ImageSize } from '#util/image.ts'
 import type { SimClock } from './scheduler.ts'
 
 /** How long a simulated download takes. */

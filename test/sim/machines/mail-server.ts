@@ -1,7 +1,7 @@
+import type { subscribersModule } from '#features/subscribers/node/module.ts'
 import type { ShopEvent } from '#node/api.ts'
 import type { ComposeMail } from '#node/shop/mail/mail.ts'
 import type { OutgoingMail, SmtpResponse } from '#node/shop/mail/port.ts'
-import type { subscribersModule } from '#node/shop/subscribers/module.ts'
 
 /** A simulated SMTP server that can fail e-mails or go down. */
 export class SimMailServer {

@@ -1,5 +1,5 @@
 import type { StoredImage, ImageStorage } from '#node/shop/images/storage.ts'
-import type { ImageName } from '#node/util/image.ts'
+import type { ImageName } from '#util/image.ts'
 
 /** In-memory image storage of a simulated host, which survives restarts. */
 export class MemoryImageStorage implements ImageStorage {

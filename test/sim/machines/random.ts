@@ -1,6 +1,6 @@
 /** A deterministic random stream. */
 
-import type { Random } from '#node/util/clock.ts'
+import type { Random } from '#util/clock.ts'
 
 export interface SeededRandom extends Random {
   /** Uniform integer in [0, bound). */

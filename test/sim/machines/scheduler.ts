@@ -5,7 +5,7 @@
 
 import { setImmediate } from 'node:timers'
 import { promisify } from 'node:util'
-import type { CancelTimer, Clock } from '#node/util/clock.ts'
+import type { CancelTimer, Clock } from '#util/clock.ts'
 
 /** Real time, even in tests that install fake timers. */
 const sleep = promisify(setTimeout)

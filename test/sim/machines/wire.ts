@@ -3,7 +3,7 @@ import type { PeerConnection } from '#node/core/network/peer-connection.ts'
 import type { PeerTable } from '#node/core/network/peer-table.ts'
 import type { Pipe, PipeResult } from '#node/core/network/pipe.ts'
 import type { Lane } from '#node/core/network/port.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 import type { SeededRandom } from './random.ts'
 import type { Scheduler, SimClock } from './scheduler.ts'
 

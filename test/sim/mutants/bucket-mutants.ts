@@ -2,7 +2,7 @@
 
 import * as bucketContext from '#node/ops/backup/bucket/context.ts'
 import { CartListEncoder } from '#node/ops/backup/bucket/differential.ts'
-import * as bucketCarts from '#node/ops/backup/restore/bucket-carts.ts'
+import * as bucketCarts from '#node/restore/bucket-carts.ts'
 import { attachBucket, isCopied, type BucketSpec } from '#test/fixtures/buckets.ts'
 import { BucketChecker } from '#test/sim/checkers/bucket-checks.ts'
 import { SimBucket } from '#test/sim/machines/bucket.ts'

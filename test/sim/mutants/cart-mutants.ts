@@ -12,11 +12,11 @@ import { CartBacklog } from '#node/shop/carts/replication/backlog.ts'
 import { CartStream } from '#node/shop/carts/replication/stream.ts'
 import { Takeover } from '#node/shop/carts/replication/takeover.ts'
 import { SoldEntries } from '#node/shop/carts/sold-entries.ts'
-import { dayMs } from '#node/util/durations.ts'
-import { SoukError } from '#node/util/errors.ts'
 import { checkCarts, checkTakeover } from '#test/sim/checkers/client-checks.ts'
 import { findCartDivergence } from '#test/sim/checkers/convergence.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { dayMs } from '#util/durations.ts'
+import { SoukError } from '#util/errors.ts'
 import { mutate } from './mutations.ts'
 import {
   otherVariant,

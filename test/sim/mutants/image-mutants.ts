@@ -1,9 +1,9 @@
 /** Mutants that remove a member before its images are copied, with their scenario. */
 
 import * as removalGuard from '#node/core/cluster/removal-guard.ts'
-import { isSoukError } from '#node/util/errors.ts'
 import { watchRemoval } from '#test/sim/checkers/image-checks.ts'
 import { slowDownImages } from '#test/sim/faults/losses.ts'
+import { isSoukError } from '#util/errors.ts'
 import { mutate } from './mutations.ts'
 import type { Mutant, Scenario } from './simulation.ts'
 

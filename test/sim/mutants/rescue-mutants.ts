@@ -3,7 +3,7 @@
 import { TimelineFence } from '#node/core/cluster/timelines/fencing.ts'
 import * as retention from '#node/ops/backup/bucket/retention.ts'
 import { HistoryMonitor } from '#node/ops/backup/history/monitor.ts'
-import * as catchUp from '#node/ops/backup/restore/bucket-catch-up.ts'
+import * as catchUp from '#node/restore/bucket-catch-up.ts'
 import { rescues, type Rescue } from '#test/sim/faults/rescues.ts'
 import { mutate } from './mutations.ts'
 import type { Mutant, Scenario } from './simulation.ts'

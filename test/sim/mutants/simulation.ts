@@ -1,7 +1,6 @@
 /** A scripted simulation, with the hosts, clients and checkers of the random one but no nemesis. */
 
 import assert from 'node:assert/strict'
-import type { VariantId, UserId } from '#node/util/ids.ts'
 import { InvariantChecker } from '#test/sim/checkers/checkers.ts'
 import {
   findUndecidedIntent,
@@ -18,6 +17,7 @@ import { SimShopper, type Choices } from '#test/sim/clients/shopper.ts'
 import { StoreManager } from '#test/sim/clients/store-manager.ts'
 import { Cluster, type ClusterOptions } from '#test/sim/machines/cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { VariantId, UserId } from '#util/ids.ts'
 
 /**
  * A script of requests and faults that forces the situation in which one rule matters. It must work for any

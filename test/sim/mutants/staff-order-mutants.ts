@@ -1,11 +1,11 @@
 /** Mutants of the orders that staff create, edit and exchange. */
 
 import assert from 'node:assert/strict'
+import * as plans from '#features/staff-orders/node/plan.ts'
 import * as changes from '#node/shop/orders/changes/apply-change.ts'
 import * as stateMachine from '#node/shop/orders/ledger/state-machine.ts'
 import * as checkout from '#node/shop/orders/placing/checkout.ts'
 import * as payments from '#node/shop/payments/apply.ts'
-import * as plans from '#node/shop/staff-orders/plan.ts'
 import { checkShopBooks } from '#test/sim/checkers/book-checks.ts'
 import { mutate } from './mutations.ts'
 import { variant, type Mutant, type Scenario } from './simulation.ts'

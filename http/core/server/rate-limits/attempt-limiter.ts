@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
-import { hourMs } from '#node/util/durations.ts'
-import { normalizeEmail } from '#node/util/email.ts'
-import { hasErrorCode, type ErrorCode } from '#node/util/errors.ts'
+import { hourMs } from '#util/durations.ts'
+import { normalizeEmail } from '#util/email.ts'
+import { hasErrorCode, type ErrorCode } from '#util/errors.ts'
 import type { IpLimits } from './ip-limits.ts'
 import { WindowCounter } from './window-counter.ts'
 

@@ -1,8 +1,8 @@
 import { throttledLogIntervalMs } from '#http/core/limits.ts'
-import type { Logger } from '#node/util/clock.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { OrderId, UserId } from '#node/util/ids.ts'
-import { ThrottledLog } from '#node/util/throttled-log.ts'
+import type { Logger } from '#util/clock.ts'
+import { SoukError } from '#util/errors.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
+import { ThrottledLog } from '#util/throttled-log.ts'
 import { fastRequestMs, type Budget, type Budgets, type TimeBudget } from './budgets.ts'
 import { TokenBuckets } from './token-buckets.ts'
 

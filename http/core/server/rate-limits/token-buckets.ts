@@ -1,4 +1,4 @@
-import { LruMap } from '#node/util/lru.ts'
+import { LruMap } from '#util/lru.ts'
 
 /**
  * The parameters of a token bucket: it holds up to `burst` tokens, and gains `perSecond` tokens each second.

@@ -1,4 +1,4 @@
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 
 /** The most keys that are counted, at about 100 bytes each. Beyond it, the oldest counter is evicted. */
 const keysMax = 100_000

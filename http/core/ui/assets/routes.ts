@@ -1,7 +1,7 @@
 import { sharedFile } from '#http/core/routes/shared.ts'
 import type { Encoding } from '#http/core/server/compression.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 import type { Assets } from './assets.ts'
 
 /**

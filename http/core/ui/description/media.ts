@@ -1,7 +1,7 @@
 /** The images and embedded media of a description. */
 
 import { findImageUrl, formatSourceSet } from '#http/core/ui/image.ts'
-import { parseImageUrl } from '#node/util/image.ts'
+import { parseImageUrl } from '#util/image.ts'
 import { parseStyle, type Attributes } from './parse.ts'
 
 const inlineImage = /^data:image\/(png|jpe?g|gif|webp|avif)[;,]/i

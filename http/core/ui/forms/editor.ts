@@ -9,7 +9,7 @@ import { capitalize } from '#http/core/ui/admin-components.ts'
 import { alert } from '#http/core/ui/components.ts'
 import { t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { SoukError, ignoreNotFound } from '#node/util/errors.ts'
+import { SoukError, ignoreNotFound } from '#util/errors.ts'
 import { type Content, type FormValues, type Errors, hasErrors } from './fields.ts'
 import { doneNotice, type FormPage, formPageView } from './form-page.ts'
 import {

@@ -1,6 +1,6 @@
 /** Reads the inputs of forms that edit stored data. */
 
-import { ascending } from '#node/util/lists.ts'
+import { ascending } from '#util/lists.ts'
 
 /**
  * Returns an input's trimmed text, or exactly the `stored` text if the input is absent or untouched. Browsers

@@ -1,6 +1,6 @@
 /** A typed input renders its controls, formats a value as their text, and parses that text back. */
 
-import { ascending } from '#node/util/lists.ts'
+import { ascending } from '#util/lists.ts'
 import { type Content, type Errors, type FormState, type FormValues, hasErrors } from './fields.ts'
 
 /** The result of parsing text that is not a valid value. */

@@ -8,7 +8,7 @@ import { hidden } from '#http/core/ui/components.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { parsePrice, formatPrice } from '#http/core/ui/i18n/price.ts'
 import { markdownToHtml, tooComplex } from '#http/core/ui/markdown.ts'
-import { priceAmountMax, percentSchema, normalizePercent } from '#node/util/money.ts'
+import { priceAmountMax, percentSchema, normalizePercent } from '#util/money.ts'
 import {
   checkbox,
   field,

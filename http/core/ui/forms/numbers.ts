@@ -3,7 +3,7 @@
 import type { AppContext } from '#http/core/context.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { formatPrice, getSeparators, parsePrice } from '#http/core/ui/i18n/price.ts'
-import type { Currency } from '#node/util/currencies.ts'
+import type { Currency } from '#util/currencies.ts'
 import { toPlainText } from './typed-text.ts'
 
 /** The shop's currency, and the locale in which forms write its amounts. */

@@ -10,7 +10,7 @@ import { alert } from '#http/core/ui/components.ts'
 import { type MessageKey, I18n } from '#http/core/ui/i18n/messages.ts'
 import type { View, Html } from '#http/core/ui/layouts/layout.ts'
 import { withProblemStatus } from '#http/core/ui/problem-view.ts'
-import { type ErrorCode, isSoukError } from '#node/util/errors.ts'
+import { type ErrorCode, isSoukError } from '#util/errors.ts'
 import type { Content, FormValues, Errors } from './fields.ts'
 import {
   type Inputs,

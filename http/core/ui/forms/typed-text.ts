@@ -1,6 +1,6 @@
 /** Cleans numbers and codes that people type or paste. */
 
-import { normalizeUnicode } from '#node/util/unicode.ts'
+import { normalizeUnicode } from '#util/unicode.ts'
 
 const digit = /\p{Nd}/u
 

@@ -2,7 +2,7 @@
 
 import { IntlMessageFormat } from 'intl-messageformat'
 import en from '#http/i18n/en.json' with { type: 'json' }
-import { formatMessage, nested, withValues, type Message } from '#node/util/message.ts'
+import { formatMessage, nested, withValues, type Message } from '#util/message.ts'
 import type { MessageKey } from './messages.ts'
 
 function isMessageKey(name: string): name is MessageKey {

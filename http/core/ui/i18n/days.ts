@@ -2,7 +2,7 @@
  * Converts between instants and the calendar of a time zone. Days are `YYYY-MM-DD`, and instants RFC 3339.
  */
 
-import { Temporal } from '#node/util/temporal.ts'
+import { Temporal } from '#util/temporal.ts'
 
 /** Returns the day on which an instant falls. */
 export function toDay(iso: string, timeZone: string): string {

@@ -1,7 +1,7 @@
 /** Translates the messages of errors and import reports, which the API returns in English. */
 
 import de from '#http/i18n/admin/errors.de.json' with { type: 'json' }
-import { formatMessage, type Message } from '#node/util/message.ts'
+import { formatMessage, type Message } from '#util/message.ts'
 import { getAdminLanguage, type AdminLanguage } from './admin.ts'
 
 const translations: Record<AdminLanguage, ReadonlyMap<string, string>> = {

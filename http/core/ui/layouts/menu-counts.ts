@@ -4,7 +4,7 @@
  */
 
 import { defineService, type Services } from '#http/core/context.ts'
-import { ignoreExpected } from '#node/util/errors.ts'
+import { ignoreExpected } from '#util/errors.ts'
 import type { MenuItem } from './parts.ts'
 
 /** A node reads each count at most this often. */

@@ -6,7 +6,7 @@
 import type { AppContext } from '#http/core/context.ts'
 import { I18n, type MessageKey } from '#http/core/ui/i18n/messages.ts'
 import type { ShopEvent, Audience, MailDocument } from '#node/api.ts'
-import type { VariantId } from '#node/util/ids.ts'
+import type { VariantId } from '#util/ids.ts'
 
 /** A link to an absolute URL. */
 export type Link = { readonly label: string; readonly url: string }

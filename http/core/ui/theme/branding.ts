@@ -11,9 +11,9 @@ import {
   resolveTheme,
   type ThemeSources,
 } from '#node/shop/theme/schema/theme.ts'
-import { isCountry } from '#node/util/countries.ts'
-import { LruMap } from '#node/util/lru.ts'
-import { trackValue } from '#node/util/read-set.ts'
+import { isCountry } from '#util/countries.ts'
+import { LruMap } from '#util/lru.ts'
+import { trackValue } from '#util/read-set.ts'
 
 /** What an `I18n` depends on. */
 type Language = Pick<ResolvedBrand, 'locale' | 'texts'> & { readonly timeZone: string }

@@ -4,8 +4,8 @@ import { check } from '#http/core/routes/input.ts'
 import { validateMessage } from '#http/core/ui/i18n/check.ts'
 import { brandBody, type Brand } from '#node/shop/theme/schema/brand.ts'
 import { checkTheme, type Theme, type ThemeFields } from '#node/shop/theme/schema/theme.ts'
-import { invalidRequest, type FieldError } from '#node/util/field-errors.ts'
-import { atField } from '#node/util/message.ts'
+import { invalidRequest, type FieldError } from '#util/field-errors.ts'
+import { atField } from '#util/message.ts'
 
 /** Lists the text overrides that are invalid. */
 export function listTextErrors(texts: Brand['texts'] = {}): FieldError[] {

@@ -6,8 +6,8 @@ import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import type { NodeApi } from '#node/api.ts'
-import { omitUndefined, idSchema } from '#node/util/id-schemas.ts'
-import { parseNodeName } from '#node/util/ids.ts'
+import { omitUndefined, idSchema } from '#util/id-schemas.ts'
+import { parseNodeName } from '#util/ids.ts'
 import { clusterEvents } from './events.ts'
 import {
   logLevelBody,

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { nodeResponse, timeField, responseObject } from '#http/core/routes/response-schemas.ts'
-import { logLevels } from '#node/util/log-level.ts'
+import { logLevels } from '#util/log-level.ts'
 
 const healthProblemSchema = z.object({
   kind: z.string().describe('A stable code, such as `no-majority`, `dead` or `disk-full`'),

@@ -3,8 +3,8 @@ import type { AppContext } from '#http/core/context.ts'
 import { isRestricted } from '#http/core/routes/audience.ts'
 import { administrator, anybody } from '#http/core/routes/endpoint.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { Collector } from '#node/util/metrics.ts'
+import { SoukError } from '#util/errors.ts'
+import type { Collector } from '#util/metrics.ts'
 import { logLevelBody } from './schemas.ts'
 
 const readyQuery = z.object({

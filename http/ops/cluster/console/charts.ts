@@ -1,8 +1,8 @@
 import { html } from 'hono/html'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Measure, Series, StatsSeries } from '#node/ops/monitoring/stats.ts'
-import { minuteMs } from '#node/util/durations.ts'
-import { ascending, sumBy } from '#node/util/lists.ts'
+import { minuteMs } from '#util/durations.ts'
+import { ascending, sumBy } from '#util/lists.ts'
 
 /** Each chart point shows the maximum of this many consecutive samples, so downsampling hides no peak. */
 const valuesPerPoint = 3

@@ -6,8 +6,8 @@ import { descriptionList, textLink } from '#http/core/ui/components.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { ClusterEvent } from '#node/ops/monitoring/event.ts'
 import { neverSeenMs, type ClusterView, type MemberStatus } from '#node/ops/monitoring/status.ts'
-import { formatDuration } from '#node/util/durations.ts'
-import { formatCount } from '#node/util/format-count.ts'
+import { formatDuration } from '#util/durations.ts'
+import { formatCount } from '#util/format-count.ts'
 import { chartsHtml } from './charts.ts'
 
 /** The script of the console. */

@@ -4,7 +4,7 @@ import { problemKinds } from '#http/core/routes/problems.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { table, textLink } from '#http/core/ui/components.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 import { consoleView } from './console.ts'
 import { docsView } from './docs-page.ts'
 

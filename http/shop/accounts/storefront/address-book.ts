@@ -17,7 +17,7 @@ import {
   addressScript,
 } from '#http/shop/addresses/address.ts'
 import type { SavedAddress } from '#node/shop/accounts/account.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 import { type CustomerVisit, customers } from './components.ts'
 
 const addressBookPath = '/account/addresses'

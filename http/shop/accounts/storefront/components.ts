@@ -19,7 +19,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { accountBody } from '#http/shop/accounts/schemas.ts'
 import { itemCountCookie } from '#http/shop/carts/storefront/components.ts'
 import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
-import type { UserId } from '#node/util/ids.ts'
+import type { UserId } from '#util/ids.ts'
 
 const passwordLengthMin = 8
 const passwordLengthMax = 200

@@ -8,7 +8,7 @@ import { Invalid } from '#http/core/ui/forms/input.ts'
 import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
 import type { Profile } from '#http/core/ui/layouts/layout.ts'
 import { changeEmail } from '#http/shop/accounts/actions.ts'
-import { toComparableEmail } from '#node/util/email.ts'
+import { toComparableEmail } from '#util/email.ts'
 import { type CustomerVisit, ownEmail, currentPassword, customers } from './components.ts'
 
 const path = '/account/email'

@@ -14,7 +14,7 @@ import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.t
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { requestPasswordReset, resetPassword } from '#http/shop/accounts/actions.ts'
 import { resetBody } from '#http/shop/accounts/schemas.ts'
-import { hasErrorCode } from '#node/util/errors.ts'
+import { hasErrorCode } from '#util/errors.ts'
 import { ownEmail, newPassword, usernameField, loggedInResponse } from './components.ts'
 import { prefillIdentity } from './prefill.ts'
 

@@ -6,7 +6,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { bestEffort, loadProfile, type Visit } from '#http/core/routes/page.ts'
 import type { SavedAddress } from '#node/shop/accounts/account.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
-import { isGuest, type UserId } from '#node/util/ids.ts'
+import { isGuest, type UserId } from '#util/ids.ts'
 
 /** Returns the shopper's saved addresses, or none if they cannot be loaded in time. */
 export async function savedAddresses({ node }: AppContext, { claims }: Shopper): Promise<SavedAddress[]> {

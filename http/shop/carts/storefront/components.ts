@@ -18,7 +18,7 @@ import { isPricedByAddress } from '#http/shop/quotes/hooks.ts'
 import type { CartQuote } from '#http/shop/quotes/serializers.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { sumBy } from '#util/lists.ts'
 
 type LineSelector = VariantSelector & Pick<CartItemView, 'metadata'>
 

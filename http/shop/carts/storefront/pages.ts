@@ -32,9 +32,9 @@ import { toShownItems } from '#http/shop/catalog/shown-prices.ts'
 import { noTaxNote } from '#http/shop/catalog/storefront/price-notes.ts'
 import { resolveVariant } from '#http/shop/catalog/storefront/product-page.ts'
 import { quantityMax, type CartChange, type CartItemView, type CartView } from '#node/shop/carts/cart.ts'
-import { hasErrorCode, SoukError, isSoukError } from '#node/util/errors.ts'
-import { skuSchema, variantIdSchema } from '#node/util/id-schemas.ts'
-import { metadataValueLengthMax } from '#node/util/metadata.ts'
+import { hasErrorCode, SoukError, isSoukError } from '#util/errors.ts'
+import { skuSchema, variantIdSchema } from '#util/id-schemas.ts'
+import { metadataValueLengthMax } from '#util/metadata.ts'
 import {
   addedNotice,
   findItem,

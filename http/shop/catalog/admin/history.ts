@@ -15,9 +15,9 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { productHref, productLink } from '#http/shop/catalog/paths.ts'
 import { historyQuery } from '#http/shop/catalog/schemas.ts'
 import type { CatalogHistoryEntry } from '#node/shop/catalog/product.ts'
-import { hasErrorCode } from '#node/util/errors.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import type { Handle } from '#node/util/ids.ts'
+import { hasErrorCode } from '#util/errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import type { Handle } from '#util/ids.ts'
 import { changeHtml } from './changes.ts'
 
 /** The number of history entries below the product form. */

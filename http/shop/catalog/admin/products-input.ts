@@ -5,7 +5,7 @@ import { type Input, Invalid } from '#http/core/ui/forms/input.ts'
 import { createInputs } from '#http/core/ui/forms/inputs.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { parseProducts } from '#http/shop/catalog/actions.ts'
-import type { Handle } from '#node/util/ids.ts'
+import type { Handle } from '#util/ids.ts'
 
 /** The most titles in one submission. Each costs a search. */
 const titlesMax = 20

@@ -17,7 +17,7 @@ import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import { convertMeasure, type Measure, type Unit } from '#node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import type { OutOfStock } from '#node/shop/stock/stock.ts'
-import type { Money } from '#node/util/money.ts'
+import type { Money } from '#util/money.ts'
 
 /** Google's limits, in characters. */
 const lengthsMax: { readonly [attribute: string]: number } = {

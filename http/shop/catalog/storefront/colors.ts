@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { fold, normalize } from '#node/shop/search/text/characters.ts'
-import { LruMap } from '#node/util/lru.ts'
+import { LruMap } from '#util/lru.ts'
 
 function toColorsByWord(wordsByColor: { readonly [hex: string]: string }): ReadonlyMap<string, string> {
   const entries = Object.entries(wordsByColor)

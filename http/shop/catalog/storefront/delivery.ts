@@ -14,7 +14,7 @@ import {
   findShippingRates,
   listShippingOptions,
 } from '#node/shop/quotes/shipping.ts'
-import { ascending } from '#node/util/lists.ts'
+import { ascending } from '#util/lists.ts'
 
 /**
  * Returns the time and the free shipping of the cheapest delivery of one unit within the shop's country.

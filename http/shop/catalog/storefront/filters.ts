@@ -12,8 +12,8 @@ import { parsePrice } from '#http/core/ui/i18n/price.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { productsQuery } from '#http/shop/catalog/schemas.ts'
 import type { FacetCount, ProductFacets } from '#node/shop/search/product-query.ts'
-import type { Currency } from '#node/util/currencies.ts'
-import { invalidField } from '#node/util/field-errors.ts'
+import type { Currency } from '#util/currencies.ts'
+import { invalidField } from '#util/field-errors.ts'
 
 /** What the facet menus need to render their links. */
 export type FacetPanel = {

@@ -16,7 +16,7 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import { computeUnitPrice, type Measurement, type Unit } from '#node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import { chargesTax, hasRates, type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import type { Money } from '#node/util/money.ts'
+import type { Money } from '#util/money.ts'
 
 type Terms = {
   readonly tax: 'taxIncluded' | 'taxAdded' | 'noTax'

@@ -9,7 +9,7 @@ import { productPath } from '#http/shop/catalog/paths.ts'
 import { productsQuery } from '#http/shop/catalog/schemas.ts'
 import { sitemapPaths } from '#http/shop/catalog/slots.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 
 /**
  * The URLs per sitemap file. The protocol allows 50,000, but a smaller file renders in a few milliseconds.

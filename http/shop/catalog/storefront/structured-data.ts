@@ -19,8 +19,8 @@ import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import type { Measurement, Unit } from '#node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import type { Collection } from '#node/shop/collections/collection.ts'
-import { sum } from '#node/util/lists.ts'
-import type { Money } from '#node/util/money.ts'
+import { sum } from '#util/lists.ts'
+import type { Money } from '#util/money.ts'
 import { createPhotoFinder, listPhotos } from './gallery.ts'
 
 /**

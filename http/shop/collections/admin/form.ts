@@ -28,9 +28,9 @@ import {
   type Collection,
 } from '#node/shop/collections/collection.ts'
 import type { FacetCount } from '#node/shop/search/product-query.ts'
-import { lengthsMax } from '#node/util/content-fields.ts'
-import { invalidField } from '#node/util/field-errors.ts'
-import { getRevision, requireRevision } from '#node/util/revisions.ts'
+import { lengthsMax } from '#util/content-fields.ts'
+import { invalidField } from '#util/field-errors.ts'
+import { getRevision, requireRevision } from '#util/revisions.ts'
 import { addPath, collectionHead, editHref, listPath } from './components.ts'
 import { coverInput } from './cover.ts'
 

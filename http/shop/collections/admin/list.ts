@@ -15,7 +15,7 @@ import { productImage } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { collectionsMax, type Collection, requireFound } from '#node/shop/collections/collection.ts'
 import { listSectionCollections } from '#node/shop/theme/schema/sections.ts'
-import { invalidField } from '#node/util/field-errors.ts'
+import { invalidField } from '#util/field-errors.ts'
 import { addPath, editHref, listPath } from './components.ts'
 
 function listAlternatives(values: readonly string[]): string {

@@ -17,9 +17,9 @@ import { toCollectionData } from '#http/shop/catalog/storefront/structured-data.
 import type { Product } from '#node/shop/catalog/product.ts'
 import { type Cover, type Collection, toCollectionQuery } from '#node/shop/collections/collection.ts'
 import type { ProductPage } from '#node/shop/search/product-query.ts'
-import { lengthsMax } from '#node/util/content-fields.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { trackReads } from '#node/util/read-set.ts'
+import { lengthsMax } from '#util/content-fields.ts'
+import { SoukError } from '#util/errors.ts'
+import { trackReads } from '#util/read-set.ts'
 
 type Tile = { readonly collection: Collection; readonly image: Cover | undefined }
 

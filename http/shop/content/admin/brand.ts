@@ -22,9 +22,9 @@ import {
   logoTypes,
   type Brand,
 } from '#node/shop/theme/schema/brand.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { invalidRequest } from '#node/util/field-errors.ts'
-import { findTypeMismatch } from '#node/util/image-types.ts'
+import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
+import { findTypeMismatch } from '#util/image-types.ts'
 import { localeInput } from './locale-input.ts'
 
 /** The script that turns a chosen SVG logo into a PNG. */

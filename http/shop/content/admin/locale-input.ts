@@ -3,7 +3,7 @@ import { type Input, Invalid } from '#http/core/ui/forms/input.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { languageTags } from '#http/core/ui/i18n/languages.ts'
-import { countryCodes } from '#node/util/countries.ts'
+import { countryCodes } from '#util/countries.ts'
 
 const letters = 'abcdefghijklmnopqrstuvwxyz'.split('')
 const twoLetterTags = letters.flatMap((first) => letters.map((second) => first + second))

@@ -5,7 +5,7 @@ import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { type FocalPoint, focalPointSchema } from '#node/util/image.ts'
+import { type FocalPoint, focalPointSchema } from '#util/image.ts'
 
 const center = { x: 50, y: 50 }
 

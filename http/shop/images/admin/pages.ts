@@ -7,8 +7,8 @@ import { readFormWithFiles } from '#http/core/ui/forms/submission.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import { imageUploadSizeBytesMax, getUploader } from '#http/shop/images/uploads.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import { invalidRequest } from '#node/util/field-errors.ts'
+import { isSoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { describeUploaded, type Image, imageRow } from './section.ts'
 
 /** Uploads the valid files and reports the others in `remark`. */

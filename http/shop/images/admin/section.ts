@@ -10,7 +10,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { imageTypes } from '#http/shop/images/uploads.ts'
-import type { FocalPoint } from '#node/util/image.ts'
+import type { FocalPoint } from '#util/image.ts'
 import { focalPointPicker, readFocalPoint } from './focal-point.ts'
 
 /** Renders the inputs of one image. `remark` is an optional warning. */

@@ -29,7 +29,7 @@ import {
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import type { Invoice, InvoicePage } from '#node/shop/invoices/invoice.ts'
 import { formatNumber } from '#node/shop/invoices/numbering.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { sumBy } from '#util/lists.ts'
 import { invoiceLink } from './pages.ts'
 
 const path = '/admin/invoices'

@@ -26,8 +26,8 @@ import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderReadResult, OrderRecord } from '#node/shop/orders/order.ts'
-import { mapConcurrently } from '#node/util/concurrency.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import { mapConcurrently } from '#util/concurrency.ts'
+import type { OrderId } from '#util/ids.ts'
 import { reissueForm } from './reissue.ts'
 
 const kindLabels = { invoice: msg('Invoice'), 'credit-note': msg('Credit note') } as const

@@ -10,8 +10,8 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { toBuyer } from '#node/shop/orders/ledger/invoicing.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { ignoreExpected } from '#node/util/errors.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
+import { ignoreExpected } from '#util/errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 
 /** Returns whether the order has another buyer or recipient than its invoice. */
 async function isOutdated({ node }: AppContext, order: OrderRecord, number: string): Promise<boolean> {

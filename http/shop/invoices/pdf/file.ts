@@ -8,8 +8,8 @@ import { rasterizeLogo } from '#http/shop/images/resize.ts'
 import { toEInvoice } from '#http/shop/invoices/e-invoice.ts'
 import { toSheet } from '#http/shop/invoices/sheet.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import { LruMap } from '#node/util/lru.ts'
+import { isSoukError } from '#util/errors.ts'
+import { LruMap } from '#util/lru.ts'
 import { PdfThread, type PdfCaller, type PdfLogo, type PdfTexts } from './thread.ts'
 
 /** Returns the node's PDF thread. */

@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from 'node:url'
 import { openSync, type Font, type GlyphRun } from 'fontkit'
-import { LruMap } from '#node/util/lru.ts'
+import { LruMap } from '#util/lru.ts'
 
 /** A parsed font. PDFKit takes it in the place of a font file, although its types don't say so. */
 export type Face = Font & Uint8Array

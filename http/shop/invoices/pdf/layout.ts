@@ -2,7 +2,7 @@
 
 import { zlibSync } from 'fflate'
 import { toQrPath, type Party, type Sheet, type SheetRow } from '#http/shop/invoices/sheet.ts'
-import { sum, sumBy } from '#node/util/lists.ts'
+import { sum, sumBy } from '#util/lists.ts'
 import type { PdfLogo, PdfRequest } from './thread.ts'
 import { getLineHeight, Typesetter, type Line, type Style } from './typesetter.ts'
 

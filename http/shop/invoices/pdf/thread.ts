@@ -1,8 +1,8 @@
 import type { Invoice as Ubl } from '@e-invoice-eu/core'
 import type { Sheet } from '#http/shop/invoices/sheet.ts'
-import { Thread } from '#node/core/thread.ts'
-import { Semaphore } from '#node/util/concurrency.ts'
-import { dayMs } from '#node/util/durations.ts'
+import { Semaphore } from '#util/concurrency.ts'
+import { dayMs } from '#util/durations.ts'
+import { Thread } from '#util/thread.ts'
 
 /** A logo as RGB pixels of three bytes each. */
 export type PdfLogo = { width: number; height: number; bytes: Uint8Array }

@@ -2,7 +2,7 @@
 
 import { buffer } from 'node:stream/consumers'
 import PDFDocument from 'pdfkit'
-import { lowerThreadPriority, serve } from '#node/core/thread.ts'
+import { lowerThreadPriority, serve } from '#util/thread.ts'
 import { attachEInvoice } from './factur-x.ts'
 import { fonts } from './fonts.ts'
 import { drawSheet } from './layout.ts'

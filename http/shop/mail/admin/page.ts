@@ -19,7 +19,7 @@ import { deliveriesHtml, readerStateHtml } from '#http/shop/events/deliveries.ts
 import { eventIdField, mayReadMail } from '#http/shop/mail/actions.ts'
 import { defaultMailLimits, mailLimitMax, mailSetting, type Audience } from '#node/shop/mail/mail.ts'
 import type { MailStatus } from '#node/shop/mail/status.ts'
-import { descending } from '#node/util/lists.ts'
+import { descending } from '#util/lists.ts'
 import { mailHref, mailMessagePages } from './message.ts'
 import { listMailProblems, remedies } from './problems.ts'
 

@@ -17,7 +17,7 @@ import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentRecord } from '#node/shop/payments/payment.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { formatOrderNumber, orderHref, readRevision } from './components.ts'
 import { packingNotice } from './holds.ts'
 

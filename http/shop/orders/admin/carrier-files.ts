@@ -37,7 +37,7 @@ import {
   type TrackingResult,
 } from '#http/shop/orders/shipping/tracking-file.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 import { formatCustomer, formatOrderNumber, orderLink, statusBadge } from './components.ts'
 import { selectionLimits, selectionPage } from './selection.ts'
 import { carrierField, carrierList } from './ship.ts'

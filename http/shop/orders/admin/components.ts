@@ -41,9 +41,9 @@ import {
   listUnshippedLines,
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import { type FieldError, invalidRequest } from '#node/util/field-errors.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import { isSoukError } from '#util/errors.ts'
+import { type FieldError, invalidRequest } from '#util/field-errors.ts'
+import type { OrderId } from '#util/ids.ts'
 
 /** The label of each order status in the admin UI. */
 export const statusLabels = {

@@ -13,8 +13,8 @@ import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountDue, getConfirmationDeadline, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import { findReasonToKeep, type OrderRecord } from '#node/shop/orders/order.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { SoukError } from '#util/errors.ts'
+import { sumBy } from '#util/lists.ts'
 import {
   formatCustomer,
   formatOrderNumber,

@@ -49,7 +49,7 @@ import { countReturnable, getAmountDue, isOpenStatus } from '#node/shop/orders/l
 import { releasableHoldSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import { countUnshipped, isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import type { OrderId } from '#util/ids.ts'
 import { addressLink } from './address.ts'
 import {
   actionMenu,

@@ -16,8 +16,8 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { countUnshipped, isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { computeCredit, valueKept, type Credit } from '#node/shop/quotes/credits.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import { sum } from '#node/util/lists.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { sum } from '#util/lists.ts'
 import { readMoney } from './payment.ts'
 
 /** What the refund form asks for. Amounts are in minor units. */

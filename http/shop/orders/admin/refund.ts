@@ -54,7 +54,7 @@ import { referenceLengthMax, type OrderRecord } from '#node/shop/orders/order.ts
 import { isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
 import type { Credit } from '#node/shop/quotes/credits.ts'
-import { sum, sumBy } from '#node/util/lists.ts'
+import { sum, sumBy } from '#util/lists.ts'
 import {
   describeFailure,
   formatOrderNumber,

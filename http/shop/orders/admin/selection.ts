@@ -16,7 +16,7 @@ import { t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
 import type { View, Html } from '#http/core/ui/layouts/layout.ts'
 import { loadOrders } from '#http/shop/orders/shipping/ready.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import type { OrderId } from '#util/ids.ts'
 import { describeOrderError } from './components.ts'
 
 /** A submitted form and the orders that it selects. `back` is the URL of the list that it came from. */

@@ -16,8 +16,8 @@ import { isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord, Tracking } from '#node/shop/orders/order.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { descending } from '#node/util/lists.ts'
+import { SoukError } from '#util/errors.ts'
+import { descending } from '#util/lists.ts'
 import {
   addressHtml,
   statusBadge,

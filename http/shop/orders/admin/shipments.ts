@@ -41,7 +41,7 @@ import {
   type LineUnits,
   type Shipment,
 } from '#node/shop/orders/shipments/shipments.ts'
-import { sum } from '#node/util/lists.ts'
+import { sum } from '#util/lists.ts'
 import { orderHref, stepForm, trackingHtml, unitsInput } from './components.ts'
 import { carrierField, carrierList, suggestCarrier } from './ship.ts'
 

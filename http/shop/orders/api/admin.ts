@@ -32,11 +32,11 @@ import {
 } from '#http/shop/orders/serializers.ts'
 import { describeImpossibleChange, type OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { orderStatusSchema, orderStepSchema, type OrderStep } from '#node/shop/orders/order.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { invalidField } from '#node/util/field-errors.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import { parseUserId, type OrderId } from '#node/util/ids.ts'
-import { metadataPatchSchema } from '#node/util/metadata.ts'
+import { SoukError } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { parseUserId, type OrderId } from '#util/ids.ts'
+import { metadataPatchSchema } from '#util/metadata.ts'
 
 /**
  * The body that changes an order's status. The order state machine rejects invalid transitions with

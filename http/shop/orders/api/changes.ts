@@ -22,9 +22,9 @@ import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getExpectedLedger, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { namesGoods, planTransition, toErrorData } from '#node/shop/orders/ledger/state-machine.ts'
 import { releasableHoldSchema } from '#node/shop/orders/order.ts'
-import { SoukError, isSoukError } from '#node/util/errors.ts'
-import { invalidField } from '#node/util/field-errors.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
+import { SoukError, isSoukError } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 
 // An order may cost more than the highest price.
 const amountField = createMoneyCodec(priceBody.extend({ amount: z.int().min(1) }))

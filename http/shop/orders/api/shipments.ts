@@ -27,9 +27,9 @@ import {
   trackingRowSchema,
 } from '#http/shop/orders/shipping/tracking-file.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import { withValues } from '#node/util/message.ts'
+import { SoukError } from '#util/errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { withValues } from '#util/message.ts'
 import { commit } from './changes.ts'
 
 const shipmentBody = requestObject('NewShipment', {

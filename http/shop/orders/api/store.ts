@@ -17,7 +17,7 @@ import {
   getStaffSerializer,
 } from '#http/shop/orders/serializers.ts'
 import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 
 /** The endpoints with which a shopper reads and cancels orders. */
 export const orderRoutes = [

@@ -59,8 +59,8 @@ import {
   listTrackingNumbers,
   type Shipment,
 } from '#node/shop/orders/shipments/shipments.ts'
-import type { Metadata } from '#node/util/metadata.ts'
-import { noPrimary } from '#node/util/timing.ts'
+import type { Metadata } from '#util/metadata.ts'
+import { noPrimary } from '#util/timing.ts'
 import { howToPay, nextSteps, orderDetails, orderLink, orderSummary, quantities } from './blocks.ts'
 
 type Compose = (shop: AppContext, order: OrderRecord, number: string) => Content | null

@@ -14,8 +14,8 @@ import {
   listRefundable,
   type PaymentRecord,
 } from '#node/shop/payments/payment.ts'
-import { ignoreExpected } from '#node/util/errors.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { ignoreExpected } from '#util/errors.ts'
+import { sumBy } from '#util/lists.ts'
 
 /** Returns an order's record. It is null if no gateway plays a part, or no voter responds. */
 export async function loadPaymentRecord(

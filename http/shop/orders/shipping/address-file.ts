@@ -10,8 +10,8 @@ import {
   listUnshippedLines,
   needsDelivery,
 } from '#node/shop/orders/shipments/fulfillment.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { SoukError } from '#util/errors.ts'
+import { sumBy } from '#util/lists.ts'
 import { splitStreet } from './house-number.ts'
 import { isReadyToShip, readOrdersToShip } from './ready.ts'
 

@@ -23,11 +23,11 @@ import {
   listShipments,
   listTrackingNumbers,
 } from '#node/shop/orders/shipments/shipments.ts'
-import { mapConcurrently } from '#node/util/concurrency.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import { isCleanText } from '#node/util/ids.ts'
-import { ascending } from '#node/util/lists.ts'
-import { withValues } from '#node/util/message.ts'
+import { mapConcurrently } from '#util/concurrency.ts'
+import { isSoukError } from '#util/errors.ts'
+import { isCleanText } from '#util/ids.ts'
+import { ascending } from '#util/lists.ts'
+import { withValues } from '#util/message.ts'
 import { isReadyToShip } from './ready.ts'
 
 const concurrentOrdersMax = 20

@@ -16,7 +16,7 @@ import {
 import { toPublicOrder } from '#http/shop/orders/public-order.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import type { OrderReadResult } from '#node/shop/orders/order.ts'
-import { ignoreNotFound } from '#node/util/errors.ts'
+import { ignoreNotFound } from '#util/errors.ts'
 
 /** The signed link by which a visitor has opened an order. */
 type Link = { readonly scope: LinkScope; readonly id: string; readonly sharesAddress: boolean }

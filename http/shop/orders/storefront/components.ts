@@ -56,7 +56,7 @@ import {
   listShipments,
   type Shipment,
 } from '#node/shop/orders/shipments/shipments.ts'
-import { indexBy } from '#node/util/lists.ts'
+import { indexBy } from '#util/lists.ts'
 import { shortageText, unpaidLimitText } from './explanations.ts'
 
 function nameShipped(order: OrderRecord) {

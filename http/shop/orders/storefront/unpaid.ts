@@ -14,7 +14,7 @@ import { isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts'
-import { isGuest, type OrderId, type VariantId } from '#node/util/ids.ts'
+import { isGuest, type OrderId, type VariantId } from '#util/ids.ts'
 
 /** The page that asks, and what stops its new order besides sold-out items. */
 type Situation = {

@@ -10,8 +10,8 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { prepareSettings } from '#http/shop/addresses/tax-places.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import { onlyOwners } from '#node/shop/theme/schema/payment-texts.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { requireRevision } from '#node/util/revisions.ts'
+import { SoukError } from '#util/errors.ts'
+import { requireRevision } from '#util/revisions.ts'
 
 type RateList = 'shippingRates' | 'taxRates'
 type Rate<List extends RateList> = CheckoutSettings[List][number]

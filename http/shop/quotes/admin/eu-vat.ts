@@ -9,8 +9,8 @@ import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { prepareSettings } from '#http/shop/addresses/tax-places.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import { toTaxRateKey, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
-import { isInEuropeanUnion } from '#node/util/european-union.ts'
-import { invalidField } from '#node/util/field-errors.ts'
+import { isInEuropeanUnion } from '#util/european-union.ts'
+import { invalidField } from '#util/field-errors.ts'
 import { countryReminder } from './editing.ts'
 
 /** The path of the page. */

@@ -7,7 +7,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import { findRegion } from '#http/shop/addresses/regions.ts'
 import { getAddressRules } from '#http/shop/addresses/rules.ts'
 import { otherCountries, rangeMark, type Place } from '#node/shop/quotes/places.ts'
-import { isCountry } from '#node/util/countries.ts'
+import { isCountry } from '#util/countries.ts'
 import { countryName, listCountryChoices, regionName } from './places.ts'
 
 const textLengthMax = 10_000

@@ -7,8 +7,8 @@ import { getBuiltInMessages } from '#http/core/ui/i18n/messages.ts'
 import { findRegion, listRegions } from '#http/shop/addresses/regions.ts'
 import { getAddressRules } from '#http/shop/addresses/rules.ts'
 import { otherCountries } from '#node/shop/quotes/places.ts'
-import { countryCodes } from '#node/util/countries.ts'
-import { memberStates } from '#node/util/european-union.ts'
+import { countryCodes } from '#util/countries.ts'
+import { memberStates } from '#util/european-union.ts'
 
 /** The member states of the European Union. */
 export const euCountries: ReadonlySet<string> = new Set(memberStates)

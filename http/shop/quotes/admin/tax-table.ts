@@ -25,8 +25,8 @@ import {
   saveTable,
   type ImportResult,
 } from '#http/shop/quotes/tax-table/save.ts'
-import { tryParseJson } from '#node/util/json.ts'
-import { getRevision } from '#node/util/revisions.ts'
+import { tryParseJson } from '#util/json.ts'
+import { getRevision } from '#util/revisions.ts'
 import { countryReminder } from './editing.ts'
 
 const listPath = '/admin/tax'

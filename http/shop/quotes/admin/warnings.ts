@@ -12,7 +12,7 @@ import { findShippingRates, type ShippingRate } from '#node/shop/quotes/shipping
 import { isCurrent, isLocal, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { findOtherMemberState } from '#node/shop/quotes/tax.ts'
 import { toSubtotals, toWeights, type Range } from '#node/shop/quotes/validation.ts'
-import { ascending } from '#node/util/lists.ts'
+import { ascending } from '#util/lists.ts'
 import { countryName, describeCountries } from './places.ts'
 
 /** Returns the smallest number from 0 that no range covers, or Infinity. */

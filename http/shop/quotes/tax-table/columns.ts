@@ -5,8 +5,8 @@ import { stringify } from 'csv-stringify/sync'
 import { chooseColumns, parseChoices, type ColumnFields } from '#http/core/csv/columns.ts'
 import { readCsv, type CsvFile } from '#http/core/csv/records.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import { invalidField } from '#node/util/field-errors.ts'
+import { isSoukError } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
 import { columns } from './lines.ts'
 
 /** The fields for which staff can choose a column. */

@@ -5,7 +5,7 @@ import { stringify } from 'csv-stringify/sync'
 import { formatDecimal, readPercent } from '#http/core/ui/forms/numbers.ts'
 import type { Exemption } from '#node/shop/quotes/exemption.ts'
 import type { TaxPart, TaxRate } from '#node/shop/quotes/tax-rate.ts'
-import { normalizePercent } from '#node/util/money.ts'
+import { normalizePercent } from '#util/money.ts'
 
 /** Souk's columns, by the field that each holds. Those after the rate are optional. */
 export const columns = {

@@ -6,7 +6,7 @@ import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import { checkTaxPlace, withRegionCode } from '#http/shop/addresses/tax-places.ts'
 import { taxRateSchema, toTaxRateKey, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { checkTaxRate, normalizeTaxRate } from '#node/shop/quotes/validation.ts'
-import { invalidField, toFieldErrors } from '#node/util/field-errors.ts'
+import { invalidField, toFieldErrors } from '#util/field-errors.ts'
 import { columns, isHead, readRate, splitLine } from './lines.ts'
 import { isWooCommerceLine, PriorityIndex, readWooCommerceLine, type Row } from './woocommerce.ts'
 

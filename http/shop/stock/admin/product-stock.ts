@@ -18,7 +18,7 @@ import { productSections } from '#http/shop/catalog/slots.ts'
 import { listVariants, readLevels, readConflicts } from '#http/shop/stock/actions.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle } from '#node/shop/catalog/variant.ts'
-import { isSoukError } from '#node/util/errors.ts'
+import { isSoukError } from '#util/errors.ts'
 import { checkRows, readRows, stockTable, toRow, type StockRow, withConflicts } from './rows.ts'
 import { stockHref, timeoutMs } from './summaries.ts'
 

@@ -22,10 +22,10 @@ import {
   type StockItem,
   type StockLevel,
 } from '#node/shop/stock/stock.ts'
-import { invalidRequest } from '#node/util/field-errors.ts'
-import { variantIdSchema } from '#node/util/id-schemas.ts'
-import type { VariantId } from '#node/util/ids.ts'
-import { tryParseJson } from '#node/util/json.ts'
+import { invalidRequest } from '#util/field-errors.ts'
+import { variantIdSchema } from '#util/id-schemas.ts'
+import type { VariantId } from '#util/ids.ts'
+import { tryParseJson } from '#util/json.ts'
 
 /** The rows of one page. */
 export const rowsMax = 100

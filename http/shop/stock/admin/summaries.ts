@@ -9,7 +9,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { canSell, stockChangesMax, type StockLevel } from '#node/shop/stock/stock.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { sumBy } from '#util/lists.ts'
 import { stockBadge } from './rows.ts'
 
 /** A list sums up the stock of products with up to this many variants. */

@@ -11,7 +11,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { archiveSizeBytesMax, exportTheme, importTheme } from '#http/shop/theme/archive.ts'
 import { archivedSnippets } from '#http/shop/theme/slots.ts'
-import { invalidRequest } from '#node/util/field-errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { editorView, nameParts, notices, warningList } from './frame.ts'
 
 const path = '/admin/theme/file'

@@ -11,8 +11,8 @@ import { pickFields, readDraft, replaceInDraft, withRevision } from '#http/shop/
 import { listCssProblems } from '#http/shop/theme/problems.ts'
 import { brandFormSizeBytesMax } from '#node/shop/theme/schema/brand.ts'
 import { type Theme, themeBody, themeLimits } from '#node/shop/theme/schema/theme.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { invalidRequest } from '#node/util/field-errors.ts'
+import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { editorForm, notices, saveDraft, warningList } from './frame.ts'
 
 const path = '/admin/theme/css'

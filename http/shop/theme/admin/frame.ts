@@ -14,7 +14,7 @@ import { attempt } from '#http/core/ui/forms/submission.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { discardDraft, mayChange, publishDraft, readDraft } from '#http/shop/theme/draft.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 import { toPreviewHref } from './preview.ts'
 
 /** The script that adds and reorders rows, and saves the draft. */

@@ -11,7 +11,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
 import { hrefSchema, type Link } from '#node/shop/theme/schema/sections.ts'
 import { themeLimits } from '#node/shop/theme/schema/theme.ts'
-import { lengthsMax } from '#node/util/content-fields.ts'
+import { lengthsMax } from '#util/content-fields.ts'
 
 const targetsId = 'link-targets'
 /** The empty rows of a list. A script adds more. */

@@ -13,7 +13,7 @@ import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { pageHtml, type View } from '#http/core/ui/layouts/layout.ts'
 import { storefrontLayout } from '#http/core/ui/layouts/storefront-layout.ts'
 import { readDraft } from '#http/shop/theme/draft.ts'
-import { isSoukError } from '#node/util/errors.ts'
+import { isSoukError } from '#util/errors.ts'
 
 const previewPath = '/admin/theme/preview'
 const assetsPath = '/admin/theme/assets'

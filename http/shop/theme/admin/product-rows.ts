@@ -11,7 +11,7 @@ import { productPath } from '#http/shop/catalog/paths.ts'
 import { pickFields, readDraft, replaceInDraft, withRevision } from '#http/shop/theme/draft.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { type Theme, themeBody, themeLimits } from '#node/shop/theme/schema/theme.ts'
-import { lengthsMax } from '#node/util/content-fields.ts'
+import { lengthsMax } from '#util/content-fields.ts'
 import { editorForm, notices, pageLinks, productRowsPath as path, saveDraft } from './frame.ts'
 
 const rowFields = ['productRows'] as const

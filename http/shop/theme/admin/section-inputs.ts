@@ -11,7 +11,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { findProduct } from '#http/shop/catalog/admin/products-input.ts'
 import { coverInput } from '#http/shop/collections/admin/cover.ts'
 import { type Section, sectionItemsMax } from '#node/shop/theme/schema/sections.ts'
-import { lengthsMax } from '#node/util/content-fields.ts'
+import { lengthsMax } from '#util/content-fields.ts'
 import { hrefInput, rowButtons, rowList } from './links.ts'
 
 /** The name of each type of section. */

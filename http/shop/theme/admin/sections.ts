@@ -28,10 +28,10 @@ import {
   sectionsMax,
   withIds,
 } from '#node/shop/theme/schema/sections.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { invalidRequest } from '#node/util/field-errors.ts'
-import { withValues } from '#node/util/message.ts'
-import { requireRevision } from '#node/util/revisions.ts'
+import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
+import { withValues } from '#util/message.ts'
+import { requireRevision } from '#util/revisions.ts'
 import {
   editorForm,
   editorView,

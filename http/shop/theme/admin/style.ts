@@ -15,7 +15,7 @@ import { editDraft, pickFields, readDraft, replaceInDraft, withRevision } from '
 import { listColorProblems } from '#http/shop/theme/problems.ts'
 import { presets } from '#node/shop/theme/schema/presets.ts'
 import { type Theme, themeBody } from '#node/shop/theme/schema/theme.ts'
-import { invalidField } from '#node/util/field-errors.ts'
+import { invalidField } from '#util/field-errors.ts'
 import { editorForm, notices, saveDraft, warningList } from './frame.ts'
 
 const path = '/admin/theme'

@@ -16,7 +16,7 @@ import { toShopData } from '#http/shop/catalog/storefront/structured-data.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
 import { type Hero, isHero, type Section } from '#node/shop/theme/schema/sections.ts'
 import { defaultTheme, type Theme } from '#node/shop/theme/schema/theme.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 import { heroSection, isList, renderSections } from './sections.ts'
 
 /** The query parameters that make `/` the product list. */

@@ -13,7 +13,7 @@ import { collectionTiles, toTile } from '#http/shop/collections/storefront/pages
 import { type Collection, toCollectionQuery } from '#node/shop/collections/collection.ts'
 import type { ProductPage } from '#node/shop/search/product-query.ts'
 import { type Hero, type Section, sectionItemsMax, type SectionOf } from '#node/shop/theme/schema/sections.ts'
-import type { Handle } from '#node/util/ids.ts'
+import type { Handle } from '#util/ids.ts'
 import { findTarget } from './navigation.ts'
 
 function frame({ type, id }: Section, classes: string, content: Html): Html {

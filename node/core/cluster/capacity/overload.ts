@@ -1,5 +1,5 @@
 import type { MemberRecord } from '#node/core/cluster/member.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 
 /** Average CPU load at which a member counts as overloaded. */
 const overloadedPercent = 85

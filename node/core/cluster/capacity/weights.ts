@@ -2,8 +2,8 @@ import { weighMember } from '#node/core/cluster/commands.ts'
 import type { FailureDetector } from '#node/core/cluster/failure-detector.ts'
 import type { Members } from '#node/core/cluster/members.ts'
 import type { LogClient } from '#node/core/log/client.ts'
-import type { Environment } from '#node/util/environment.ts'
-import { isSoukError } from '#node/util/errors.ts'
+import type { Environment } from '#util/environment.ts'
+import { isSoukError } from '#util/errors.ts'
 import { OverloadDetector, type WeightChange } from './overload.ts'
 
 /**

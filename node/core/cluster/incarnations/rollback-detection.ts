@@ -1,5 +1,5 @@
 import type { KnownIncarnation, LogEnd } from '#node/core/log/incarnations.ts'
-import type { IncarnationId } from '#node/util/ids.ts'
+import type { IncarnationId } from '#util/ids.ts'
 
 /** An incarnation as described in its handshake. */
 type HandshakeIncarnation = LogEnd & { readonly starts: number; readonly incarnation: IncarnationId }

@@ -9,10 +9,10 @@ import type { LogClient } from '#node/core/log/client.ts'
 import type { ClusterClock } from '#node/core/log/cluster-clock.ts'
 import type { Transport } from '#node/core/network/port.ts'
 import type { RpcRouter } from '#node/core/network/rpc.ts'
-import type { Environment } from '#node/util/environment.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { CommandId, MemberId } from '#node/util/ids.ts'
-import { every, noPrimary } from '#node/util/timing.ts'
+import type { Environment } from '#util/environment.ts'
+import { SoukError } from '#util/errors.ts'
+import type { CommandId, MemberId } from '#util/ids.ts'
+import { every, noPrimary } from '#util/timing.ts'
 
 const memberListTimeoutMs = 1_500
 /** How often a node compares its entry in the member list with its command-line flags. */

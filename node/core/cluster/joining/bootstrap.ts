@@ -16,7 +16,7 @@
  * Crashes are safe, because an attempt lives in memory and creating the cluster is a single disk write.
  */
 
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 
 /** The result of dialing one `--join` address. */
 export type DialResult =

@@ -1,8 +1,8 @@
 import type { Hold } from '#node/core/cluster/timelines/hold.ts'
 import type { Transport } from '#node/core/network/port.ts'
-import type { Environment } from '#node/util/environment.ts'
-import type { MemberId } from '#node/util/ids.ts'
-import { every } from '#node/util/timing.ts'
+import type { Environment } from '#util/environment.ts'
+import type { MemberId } from '#util/ids.ts'
+import { every } from '#util/timing.ts'
 
 /**
  * A node that other members reject keeps serving users for this long after its last connection to a member.

@@ -1,7 +1,7 @@
 import type { Transport } from '#node/core/network/port.ts'
-import type { CancelTimer } from '#node/util/clock.ts'
-import type { Environment } from '#node/util/environment.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { CancelTimer } from '#util/clock.ts'
+import type { Environment } from '#util/environment.ts'
+import type { MemberId } from '#util/ids.ts'
 
 /** How often a node checks again for a connected peer that it trusts to send the member list. */
 const retryIntervalMs = 2_000

@@ -1,6 +1,6 @@
 import { writeDurably } from '#node/core/sqlite/group-commit.ts'
-import type { Environment } from '#node/util/environment.ts'
-import { WaitMeter } from '#node/util/wait-meter.ts'
+import type { Environment } from '#util/environment.ts'
+import { WaitMeter } from '#util/wait-meter.ts'
 import { calmProbeIntervalMs, DelaySamples } from './samples.ts'
 
 /** An fsync speaks for the disk for this long after it has ended. */

@@ -3,9 +3,9 @@ import { echoRpc } from '#node/core/cluster/messages.ts'
 import type { PrimaryTracker } from '#node/core/cluster/primary-tracker.ts'
 import { fullPacketPadding } from '#node/core/network/frames.ts'
 import type { RpcRouter } from '#node/core/network/rpc.ts'
-import type { Environment } from '#node/util/environment.ts'
-import type { MemberId } from '#node/util/ids.ts'
-import { WaitMeter } from '#node/util/wait-meter.ts'
+import type { Environment } from '#util/environment.ts'
+import type { MemberId } from '#util/ids.ts'
+import { WaitMeter } from '#util/wait-meter.ts'
 import { calmProbeIntervalMs, DelaySamples, lowerMedian } from './samples.ts'
 
 const probeTimeoutMs = 2_000

@@ -3,8 +3,8 @@ import type { ClusterStores } from '#node/core/cluster/members-table.ts'
 import type { Members } from '#node/core/cluster/members.ts'
 import type { PrimaryTracker } from '#node/core/cluster/primary-tracker.ts'
 import { quorumSize } from '#node/core/raft/quorum.ts'
-import type { Environment } from '#node/util/environment.ts'
-import type { LogIndex, MemberId } from '#node/util/ids.ts'
+import type { Environment } from '#util/environment.ts'
+import type { LogIndex, MemberId } from '#util/ids.ts'
 import type { Hold } from './hold.ts'
 
 /**

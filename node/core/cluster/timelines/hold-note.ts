@@ -1,5 +1,5 @@
-import type { Generations } from '#node/util/generations.ts'
-import type { LogIndex, MemberId } from '#node/util/ids.ts'
+import type { Generations } from '#util/generations.ts'
+import type { LogIndex, MemberId } from '#util/ids.ts'
 
 /** A history in the backup, with the index of a change that the backup has of that history. */
 export type StoredHistory = { readonly generations: Generations; readonly changedIndex: LogIndex }

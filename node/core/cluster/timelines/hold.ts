@@ -5,11 +5,11 @@
 import type { ClusterStores } from '#node/core/cluster/members-table.ts'
 import type { LogEntry } from '#node/core/raft/types.ts'
 import { ignoreDiskFull } from '#node/core/sqlite/disk-full.ts'
-import { Emitter } from '#node/util/emitter.ts'
-import type { Environment } from '#node/util/environment.ts'
-import { extendGenerations, findForkIndex } from '#node/util/generations.ts'
-import type { LogIndex, MemberId } from '#node/util/ids.ts'
-import { tryParseJson } from '#node/util/json.ts'
+import { Emitter } from '#util/emitter.ts'
+import type { Environment } from '#util/environment.ts'
+import { extendGenerations, findForkIndex } from '#util/generations.ts'
+import type { LogIndex, MemberId } from '#util/ids.ts'
+import { tryParseJson } from '#util/json.ts'
 import type { HoldNote, StoredHistory } from './hold-note.ts'
 
 /** How long output and elections wait for a check. A backup that is down must not keep the shop closed. */

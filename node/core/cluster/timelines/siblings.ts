@@ -3,9 +3,9 @@ import type { ClusterStores } from '#node/core/cluster/members-table.ts'
 import type { Members } from '#node/core/cluster/members.ts'
 import { siblingNodesMax } from '#node/core/cluster/messages.ts'
 import type { PeerInfo, Transport } from '#node/core/network/port.ts'
-import type { Environment } from '#node/util/environment.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import { every } from '#node/util/timing.ts'
+import type { Environment } from '#util/environment.ts'
+import { isSoukError } from '#util/errors.ts'
+import { every } from '#util/timing.ts'
 import type { TimelineFence } from './fencing.ts'
 
 /** How often a node searches for other live clusters that were restored or recovered from the same data. */

@@ -1,5 +1,5 @@
 import { replacedClustersMax } from '#node/core/network/handshake.ts'
-import type { ClusterId, LogIndex } from '#node/util/ids.ts'
+import type { ClusterId, LogIndex } from '#util/ids.ts'
 
 /** A log index for each of some clusters. */
 export type ClusterIndexes = { readonly [cluster: ClusterId]: LogIndex }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { Meta } from '#node/core/sqlite/meta.ts'
-import { memberIdSchema, nodeNameSchema, text } from '#node/util/id-schemas.ts'
-import type { ClusterId } from '#node/util/ids.ts'
+import { memberIdSchema, nodeNameSchema, text } from '#util/id-schemas.ts'
+import type { ClusterId } from '#util/ids.ts'
 import type { Timeline } from './timeline.ts'
 
 /**

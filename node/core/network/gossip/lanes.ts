@@ -1,6 +1,6 @@
 import { encodeFrame } from '#node/core/network/frames.ts'
 import type { PeerTable } from '#node/core/network/peer-table.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 
 /**
  * The largest gossip message that is sent directly to each peer. A heartbeat fits. Larger messages use

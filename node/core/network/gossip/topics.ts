@@ -2,9 +2,9 @@ import { z } from 'zod'
 import { formatIssues } from '#node/core/network/frames.ts'
 import type { GossipVerdict } from '#node/core/network/messages.ts'
 import type { TransportHandlers } from '#node/core/network/port.ts'
-import { compiled } from '#node/util/id-schemas.ts'
-import type { ClusterId, MemberId } from '#node/util/ids.ts'
-import type { ThrottledLog } from '#node/util/throttled-log.ts'
+import { compiled } from '#util/id-schemas.ts'
+import type { ClusterId, MemberId } from '#util/ids.ts'
+import type { ThrottledLog } from '#util/throttled-log.ts'
 
 /** Maximum gossip message size. Fits the largest catalog version; gossipsub silently drops 4 MiB or more. */
 export const gossipSizeBytesMax = 3 * 1024 * 1024

@@ -9,7 +9,7 @@ import type { PeerConnection } from '#node/core/network/peer-connection.ts'
 import type { PeerTable } from '#node/core/network/peer-table.ts'
 import type { Pipe, PipeResult } from '#node/core/network/pipe.ts'
 import { lanes, type Lane } from '#node/core/network/port.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 
 /** One end of a circuit: a connection between two members that a third member relays. */
 export type Circuit = {

@@ -9,9 +9,9 @@ import type { Hello } from '#node/core/network/handshake.ts'
 import type { Link } from '#node/core/network/link.ts'
 import { pingAfterTicks, type PeerConnection } from '#node/core/network/peer-connection.ts'
 import type { PeerTable } from '#node/core/network/peer-table.ts'
-import type { CancelTimer } from '#node/util/clock.ts'
-import type { MemberId } from '#node/util/ids.ts'
-import { alignedDelayMs } from '#node/util/timing.ts'
+import type { CancelTimer } from '#util/clock.ts'
+import type { MemberId } from '#util/ids.ts'
+import { alignedDelayMs } from '#util/timing.ts'
 import { Circuits, type Circuit } from './circuits.ts'
 
 /**

@@ -1,8 +1,8 @@
 import { reportTimeoutMs } from '#node/core/log/limits.ts'
 import type { ShopDatabase } from '#node/core/state/shop.ts'
-import type { Clock } from '#node/util/clock.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { overloaded, withTimeout, yieldToEventLoop } from '#node/util/timing.ts'
+import type { Clock } from '#util/clock.ts'
+import { SoukError } from '#util/errors.ts'
+import { overloaded, withTimeout, yieldToEventLoop } from '#util/timing.ts'
 import type { Report } from './report.ts'
 
 /** The most reports that are in progress at once. They take turns, one step each. */

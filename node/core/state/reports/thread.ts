@@ -1,6 +1,6 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import { Thread } from '#node/core/thread.ts'
-import { CorruptDatabaseError, SoukError } from '#node/util/errors.ts'
+import { CorruptDatabaseError, SoukError } from '#util/errors.ts'
+import { Thread } from '#util/thread.ts'
 import type { Report, StepExecutor } from './report.ts'
 
 /** Makes the report thread run the next step of a run. */

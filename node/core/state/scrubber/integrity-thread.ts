@@ -3,9 +3,9 @@
 import Database from 'better-sqlite3'
 import { limitPageCache } from '#node/core/sqlite/open.ts'
 import type { RunningDigestSpec } from '#node/core/state/layout.ts'
-import { lowerThreadPriority, serve } from '#node/core/thread.ts'
-import { closing } from '#node/util/closing.ts'
-import { RunningDigest, emptyDigest } from '#node/util/digest.ts'
+import { closing } from '#util/closing.ts'
+import { RunningDigest, emptyDigest } from '#util/digest.ts'
+import { lowerThreadPriority, serve } from '#util/thread.ts'
 import type { IntegrityJob, IntegrityReport } from './integrity.ts'
 
 function matchesDigest(database: Database.Database, { stored, tables }: RunningDigestSpec): boolean {

@@ -1,6 +1,6 @@
 import type { Layout } from '#node/core/state/layout.ts'
-import { Thread } from '#node/core/thread.ts'
-import { CorruptDatabaseError } from '#node/util/errors.ts'
+import { CorruptDatabaseError } from '#util/errors.ts'
+import { Thread } from '#util/thread.ts'
 
 /**
  * A database file to check. `runningDigests` names the stored digests to recompute from its rows and compare.

@@ -7,10 +7,10 @@ import { hash } from 'node:crypto'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { countMigrations } from '#node/core/sqlite/migrations.ts'
 import { select, type Declaration, type Layout } from '#node/core/state/layout.ts'
-import type { Clock } from '#node/util/clock.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { Digest } from '#node/util/ids.ts'
-import { TimeSlice } from '#node/util/timing.ts'
+import type { Clock } from '#util/clock.ts'
+import { SoukError } from '#util/errors.ts'
+import type { Digest } from '#util/ids.ts'
+import { TimeSlice } from '#util/timing.ts'
 
 /** The values of a primary key. */
 export type RowKey = (string | number)[]

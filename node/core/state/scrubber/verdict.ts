@@ -1,7 +1,7 @@
 /** Compares the digests of one range of rows across nodes that are at different positions of the log. */
 
 import { agreedByMajority } from '#node/core/raft/quorum.ts'
-import type { Digest, MemberId } from '#node/util/ids.ts'
+import type { Digest, MemberId } from '#util/ids.ts'
 
 /** The digest of a range, read when the node was at `position` (a log index or a catalog version). */
 export type Sample = { readonly position: number; readonly digest: Digest }

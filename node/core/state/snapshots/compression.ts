@@ -4,7 +4,7 @@ import { readSync, statSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { ownerOnly } from '#node/core/sqlite/open.ts'
 import { createFlushCounter } from '#node/core/state/large-files.ts'
-import { Thread } from '#node/core/thread.ts'
+import { Thread } from '#util/thread.ts'
 import { blockSizeBytes, compressBlocks, decompressBlocks } from './format.ts'
 
 /** From this size on, a second thread saves more time than its start takes. */

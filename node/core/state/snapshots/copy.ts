@@ -6,8 +6,8 @@ import type { AppliedState } from '#node/core/log/rows.ts'
 import { Connection } from '#node/core/sqlite/connection.ts'
 import { select, type Declaration, type Layout } from '#node/core/state/layout.ts'
 import { CoreRows } from '#node/core/state/rows.ts'
-import { RunningDigest } from '#node/util/digest.ts'
-import type { ClusterId, LogIndex } from '#node/util/ids.ts'
+import { RunningDigest } from '#util/digest.ts'
+import type { ClusterId, LogIndex } from '#util/ids.ts'
 import { snapshotRejected } from './format.ts'
 
 /** The kinds of snapshot that members exchange. */

@@ -4,7 +4,7 @@
  */
 
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
-import { SoukError } from '#node/util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 
 const magic = Buffer.from('soukcop1')
 /**

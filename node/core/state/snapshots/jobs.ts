@@ -11,8 +11,8 @@ import { translateError } from '#node/core/sqlite/connection.ts'
 import { prepareDatabase, ownerOnly, syncFile } from '#node/core/sqlite/open.ts'
 import { removeInSteps } from '#node/core/state/large-files.ts'
 import type { Layout } from '#node/core/state/layout.ts'
-import { closing } from '#node/util/closing.ts'
-import { SoukError, StorageError } from '#node/util/errors.ts'
+import { closing } from '#util/closing.ts'
+import { SoukError, StorageError } from '#util/errors.ts'
 import { compressFile, decompressFile, toSecondHalfPath } from './compression.ts'
 import {
   validateSnapshot,

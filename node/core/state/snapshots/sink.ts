@@ -7,10 +7,10 @@ import { openMemory, reopenFile, syncDirectory, ownerOnly } from '#node/core/sql
 import { truncateWriteAheadLog } from '#node/core/sqlite/write-ahead-log.ts'
 import { createFlushCounter, removeInSteps } from '#node/core/state/large-files.ts'
 import type { CoreRows } from '#node/core/state/rows.ts'
-import { closing } from '#node/util/closing.ts'
-import type { Semaphore } from '#node/util/concurrency.ts'
-import { SoukError, StorageError, assert, isSoukError } from '#node/util/errors.ts'
-import { overloaded } from '#node/util/timing.ts'
+import { closing } from '#util/closing.ts'
+import type { Semaphore } from '#util/concurrency.ts'
+import { SoukError, StorageError, assert, isSoukError } from '#util/errors.ts'
+import { overloaded } from '#util/timing.ts'
 import {
   validateSnapshot,
   copyNewerMembers,

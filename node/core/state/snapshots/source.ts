@@ -3,7 +3,7 @@ import Database from 'better-sqlite3'
 import { translateError, type Connection } from '#node/core/sqlite/connection.ts'
 import { flushWhile, removeInSteps } from '#node/core/state/large-files.ts'
 import type { Layout } from '#node/core/state/layout.ts'
-import { closing } from '#node/util/closing.ts'
+import { closing } from '#util/closing.ts'
 import { stripSnapshot, type CopyKind, type SnapshotMetadata } from './copy.ts'
 import { splitIntoBlocks, compressBlocks } from './format.ts'
 import {

@@ -1,8 +1,8 @@
 import type { ShopDatabase } from '#node/core/state/shop.ts'
-import type { CancelTimer } from '#node/util/clock.ts'
-import type { Environment } from '#node/util/environment.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { CatalogVersion, LogIndex, MemberId } from '#node/util/ids.ts'
+import type { CancelTimer } from '#util/clock.ts'
+import type { Environment } from '#util/environment.ts'
+import { SoukError } from '#util/errors.ts'
+import type { CatalogVersion, LogIndex, MemberId } from '#util/ids.ts'
 import type { CopyKind } from './copy.ts'
 import type { SnapshotSource } from './source.ts'
 

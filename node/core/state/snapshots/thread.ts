@@ -1,6 +1,6 @@
-import { Thread } from '#node/core/thread.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { overloaded } from '#node/util/timing.ts'
+import { SoukError } from '#util/errors.ts'
+import { Thread } from '#util/thread.ts'
+import { overloaded } from '#util/timing.ts'
 import type { ShopState } from './copy.ts'
 import type { CreatedSnapshot, MakeJob, PrepareJob } from './jobs.ts'
 

@@ -1,6 +1,6 @@
 /** The worker thread that runs one snapshot job. */
 
-import { lowerThreadPriority, serve } from '#node/core/thread.ts'
+import { lowerThreadPriority, serve } from '#util/thread.ts'
 import { createSnapshotFile, prepareSnapshotFile } from './jobs.ts'
 import type { Job } from './thread.ts'
 

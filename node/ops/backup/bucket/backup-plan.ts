@@ -1,8 +1,8 @@
 /** Decides whether the next backup is a full or a differential one. */
 
-import { dayMs } from '#node/util/durations.ts'
-import type { LogIndex } from '#node/util/ids.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { dayMs } from '#util/durations.ts'
+import type { LogIndex } from '#util/ids.ts'
+import { sumBy } from '#util/lists.ts'
 import { readSizeBytes, type Stored, type StoredObject, type StoredTimeline } from './keys.ts'
 
 /** The default of `replayShareMax`. */

@@ -8,7 +8,7 @@ import { crc32 } from 'node:zlib'
 import { z } from 'zod'
 import { summarySchema } from '#node/ops/backup/file.ts'
 import { cartCopySchema, type CartCopy } from '#node/ops/backup/messages.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** Larger chunks need fewer digests, but one changed cart uploads more of its neighbors. */
 const usersPerChunkMean = 16

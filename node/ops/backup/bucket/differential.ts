@@ -3,7 +3,7 @@
 import { getTrustedMs } from '#node/core/log/calendar.ts'
 import { CartExport } from '#node/ops/backup/cart-export.ts'
 import type { CartCopy } from '#node/ops/backup/messages.ts'
-import { TimeSlice } from '#node/util/timing.ts'
+import { TimeSlice } from '#util/timing.ts'
 import { CartChunker, cartListItemSchema, type CartChunk, type CartListItem } from './cart-chunks.ts'
 import { getTimelineId, upload, type BucketContext } from './context.ts'
 import { formatStem, matchesKey, type Stored } from './keys.ts'

@@ -2,11 +2,11 @@
 
 import type { Core } from '#node/core/core.ts'
 import { fencingRecordSchema, type FencingRecord } from '#node/core/network/handshake.ts'
-import type { Random } from '#node/util/clock.ts'
-import { mapConcurrently } from '#node/util/concurrency.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { ClusterId } from '#node/util/ids.ts'
-import { tryParseJson } from '#node/util/json.ts'
+import type { Random } from '#util/clock.ts'
+import { mapConcurrently } from '#util/concurrency.ts'
+import { SoukError } from '#util/errors.ts'
+import type { ClusterId } from '#util/ids.ts'
+import { tryParseJson } from '#util/json.ts'
 import { createKey, formatFencingPrefix } from './keys.ts'
 import { concurrentRequestsMax, type Bucket, type ListedObject } from './port.ts'
 

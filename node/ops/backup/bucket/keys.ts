@@ -11,11 +11,11 @@
 
 import { createHash, hash } from 'node:crypto'
 import type { FencingSigner } from '#node/core/cluster/timelines/fencing.ts'
-import type { Random } from '#node/util/clock.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { findGeneration, type Generations } from '#node/util/generations.ts'
-import type { ClusterId, LogIndex } from '#node/util/ids.ts'
-import type { ImageName } from '#node/util/image.ts'
+import type { Random } from '#util/clock.ts'
+import { SoukError } from '#util/errors.ts'
+import { findGeneration, type Generations } from '#util/generations.ts'
+import type { ClusterId, LogIndex } from '#util/ids.ts'
+import type { ImageName } from '#util/image.ts'
 import type { Bucket, ListedObject } from './port.ts'
 
 /** The numbers in the key of each kind of object. The first is always a log index. */

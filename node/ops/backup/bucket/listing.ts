@@ -8,9 +8,9 @@
  */
 
 import { belongsTo, splitHistories, type History } from '#node/ops/backup/history/histories.ts'
-import { mapConcurrently } from '#node/util/concurrency.ts'
-import type { ClusterId, LogIndex } from '#node/util/ids.ts'
-import { ascending, indexBy } from '#node/util/lists.ts'
+import { mapConcurrently } from '#util/concurrency.ts'
+import type { ClusterId, LogIndex } from '#util/ids.ts'
+import { ascending, indexBy } from '#util/lists.ts'
 import {
   createEmptyTimeline,
   filterObjects,

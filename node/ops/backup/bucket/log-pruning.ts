@@ -1,7 +1,7 @@
 /** Finds and deletes the segments before the newest full backup, which `listBucket` does not list. */
 
-import { mapConcurrently } from '#node/util/concurrency.ts'
-import type { LogIndex } from '#node/util/ids.ts'
+import { mapConcurrently } from '#util/concurrency.ts'
+import type { LogIndex } from '#util/ids.ts'
 import { formatFolder, formatIndex, parseObject, type Stored, type TimelineId } from './keys.ts'
 import { listSegments, take } from './listing.ts'
 import { concurrentRequestsMax, type Bucket } from './port.ts'

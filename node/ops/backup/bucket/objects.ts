@@ -8,8 +8,8 @@ import { z } from 'zod'
 import type { LogEntry } from '#node/core/raft/types.ts'
 import { checkBackupVersion, formatVersion } from '#node/core/sqlite/format.ts'
 import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
-import { orderIdSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
-import type { LogIndex } from '#node/util/ids.ts'
+import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import type { LogIndex } from '#util/ids.ts'
 
 /**
  * The format of 1.0.0-rc.1, whose objects have the same layout. A shop that began with that release may still

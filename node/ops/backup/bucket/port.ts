@@ -1,4 +1,4 @@
-import { isSoukError } from '#node/util/errors.ts'
+import { isSoukError } from '#util/errors.ts'
 
 /**
  * An object in a listing. If the bucket keeps versions, this describes the oldest version of the key. Souk

@@ -1,7 +1,7 @@
 import type { Core } from '#node/core/core.ts'
 import { getTrustedMs } from '#node/core/log/calendar.ts'
 import type { BucketReport } from '#node/ops/backup/messages.ts'
-import type { LogIndex } from '#node/util/ids.ts'
+import type { LogIndex } from '#util/ids.ts'
 import type { Position } from './retention.ts'
 import { getElapsedMs } from './tasks.ts'
 

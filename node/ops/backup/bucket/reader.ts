@@ -2,8 +2,8 @@ import type { ClusterIndexes } from '#node/core/cluster/timelines/timeline.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { FencingRecord } from '#node/core/network/handshake.ts'
 import { formatName, type History } from '#node/ops/backup/history/histories.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { ascending } from '#node/util/lists.ts'
+import { SoukError } from '#util/errors.ts'
+import { ascending } from '#util/lists.ts'
 import {
   listObjects,
   describeEncryption,

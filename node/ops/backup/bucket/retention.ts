@@ -1,9 +1,9 @@
 /** Decides from a listing what can be restored, and what may be deleted. */
 
 import type { ClusterIndexes } from '#node/core/cluster/timelines/timeline.ts'
-import { dayMs } from '#node/util/durations.ts'
-import type { LogIndex } from '#node/util/ids.ts'
-import type { TimeSlice } from '#node/util/timing.ts'
+import { dayMs } from '#util/durations.ts'
+import type { LogIndex } from '#util/ids.ts'
+import type { TimeSlice } from '#util/timing.ts'
 import { findCartList } from './backup-plan.ts'
 import {
   createEmptyTimeline,

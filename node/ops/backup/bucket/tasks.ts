@@ -1,4 +1,4 @@
-import type { Clock } from '#node/util/clock.ts'
+import type { Clock } from '#util/clock.ts'
 
 /** The tasks of a writer, each of which runs and fails on its own. */
 export type Task = 'log' | 'images' | 'listing' | 'full' | 'retention' | 'verification'

@@ -1,6 +1,6 @@
-import { hourMs } from '#node/util/durations.ts'
-import type { LogIndex } from '#node/util/ids.ts'
-import { TimeSlice } from '#node/util/timing.ts'
+import { hourMs } from '#util/durations.ts'
+import type { LogIndex } from '#util/ids.ts'
+import { TimeSlice } from '#util/timing.ts'
 import { findCartList } from './backup-plan.ts'
 import type { BucketContext } from './context.ts'
 import {

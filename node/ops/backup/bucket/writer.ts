@@ -11,10 +11,10 @@ import {
   splitHistories,
   type History,
 } from '#node/ops/backup/history/histories.ts'
-import { mapConcurrently } from '#node/util/concurrency.ts'
-import { dayMs } from '#node/util/durations.ts'
-import { getErrorMessage, hasErrorCode, SoukError, ignoreExpected, isSoukError } from '#node/util/errors.ts'
-import { TimeSlice, backoffMs, every, withTimeout } from '#node/util/timing.ts'
+import { mapConcurrently } from '#util/concurrency.ts'
+import { dayMs } from '#util/durations.ts'
+import { getErrorMessage, hasErrorCode, SoukError, ignoreExpected, isSoukError } from '#util/errors.ts'
+import { TimeSlice, backoffMs, every, withTimeout } from '#util/timing.ts'
 import { segmentsMax, findCartList, isDifferentialEnough } from './backup-plan.ts'
 import { findEndIndex, getTimelineId, type BucketContext } from './context.ts'
 import { uploadDifferential } from './differential.ts'

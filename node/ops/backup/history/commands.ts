@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { command, succeeded } from '#node/core/module.ts'
 import type { Meta } from '#node/core/sqlite/meta.ts'
-import { generationIdSchema } from '#node/util/generations.ts'
+import { generationIdSchema } from '#util/generations.ts'
 
 /** The most histories of one cluster that are told apart, and that a history remembers. */
 export const historiesMax = 100

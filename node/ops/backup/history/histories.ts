@@ -19,8 +19,8 @@ import {
   generationIdSchema,
   generationsSchema,
   type Generations,
-} from '#node/util/generations.ts'
-import { ascending } from '#node/util/lists.ts'
+} from '#util/generations.ts'
+import { ascending } from '#util/lists.ts'
 import { historiesMax } from './commands.ts'
 
 /** Fits the longest record. A node reads records before it starts, and the bucket's key can plant one. */

@@ -5,9 +5,9 @@ import type { FormerMember } from '#node/core/cluster/timelines/timelines-table.
 import { formatFencingPrefix, listObjects } from '#node/ops/backup/bucket/keys.ts'
 import { listBucket } from '#node/ops/backup/bucket/listing.ts'
 import type { Bucket, ListedObject } from '#node/ops/backup/bucket/port.ts'
-import type { Random } from '#node/util/clock.ts'
-import { ignoreExpected } from '#node/util/errors.ts'
-import type { ClusterId } from '#node/util/ids.ts'
+import type { Random } from '#util/clock.ts'
+import { ignoreExpected } from '#util/errors.ts'
+import type { ClusterId } from '#util/ids.ts'
 
 /** A live primary replies to a probe within this time. */
 export const watchMs = pollIntervalMs + 2_000

@@ -5,8 +5,8 @@ import type { Timeline } from '#node/core/cluster/timelines/timeline.ts'
 import { putFencingRecord } from '#node/ops/backup/bucket/fencing.ts'
 import { isSigned } from '#node/ops/backup/bucket/keys.ts'
 import { listBucket } from '#node/ops/backup/bucket/listing.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { seePage } from '#node/util/pages.ts'
+import { SoukError } from '#util/errors.ts'
+import { seePage } from '#util/pages.ts'
 import { findSignsOfLife, watchMs, type LifePorts, type ReplacedShop } from './signs-of-life.ts'
 
 /** A shop stops within two checks of its bucket, because its primary may get a successor first. */

@@ -1,8 +1,8 @@
 import type { CartContext } from '#node/shop/carts/carts-table.ts'
 import { cartsHeartbeat } from '#node/shop/carts/messages.ts'
 import type { CartStore } from '#node/shop/carts/store.ts'
-import type { LogIndex, MemberId, UserId } from '#node/util/ids.ts'
-import { backoffMs, pause } from '#node/util/timing.ts'
+import type { LogIndex, MemberId, UserId } from '#util/ids.ts'
+import { backoffMs, pause } from '#util/timing.ts'
 import type { CartCursors, PlacedCart } from './cursors.ts'
 
 /** The position of an edit in the stream of the member that made it. */

@@ -11,9 +11,9 @@ import {
 } from '#node/shop/carts/messages.ts'
 import { queryInSlices } from '#node/shop/carts/scans.ts'
 import type { CartStore } from '#node/shop/carts/store.ts'
-import { Semaphore } from '#node/util/concurrency.ts'
-import { Emitter } from '#node/util/emitter.ts'
-import type { UserId } from '#node/util/ids.ts'
+import { Semaphore } from '#util/concurrency.ts'
+import { Emitter } from '#util/emitter.ts'
+import type { UserId } from '#util/ids.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors, ServerSets } from './cursors.ts'
 

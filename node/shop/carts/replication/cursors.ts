@@ -1,7 +1,7 @@
 import { serverSet } from '#node/core/homes/placement.ts'
 import type { CartContext, CartVersion, HandOffCursor, StoredCursors } from '#node/shop/carts/carts-table.ts'
 import type { CartStore } from '#node/shop/carts/store.ts'
-import type { LogIndex, MemberId, UserId } from '#node/util/ids.ts'
+import type { LogIndex, MemberId, UserId } from '#util/ids.ts'
 
 /** Returns a cart's server set under the current placement, or under the one `age` changes ago. */
 export type ServerSets = (age?: number) => readonly MemberId[]

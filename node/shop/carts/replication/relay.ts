@@ -3,9 +3,9 @@ import type { z } from 'zod'
 import type { RequestOf } from '#node/core/network/messages.ts'
 import type { CartContext } from '#node/shop/carts/carts-table.ts'
 import { cartPushRpc, cartRelayRpc, type CartTransfer, type Envelope } from '#node/shop/carts/messages.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { MemberId } from '#node/util/ids.ts'
-import { tryParseJson } from '#node/util/json.ts'
+import { SoukError } from '#util/errors.ts'
+import type { MemberId } from '#util/ids.ts'
+import { tryParseJson } from '#util/json.ts'
 import type { CartReplicator } from './replicator.ts'
 
 /** Options for the message to the member that stores the carts. */

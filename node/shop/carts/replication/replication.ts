@@ -1,7 +1,7 @@
 import type { Backlog } from '#node/core/cluster/backlog.ts'
 import type { CartContext } from '#node/shop/carts/carts-table.ts'
 import type { CartStore, Change } from '#node/shop/carts/store.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 import { CartAntiEntropy } from './anti-entropy.ts'
 import { CartBacklog, type BacklogCounts } from './backlog.ts'
 import { BulkReceiver } from './bulk-receiver.ts'

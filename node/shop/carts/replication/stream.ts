@@ -6,8 +6,8 @@ import {
   type CartWatermark,
 } from '#node/shop/carts/messages.ts'
 import type { Change } from '#node/shop/carts/store.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
-import { indexBy } from '#node/util/lists.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
+import { indexBy } from '#util/lists.ts'
 import type { CartBacklog } from './backlog.ts'
 import { pushTimeoutMs, type CartReplicator } from './replicator.ts'
 

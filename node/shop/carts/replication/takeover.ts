@@ -1,6 +1,6 @@
 import { hasReadQuorum } from '#node/core/homes/selection.ts'
 import type { CartContext } from '#node/shop/carts/carts-table.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 import type { CartReplicator } from './replicator.ts'
 
 /**

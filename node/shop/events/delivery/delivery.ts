@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The valid names of a reader. */
 export const readerNamePattern = /^[a-z0-9][a-z0-9-]{0,39}$/

@@ -1,7 +1,7 @@
 import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { Rpc } from '#node/core/network/messages.ts'
-import { descending } from '#node/util/lists.ts'
+import { descending } from '#util/lists.ts'
 import { recentDeliveriesMax, type Delivery } from './delivery.ts'
 
 /** Characters of a response retained for diagnosis. */

@@ -1,5 +1,5 @@
-import { dayMs } from '#node/util/durations.ts'
-import { backoffMs } from '#node/util/timing.ts'
+import { dayMs } from '#util/durations.ts'
+import { backoffMs } from '#util/timing.ts'
 import { DeferredQueue, type DeferredEvent, type DeferredRows } from './deferred.ts'
 import { activeEventsMax, type Progress } from './delivery.ts'
 

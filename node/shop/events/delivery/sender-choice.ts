@@ -1,4 +1,4 @@
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 
 /** A sender is avoided after this many failures in a row, as when its host may not reach the receiver. */
 const failuresMax = 3

@@ -4,7 +4,7 @@ import type { Reader } from '#node/core/state/reports/report.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord, OrderStatus } from '#node/shop/orders/order.ts'
-import type { LogIndex } from '#node/util/ids.ts'
+import type { LogIndex } from '#util/ids.ts'
 import type { BalanceKind } from './balances.ts'
 
 /** A step ends after this many rows, or after this many that may be open. */

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { orderIdSchema, text } from '#node/util/id-schemas.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
 
 const sumSchema = z.object({ orders: z.int(), amount: z.int() })
 /** What was owed at an instant, and the orders that lack documents. */

@@ -10,7 +10,7 @@ import {
   withInvoicedRevision,
 } from '#node/shop/orders/ledger/invoicing.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import type { OrderId } from '#util/ids.ts'
 import { completeErasure } from './pending-erasure.ts'
 
 /**

@@ -2,7 +2,7 @@ import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { failed, succeeded } from '#node/core/module.ts'
 import { getStaffMetadata, splitMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import { hasTooManyKeys, mergeMetadata, tooManyKeys } from '#node/util/metadata.ts'
+import { hasTooManyKeys, mergeMetadata, tooManyKeys } from '#util/metadata.ts'
 import type { MetadataBody } from './order-change.ts'
 
 /** Merges staff's patch into an order's metadata. */

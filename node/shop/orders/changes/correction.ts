@@ -8,8 +8,8 @@ import { changesMax, withHistory } from '#node/shop/orders/ledger/state-machine.
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
-import { normalizeEmail } from '#node/util/email.ts'
-import { nested, withValues } from '#node/util/message.ts'
+import { normalizeEmail } from '#util/email.ts'
+import { nested, withValues } from '#util/message.ts'
 import { createEntry, reject, toOutcome, update, type Changed } from './apply-change.ts'
 import type { CorrectionBody, Rejection } from './order-change.ts'
 

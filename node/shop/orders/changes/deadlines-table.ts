@@ -1,5 +1,5 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import type { OrderId } from '#util/ids.ts'
 
 /** The `payment_deadlines` table: the unpaid orders that will expire. Times are by the calendar. */
 export class DeadlineTable {

@@ -1,8 +1,8 @@
 import { getTrustedMs } from '#node/core/log/calendar.ts'
 import { expireOrder, issueHeldInvoice } from '#node/shop/orders/commands.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
-import { hourMs } from '#node/util/durations.ts'
-import { repeatingTask } from '#node/util/timing.ts'
+import { hourMs } from '#util/durations.ts'
+import { repeatingTask } from '#util/timing.ts'
 
 const pollIntervalMs = 10_000
 /** The orders that are proposed together, so that they share a commit without crowding out shoppers. */

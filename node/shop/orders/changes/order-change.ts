@@ -11,9 +11,9 @@ import {
   trackingSchema,
   type HistoryEntry,
 } from '#node/shop/orders/order.ts'
-import { orderIdSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
-import { nested, withValues, type Message } from '#node/util/message.ts'
-import { metadataPatchSchema } from '#node/util/metadata.ts'
+import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { nested, withValues, type Message } from '#util/message.ts'
+import { metadataPatchSchema } from '#util/metadata.ts'
 
 /** Longest name of a staff member or API key. */
 const staffNameLengthMax = 60

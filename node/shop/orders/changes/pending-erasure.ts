@@ -3,7 +3,7 @@
 import { omitOfferedTexts } from '#node/shop/orders/offered-texts.ts'
 import { isClosed, omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderHead, OrderRows } from '#node/shop/orders/orders-table.ts'
-import type { LogIndex } from '#node/util/ids.ts'
+import type { LogIndex } from '#util/ids.ts'
 
 /**
  * Returns whether the shop is done with an order's personal data. An invoice that is still to come must name

@@ -15,8 +15,8 @@ import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { Rejection } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import type { OrderId } from '#node/util/ids.ts'
-import { nested, withValues, type Message } from '#node/util/message.ts'
+import type { OrderId } from '#util/ids.ts'
+import { nested, withValues, type Message } from '#util/message.ts'
 
 /** An order with this many documents gets no new invoice. It is enough for two with every change. */
 const documentsMax = 250

@@ -18,8 +18,8 @@ import { isErased, startConfirmation, startDeadline, toCustomer } from '#node/sh
 import { withBackorders } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import { withValues } from '#node/util/message.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { withValues } from '#util/message.ts'
 
 /**
  * Returns an order's discount, unless it was deleted. The order keeps its price then, as it does after the

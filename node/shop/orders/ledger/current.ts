@@ -9,8 +9,8 @@ import { computeRemainder, type Credit } from '#node/shop/quotes/credits.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { scale } from '#node/shop/quotes/rounding.ts'
 import { sumByRate, withSums, type Totals } from '#node/shop/quotes/totals.ts'
-import { sum } from '#node/util/lists.ts'
-import type { Metadata } from '#node/util/metadata.ts'
+import { sum } from '#util/lists.ts'
+import type { Metadata } from '#util/metadata.ts'
 import { getQuote, listStoredCredits } from './ledger.ts'
 
 type Items = Pick<OrderRecord, 'lines' | 'quote' | 'total' | 'lineMetadata'>

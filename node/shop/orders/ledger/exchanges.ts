@@ -5,8 +5,8 @@
  */
 
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import type { OrderId } from '#node/util/ids.ts'
-import { sumBy } from '#node/util/lists.ts'
+import type { OrderId } from '#util/ids.ts'
+import { sumBy } from '#util/lists.ts'
 import { canReopen, getCashLedger, getEditedTotal, getExpectedLedger, sumOffset, isUnpaid } from './ledger.ts'
 import { getOrdered } from './state-machine.ts'
 

@@ -9,9 +9,9 @@ import { findShippedAt, listShipments } from '#node/shop/orders/shipments/shipme
 import type { Credit } from '#node/shop/quotes/credits.ts'
 import { paymentTermDaysDefault, type Seller } from '#node/shop/quotes/seller.ts'
 import { getAdjustment } from '#node/shop/quotes/totals.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import { tryParseJson } from '#node/util/json.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { tryParseJson } from '#util/json.ts'
+import { sumBy } from '#util/lists.ts'
 import { deductCredits, getCurrent, type CurrentItems } from './current.ts'
 import {
   getAmountDue,

@@ -24,7 +24,7 @@ import {
 } from '#node/shop/quotes/credits.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { computeTotals } from '#node/shop/quotes/totals.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { sumBy } from '#util/lists.ts'
 import { isInReview } from './holds.ts'
 
 /** The fields of an order from which its ledger follows. */

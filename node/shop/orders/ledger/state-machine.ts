@@ -23,11 +23,11 @@ import {
   type Remainder,
 } from '#node/shop/quotes/credits.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
-import type { ErrorData } from '#node/util/errors.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import { sum } from '#node/util/lists.ts'
-import { withValues } from '#node/util/message.ts'
-import { orderTotalMax } from '#node/util/money.ts'
+import type { ErrorData } from '#util/errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { sum } from '#util/lists.ts'
+import { withValues } from '#util/message.ts'
+import { orderTotalMax } from '#util/money.ts'
 import { withHold } from './holds.ts'
 import {
   canReopen,

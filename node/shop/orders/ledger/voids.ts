@@ -6,8 +6,8 @@ import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { countOvershipped } from '#node/shop/orders/shipments/shipments.ts'
 import type { Credit } from '#node/shop/quotes/credits.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
-import { omitUndefined } from '#node/util/id-schemas.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { sumBy } from '#util/lists.ts'
 import {
   canReopen,
   countFulfillable,

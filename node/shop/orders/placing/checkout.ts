@@ -27,12 +27,12 @@ import {
   type PersonalData,
 } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import { SoukError, assert } from '#node/util/errors.ts'
-import { compiled, omitUndefined } from '#node/util/id-schemas.ts'
-import type { OrderId, Tag, UserId } from '#node/util/ids.ts'
-import { withValues } from '#node/util/message.ts'
-import { sumMetadataSizeBytes } from '#node/util/metadata.ts'
-import { orderTotalMax } from '#node/util/money.ts'
+import { SoukError, assert } from '#util/errors.ts'
+import { compiled, omitUndefined } from '#util/id-schemas.ts'
+import type { OrderId, Tag, UserId } from '#util/ids.ts'
+import { withValues } from '#util/message.ts'
+import { sumMetadataSizeBytes } from '#util/metadata.ts'
+import { orderTotalMax } from '#util/money.ts'
 import { choiceFields, getShownTotal, orderIntentSchema, pickPaymentMethod } from './intent.ts'
 import { findEvidence, stripIntent } from './refusals.ts'
 

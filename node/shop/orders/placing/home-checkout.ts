@@ -6,9 +6,9 @@ import { type RoutedOrderRequest } from '#node/shop/orders/messages.ts'
 import { type OrderRecord, type OrderRequest } from '#node/shop/orders/order.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
 import type { OrderReads } from '#node/shop/orders/reads/reads.ts'
-import { initialCurrency } from '#node/util/currencies.ts'
-import { SoukError, rethrowAfterSideEffect, isSoukError } from '#node/util/errors.ts'
-import type { OrderId, UserId } from '#node/util/ids.ts'
+import { initialCurrency } from '#util/currencies.ts'
+import { SoukError, rethrowAfterSideEffect, isSoukError } from '#util/errors.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
 import {
   validateIntent,
   createIntent,

@@ -9,10 +9,10 @@ import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
 import { paymentMethodSchema, type PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { offerSchema, type Offer } from '#node/shop/quotes/offer.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
-import { clientIdSchema, orderIdSchema, tagSchema, text, userIdSchema } from '#node/util/id-schemas.ts'
-import { tryParseJson } from '#node/util/json.ts'
-import { sumBy } from '#node/util/lists.ts'
-import { currencySchema, priceAmountMax } from '#node/util/money.ts'
+import { clientIdSchema, orderIdSchema, tagSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { tryParseJson } from '#util/json.ts'
+import { sumBy } from '#util/lists.ts'
+import { currencySchema, priceAmountMax } from '#util/money.ts'
 
 /** The fields of an order's terms that the shopper chooses. */
 export const choiceFields = {

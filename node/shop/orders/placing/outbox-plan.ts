@@ -1,4 +1,4 @@
-import type { OrderId } from '#node/util/ids.ts'
+import type { OrderId } from '#util/ids.ts'
 
 /**
  * The most orders proposed at once: enough to fill the log's batches, few enough to share one network stream.

@@ -1,6 +1,6 @@
 import type { OrderIntent } from '#crdt/types.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { OrderId, UserId } from '#node/util/ids.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
 
 /** A durable order intent that is not known to be committed. */
 export type OutboxRow = { order: OrderId; user: UserId; intent: OrderIntent; createdAtMs: number }

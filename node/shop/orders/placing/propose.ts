@@ -3,8 +3,8 @@ import { isRuleFailure } from '#node/core/log/outcome.ts'
 import { markLateRefusal, placeOrder, refuseOrder } from '#node/shop/orders/commands.ts'
 import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
-import { hasErrorCode } from '#node/util/errors.ts'
-import type { CommandId, Tag } from '#node/util/ids.ts'
+import { hasErrorCode } from '#util/errors.ts'
+import type { CommandId, Tag } from '#util/ids.ts'
 
 /**
  * A committed order and the tags (ids) of the cart entries that it bought. They may differ from the entries

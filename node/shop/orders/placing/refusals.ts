@@ -7,7 +7,7 @@
 import type { OrderIntent } from '#crdt/types.ts'
 import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import { indexBy } from '#node/util/lists.ts'
+import { indexBy } from '#util/lists.ts'
 
 /**
  * The most repriced or unavailable lines sent to the log to justify refusing an order. The rest go

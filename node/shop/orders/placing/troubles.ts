@@ -1,6 +1,6 @@
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
-import { minuteMs } from '#node/util/durations.ts'
-import { withValues } from '#node/util/message.ts'
+import { minuteMs } from '#util/durations.ts'
+import { withValues } from '#util/message.ts'
 
 /** Reports an order that stays pending for a minute although there is a primary. */
 export function watchOutbox({ clock, log, nodeConfig: { node }, stores, troubles }: OrderContext): void {

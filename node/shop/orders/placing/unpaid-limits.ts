@@ -9,8 +9,8 @@ import type { Discount } from '#node/shop/discounts/discount.ts'
 import type { UnpaidLimit } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
-import type { VariantId } from '#node/util/ids.ts'
-import { sumBy } from '#node/util/lists.ts'
+import type { VariantId } from '#util/ids.ts'
+import { sumBy } from '#util/lists.ts'
 import type { UnpaidItem } from './unpaid-table.ts'
 
 /**

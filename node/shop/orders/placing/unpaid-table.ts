@@ -1,5 +1,5 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { LogIndex, OrderId } from '#node/util/ids.ts'
+import type { LogIndex, OrderId } from '#util/ids.ts'
 
 /** Units of a variant, or uses of a discount. `item` is the id of either. */
 export type UnpaidItem = {

@@ -12,9 +12,9 @@ import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import type { CommittedPage, OpenOrders, OrderPageQuery, OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { OrderSearch, type Slice } from '#node/shop/orders/search/order-search.ts'
-import { foldEmail } from '#node/util/email.ts'
-import type { LogIndex } from '#node/util/ids.ts'
-import { sum } from '#node/util/lists.ts'
+import { foldEmail } from '#util/email.ts'
+import type { LogIndex } from '#util/ids.ts'
+import { sum } from '#util/lists.ts'
 import { contactEmail } from './contact-email.ts'
 
 /**

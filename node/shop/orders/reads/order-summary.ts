@@ -2,7 +2,7 @@ import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
 import { listCurrentEntries } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { Totals } from '#node/shop/quotes/totals.ts'
-import { descending } from '#node/util/lists.ts'
+import { descending } from '#util/lists.ts'
 import { countOrders } from './order-pages.ts'
 import type { OrderSummary, SummaryQuery } from './summary-schemas.ts'
 

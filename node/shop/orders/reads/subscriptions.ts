@@ -1,8 +1,8 @@
 import type { OrderRecord, OrderUpdate } from '#node/shop/orders/order.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
-import type { CancelTimer } from '#node/util/clock.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import type { CancelTimer } from '#util/clock.ts'
+import { isSoukError } from '#util/errors.ts'
+import type { OrderId } from '#util/ids.ts'
 import type { OrderReads } from './reads.ts'
 
 /**

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { orderPageQuerySchema } from '#node/shop/orders/order.ts'
-import { text } from '#node/util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** A query for the sales since the hour `from`, such as `2026-12-24T08`. */
 export const summaryQuerySchema = orderPageQuerySchema

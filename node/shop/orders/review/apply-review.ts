@@ -15,7 +15,7 @@ import { issueDocuments, listDocuments, listDueDocuments } from '#node/shop/orde
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import type { OrderId } from '#util/ids.ts'
 
 /** Reports an order that has left the review. */
 export const orderReleased = effect<{ id: OrderId }>('order.released')

@@ -1,6 +1,6 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { Meta } from '#node/core/sqlite/meta.ts'
-import type { LogIndex, OrderId } from '#node/util/ids.ts'
+import type { LogIndex, OrderId } from '#util/ids.ts'
 
 const listed = `FROM orders INDEXED BY orders_in_review
   WHERE json_type(json, '$.publishedRevision') = 'integer' LIMIT ?`

@@ -3,8 +3,8 @@ import { query } from '#node/core/module.ts'
 import type { Release } from '#node/shop/orders/changes/order-change.ts'
 import { endReview, releaseOrder } from '#node/shop/orders/commands.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
-import { orderIdSchema } from '#node/util/id-schemas.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import { orderIdSchema } from '#util/id-schemas.ts'
+import type { OrderId } from '#util/ids.ts'
 import { reviewCountMax, reviewSchema, type Review } from './review-state.ts'
 
 /** The orders that are proposed together, so that they share a commit without crowding out shoppers. */

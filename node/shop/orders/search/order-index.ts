@@ -2,7 +2,7 @@
 
 import type { Trigger } from '#node/core/sqlite/changesets.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { LogIndex, OrderId } from '#node/util/ids.ts'
+import type { LogIndex, OrderId } from '#util/ids.ts'
 import { computeEntry, listTail, type IndexEntry } from './order-texts.ts'
 
 /** A shorter tail is not worth a log entry, because a search reads it in about a millisecond. */

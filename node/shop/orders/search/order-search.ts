@@ -3,9 +3,9 @@
 import type { Contact } from '#crdt/order-details.ts'
 import type { Reader } from '#node/core/state/reports/report.ts'
 import { contactEmail } from '#node/shop/orders/reads/contact-email.ts'
-import { isEmail, toComparableEmail, toStoredEmail } from '#node/util/email.ts'
-import type { LogIndex } from '#node/util/ids.ts'
-import { descending } from '#node/util/lists.ts'
+import { isEmail, toComparableEmail, toStoredEmail } from '#util/email.ts'
+import type { LogIndex } from '#util/ids.ts'
+import { descending } from '#util/lists.ts'
 import {
   computeEntry,
   fold,

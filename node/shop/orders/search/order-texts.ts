@@ -5,10 +5,10 @@ import type { Reader } from '#node/core/state/reports/report.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import type { OrderRecord, Tracking } from '#node/shop/orders/order.ts'
 import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
-import { foldEmail, toStoredEmail, toUnicodeEmail } from '#node/util/email.ts'
-import type { LogIndex } from '#node/util/ids.ts'
-import type { Metadata } from '#node/util/metadata.ts'
-import { plainSpellings } from '#node/util/unicode.ts'
+import { foldEmail, toStoredEmail, toUnicodeEmail } from '#util/email.ts'
+import type { LogIndex } from '#util/ids.ts'
+import type { Metadata } from '#util/metadata.ts'
+import { plainSpellings } from '#util/unicode.ts'
 
 /** Shoppers write notes and metadata, so these may add only a few keys to an order. */
 const mentionsMax = 20

@@ -12,7 +12,7 @@ import {
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { countReturnable, isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { HistoryEntry, OrderRecord, Tracking } from '#node/shop/orders/order.ts'
-import { nested, withValues } from '#node/util/message.ts'
+import { nested, withValues } from '#util/message.ts'
 import { countUnshipped, hasParcel } from './fulfillment.ts'
 import {
   countOvershipped,

@@ -1,6 +1,6 @@
-import type { Clock, DiskSpace, Logger } from '#node/util/clock.ts'
-import { sumBy } from '#node/util/lists.ts'
-import { repeatingTask, yieldToEventLoop } from '#node/util/timing.ts'
+import type { Clock, DiskSpace, Logger } from '#util/clock.ts'
+import { sumBy } from '#util/lists.ts'
+import { repeatingTask, yieldToEventLoop } from '#util/timing.ts'
 import { encodeFile, readFile, type CacheStorage } from './file.ts'
 import type { Cacheable, Part } from './parts.ts'
 

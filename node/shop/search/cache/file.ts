@@ -6,9 +6,9 @@
 
 import { crc32 } from 'node:zlib'
 import { z } from 'zod'
-import type { Clock } from '#node/util/clock.ts'
-import { text } from '#node/util/id-schemas.ts'
-import { TimeSlice } from '#node/util/timing.ts'
+import type { Clock } from '#util/clock.ts'
+import { text } from '#util/id-schemas.ts'
+import { TimeSlice } from '#util/timing.ts'
 import type { Part } from './parts.ts'
 
 /** A node's cache files. It is injected so that the simulator can replace it. */

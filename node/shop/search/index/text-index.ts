@@ -11,7 +11,7 @@ import {
   type FingerprintedRow,
 } from '#node/shop/search/fingerprints.ts'
 import { english, type Language } from '#node/shop/search/text/languages.ts'
-import { sumBy } from '#node/util/lists.ts'
+import { sumBy } from '#util/lists.ts'
 import { CodeIndex } from './codes.ts'
 import { allFields, fieldBitsCount, visitProductTerms } from './fields.ts'
 import { Segment, segmentRows, type Lookup, type Matches, type Postings } from './segment.ts'

@@ -1,7 +1,7 @@
 /** What the search knows about each language. Stemmers other than the English one are loaded on demand. */
 
 import { stemmer as stemEnglish } from '@orama/stemmers/english'
-import { LruMap } from '#node/util/lru.ts'
+import { LruMap } from '#util/lru.ts'
 import { fold } from './characters.ts'
 
 /** Tells which words are forms of one another: those with the same stem, and those that `inflect` lists. */

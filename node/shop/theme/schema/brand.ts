@@ -1,10 +1,10 @@
 /** Schemas and defaults of the merchant's branding: name, logo, colors, footer, texts and locale. */
 
 import { z } from 'zod'
-import type { FieldError } from '#node/util/field-errors.ts'
-import { omitUndefined, text as cleanText } from '#node/util/id-schemas.ts'
-import { findTypeMismatch } from '#node/util/image-types.ts'
-import { isSameJson } from '#node/util/json.ts'
+import type { FieldError } from '#util/field-errors.ts'
+import { omitUndefined, text as cleanText } from '#util/id-schemas.ts'
+import { findTypeMismatch } from '#util/image-types.ts'
+import { isSameJson } from '#util/json.ts'
 import { presets } from './presets.ts'
 
 const text = (lengthMax: number): z.ZodString =>

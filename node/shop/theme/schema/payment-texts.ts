@@ -1,7 +1,7 @@
 /** The storefront's texts that tell a shopper how and where to pay. Only owners change them. */
 
-import { SoukError } from '#node/util/errors.ts'
-import { withValues } from '#node/util/message.ts'
+import { SoukError } from '#util/errors.ts'
+import { withValues } from '#util/message.ts'
 import type { Brand } from './brand.ts'
 
 const paymentPrefixes = [

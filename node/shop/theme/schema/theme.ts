@@ -1,10 +1,10 @@
 /** The theme: how the storefront looks, apart from the shop's name and language. */
 
 import { z } from 'zod'
-import { lengthsMax, trimmed } from '#node/util/content-fields.ts'
-import { type FieldError, requireValid } from '#node/util/field-errors.ts'
-import { omitUndefined, text } from '#node/util/id-schemas.ts'
-import { withValues } from '#node/util/message.ts'
+import { lengthsMax, trimmed } from '#util/content-fields.ts'
+import { type FieldError, requireValid } from '#util/field-errors.ts'
+import { omitUndefined, text } from '#util/id-schemas.ts'
+import { withValues } from '#util/message.ts'
 import { brandBody, hexColor, type ResolvedBrand, resolveBrand, type Brand, listLogoErrors } from './brand.ts'
 import { presets } from './presets.ts'
 import {

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { jobRoles, roles, rolesByPermission, type Role } from '#http/core/auth/roles.ts'
-import { features } from '#node/lifecycle/features.ts'
+import { features } from '#server/features.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { hire } from '#test/http/staff.ts'

@@ -2,8 +2,6 @@
 
 import { BlockList } from 'node:net'
 import { beforeEach, describe, expect, test } from 'vitest'
-import { SoukError } from '#node/util/errors.ts'
-import type { UserId } from '#node/util/ids.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -14,6 +12,8 @@ import {
   type TestRequest,
   type TestShop,
 } from '#test/fixtures/shop.ts'
+import { SoukError } from '#util/errors.ts'
+import type { UserId } from '#util/ids.ts'
 
 const item = { sku: 'LAMP', quantity: 1 }
 const browser = { accept: 'text/html', 'sec-fetch-site': 'same-origin' }

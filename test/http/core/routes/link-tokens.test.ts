@@ -3,11 +3,11 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { linksMax } from '#http/core/routes/link-tokens.ts'
 import { OrderLinks } from '#http/shop/orders/order-links.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { fetchFrom, signer, stockedShop } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { placeGuestOrder } from '#test/http/admin-client.ts'
 import { invite } from '#test/http/staff.ts'
+import type { OrderId } from '#util/ids.ts'
 
 test('every page that a link opens redirects to a URL without the token', async () => {
   const { app } = await stockedShop()

@@ -4,7 +4,6 @@ import fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { RateLimiter } from '#http/core/server/rate-limits/rate-limiter.ts'
 import { cacheSizeBytesMax, ResponseCache } from '#http/core/server/response-cache.ts'
-import { noPrimary } from '#node/util/timing.ts'
 import { configure, setStock, shippingRate } from '#test/fixtures/checkout.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
 import {
@@ -18,6 +17,7 @@ import {
 } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { cases } from '#test/harness/settings.ts'
+import { noPrimary } from '#util/timing.ts'
 
 const paths = [
   '/',

@@ -8,7 +8,7 @@ import {
   type StreamKind,
 } from '#http/core/routes/event-streams.ts'
 import { computeIpLimits } from '#http/core/server/rate-limits/ip-limits.ts'
-import { isSoukError } from '#node/util/errors.ts'
+import { isSoukError } from '#util/errors.ts'
 
 const limits = computeIpLimits(1_000)
 const nothing = (): void => undefined

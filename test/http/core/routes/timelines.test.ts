@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest'
 import { forkTimeline } from '#node/ops/backup/fork.ts'
-import type { ClusterId } from '#node/util/ids.ts'
 import { asAdmin, fetchFrom, guest, stockedShop, type TestNode, type Json } from '#test/fixtures/shop.ts'
+import type { ClusterId } from '#util/ids.ts'
 
 const get = (app: TestNode, path: string, headers = {}) =>
   fetchFrom(app, path, { headers: { ...asAdmin, ...headers } })

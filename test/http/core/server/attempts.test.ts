@@ -9,7 +9,6 @@ import {
 } from '#http/core/server/rate-limits/attempt-limiter.ts'
 import { computeIpLimits } from '#http/core/server/rate-limits/ip-limits.ts'
 import { WindowCounter } from '#http/core/server/rate-limits/window-counter.ts'
-import { SoukError } from '#node/util/errors.ts'
 import {
   adminToken,
   asAdmin,
@@ -19,6 +18,7 @@ import {
   stockedShop,
   type TestNode,
 } from '#test/fixtures/shop.ts'
+import { SoukError } from '#util/errors.ts'
 
 const ada = { email: 'ada@example.org', password: 'correct horse' }
 const attackerIp = (number: number): string => `192.0.2.${number}`

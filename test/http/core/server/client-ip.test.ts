@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { ClientIpResolver } from '#http/core/server/client-ip.ts'
 import { computeIpLimits } from '#http/core/server/rate-limits/ip-limits.ts'
 import type { HttpServer } from '#http/core/server/server.ts'
-import { trustedProxies } from '#node/process/flags/flag-values.ts'
+import { trustedProxies } from '#server/flags/flag-values.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
 import { startShop, type LogLine } from '#test/fixtures/shop.ts'
 

@@ -8,7 +8,7 @@ import { defaultTimeouts } from '#http/core/limits.ts'
 import { ClientIpResolver } from '#http/core/server/client-ip.ts'
 import { ConnectionLimiter } from '#http/core/server/connection-limiter.ts'
 import { GracefulShutdown, createResponseClass } from '#http/core/server/graceful-shutdown.ts'
-import { trustedProxies } from '#node/process/flags/flag-values.ts'
+import { trustedProxies } from '#server/flags/flag-values.ts'
 
 const quiet = (): void => undefined
 const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet }

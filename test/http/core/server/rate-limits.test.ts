@@ -9,8 +9,7 @@ import type { ServedRoute } from '#http/core/routes/facts.ts'
 import { computeBudgets, type Budgets } from '#http/core/server/rate-limits/budgets.ts'
 import { RateLimiter } from '#http/core/server/rate-limits/rate-limiter.ts'
 import type { Rate } from '#http/core/server/rate-limits/token-buckets.ts'
-import { trustedProxies } from '#node/process/flags/flag-values.ts'
-import type { UserId } from '#node/util/ids.ts'
+import { trustedProxies } from '#server/flags/flag-values.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
 import {
   asAdmin,
@@ -24,6 +23,7 @@ import {
   type ShopOptions,
 } from '#test/fixtures/shop.ts'
 import { ada } from '#test/fixtures/shopper.ts'
+import type { UserId } from '#util/ids.ts'
 
 const from = '203.0.113.1'
 const asBrowser = { accept: 'text/html' }

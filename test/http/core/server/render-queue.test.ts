@@ -11,7 +11,7 @@ import {
   yieldTicks,
   type Admission,
 } from '#http/core/server/render-queue.ts'
-import { trustedProxies } from '#node/process/flags/flag-values.ts'
+import { trustedProxies } from '#server/flags/flag-values.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
 import { fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 

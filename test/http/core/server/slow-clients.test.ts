@@ -8,8 +8,7 @@ import type { HttpOptions } from '#http/core/context.ts'
 import { defaultTimeouts } from '#http/core/limits.ts'
 import { ConnectionLimiter } from '#http/core/server/connection-limiter.ts'
 import type { HttpServer } from '#http/core/server/server.ts'
-import { trustedProxies } from '#node/process/flags/flag-values.ts'
-import { hourMs } from '#node/util/durations.ts'
+import { trustedProxies } from '#server/flags/flag-values.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
 import {
   adminToken,
@@ -20,6 +19,7 @@ import {
   type TestNode,
   type TestShop,
 } from '#test/fixtures/shop.ts'
+import { hourMs } from '#util/durations.ts'
 
 /**
  * Bodies and responses time out by `nowMs`, which only the tests advance. Node.js times the headers itself,

@@ -6,12 +6,12 @@
 import { Parser } from 'htmlparser2'
 import { expect, test } from 'vitest'
 import de from '#http/i18n/admin/de.json' with { type: 'json' }
-import { features } from '#node/lifecycle/features.ts'
-import { countryCodes } from '#node/util/countries.ts'
+import { features } from '#server/features.ts'
 import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { startPricedShop } from '#test/http/priced-shop.ts'
 import { hire } from '#test/http/staff.ts'
+import { countryCodes } from '#util/countries.ts'
 
 /** What the test's shop holds. */
 const data = new RegExp(

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { SoukError } from '#node/util/errors.ts'
 import { startShop, stockedShop } from '#test/fixtures/shop.ts'
 import { AdminClient, placeGuestOrder } from '#test/http/admin-client.ts'
 import { hire } from '#test/http/staff.ts'
+import { SoukError } from '#util/errors.ts'
 
 async function listLinks(client: AdminClient, path: string): Promise<string[]> {
   const [menu = ''] = /<nav id="admin-menu"[^]*?class="menu-foot"/.exec((await client.get(path)).text) ?? []

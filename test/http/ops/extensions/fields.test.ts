@@ -3,12 +3,12 @@
 import { expect, test, vi } from 'vitest'
 import gift from '#examples/extensions/gift.ts'
 import type { Souk } from '#node/extension.ts'
-import { SoukError } from '#node/util/errors.ts'
 import { install, installExport } from '#test/fixtures/extensions.ts'
 import { fetchFrom, shirt, stockedShop } from '#test/fixtures/shop.ts'
 import { ada, Shopper } from '#test/fixtures/shopper.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
+import { SoukError } from '#util/errors.ts'
 import { callAdmin, editOrder, newBuyer } from './buyer.ts'
 
 const ink = { 'test.ink': 'red' }

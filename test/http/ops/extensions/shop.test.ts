@@ -3,12 +3,12 @@
 import { expect, test, vi } from 'vitest'
 import type { Role, Souk, WritableShop } from '#node/extension.ts'
 import { mailRunSetting } from '#node/shop/mail/mail.ts'
-import { hourMs } from '#node/util/durations.ts'
 import { installExport } from '#test/fixtures/extensions.ts'
 import { adminToken, fetchFrom, type ShopOptions } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { contact, mailingShop, order } from '#test/http/shop/mail/mailbox.ts'
 import { skip } from '#test/http/staff.ts'
+import { hourMs } from '#util/durations.ts'
 import { callAdmin } from './buyer.ts'
 
 const mail = { key: 'a', to: contact.email, subject: 'Hello', text: 'Hello' }

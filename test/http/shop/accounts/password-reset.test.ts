@@ -1,7 +1,6 @@
 /** Password reset: the emailed link is single-use and valid for one hour. */
 
 import { describe, expect, test } from 'vitest'
-import { hourMs } from '#node/util/durations.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -14,6 +13,7 @@ import {
   type ShopOptions,
 } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
+import { hourMs } from '#util/durations.ts'
 
 const account = { email: 'ada@example.org', password: 'correct horse' }
 const requestsPerHour = 3

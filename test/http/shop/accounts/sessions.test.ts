@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { dayMs } from '#node/util/durations.ts'
-import { SoukError } from '#node/util/errors.ts'
 import { asAdmin, fetchFrom, guest, signer, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { dayMs } from '#util/durations.ts'
+import { SoukError } from '#util/errors.ts'
 
 const account = { email: 'Ada@Example.org', password: 'correct horse', name: 'Ada' }
 

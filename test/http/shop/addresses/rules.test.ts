@@ -8,8 +8,8 @@ import { listRegions, normalizeRegion } from '#http/shop/addresses/regions.ts'
 import { getAddressRules } from '#http/shop/addresses/rules.ts'
 import { normalizePhone } from '#http/shop/addresses/validation.ts'
 import { taxRateSchema } from '#node/shop/quotes/tax-rate.ts'
-import { countryCodes } from '#node/util/countries.ts'
-import { addressSchema, type Address } from '#node/util/postal-address.ts'
+import { countryCodes } from '#util/countries.ts'
+import { addressSchema, type Address } from '#util/postal-address.ts'
 
 const english = new I18n('en', () => 2)
 const german = new I18n('de', () => 2)

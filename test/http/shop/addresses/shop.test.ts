@@ -4,10 +4,10 @@ import { describe, expect, test } from 'vitest'
 import { isVatIdSuspect } from '#http/shop/addresses/vat-id.ts'
 import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import { brandSetting } from '#node/shop/theme/settings.ts'
-import { parseUserId } from '#node/util/ids.ts'
 import { fetchFrom, stockedShop, type TestResponse } from '#test/fixtures/shop.ts'
 import { Shopper, ada } from '#test/fixtures/shopper.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { parseUserId } from '#util/ids.ts'
 
 const account = { email: ada.email, password: 'correct horse' }
 const london = { country: 'GB', city: 'London', postalCode: 'sw1a1aa' }

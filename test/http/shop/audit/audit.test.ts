@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { featureParts } from '#node/lifecycle/features.ts'
+import { featureParts } from '#server/features.ts'
 import { asAdmin, fetchFrom, guest, type TestNode, type TestRequest } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { contact, mailingShop, order } from '#test/http/shop/mail/mailbox.ts'

@@ -1,11 +1,11 @@
 /** An entry is permanent, so one that the log's readers refuse would close the log for good. */
 
 import { expect, onTestFinished, test } from 'vitest'
+import { toRedirectId } from '#features/redirects/node/redirect.ts'
 import { actingAs } from '#http/core/auth/actor.ts'
-import { application } from '#node/lifecycle/modules.ts'
 import type { AuditEntry } from '#node/shop/audit/entry.ts'
 import { beginReview } from '#node/shop/orders/review/apply-review.ts'
-import { toRedirectId } from '#node/shop/redirects/redirect.ts'
+import { application } from '#server/modules.ts'
 import { configure, putCode, setStock } from '#test/fixtures/checkout.ts'
 import { readAuditPage } from '#test/fixtures/reports.ts'
 import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'

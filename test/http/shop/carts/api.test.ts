@@ -2,7 +2,6 @@
 
 import { describe, expect, test } from 'vitest'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import type { UserId } from '#node/util/ids.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -13,6 +12,7 @@ import {
   type TestShop,
   type ShopOptions,
 } from '#test/fixtures/shop.ts'
+import type { UserId } from '#util/ids.ts'
 
 async function shop(options?: ShopOptions): Promise<TestShop & { n1: TestNode }> {
   const made = await stockedShop(options)

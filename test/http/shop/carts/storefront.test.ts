@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { Sku, VariantId } from '#node/util/ids.ts'
 import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
+import type { Sku, VariantId } from '#util/ids.ts'
 
 const formType = 'application/x-www-form-urlencoded'
 const htmxHeaders = { 'hx-request': 'true' }

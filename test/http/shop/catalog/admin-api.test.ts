@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { ProductChange } from '#node/shop/catalog/product.ts'
-import type { Handle } from '#node/util/ids.ts'
 import { asAdmin, fetchFrom, lamp, shirt, stockedShop } from '#test/fixtures/shop.ts'
+import type { Handle } from '#util/ids.ts'
 
 describe('product administration', () => {
   test('requires staff: 401 without a token, 403 for a shopper', async () => {

@@ -2,8 +2,8 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { applyPriceChange } from '#http/shop/bulk-edits/actions.ts'
-import { importBatchProductsMax } from '#http/shop/imports/batches.ts'
+import { applyPriceChange } from '#features/bulk-edits/actions.ts'
+import { importBatchProductsMax } from '#features/imports/batches.ts'
 import { adminToken, asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { readFormFields } from '#test/http/admin-client.ts'
 

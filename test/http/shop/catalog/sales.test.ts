@@ -5,7 +5,7 @@
 
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
-import { roundToEnding } from '#http/shop/bulk-edits/actions.ts'
+import { roundToEnding } from '#features/bulk-edits/actions.ts'
 import { addTax, removeTax } from '#http/shop/catalog/shown-prices.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import { configure, taxRate } from '#test/fixtures/checkout.ts'

@@ -1,10 +1,10 @@
 /** Carts and orders refer to a variant by its id, and clients that know only SKUs keep working. */
 
 import { describe, expect, test } from 'vitest'
-import type { UserId } from '#node/util/ids.ts'
 import { asAdmin, fetchFrom, guest, startShop, type Json } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import type { UserId } from '#util/ids.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 const sized = (sku: string | null, Size: string, amount = 6_400) => ({

@@ -3,12 +3,12 @@
 import { expect, test } from 'vitest'
 import { canonicalIntent, parseIntent } from '#crdt/intents.ts'
 import { normalizeVatId } from '#http/shop/addresses/vat-id.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { buyer, configure } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { intent } from '#test/fixtures/stores.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import type { OrderId } from '#util/ids.ts'
 
 const billingAddress = {
   name: 'Max Zahler',

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { brandSetting } from '#node/shop/theme/settings.ts'
-import { SoukError } from '#node/util/errors.ts'
 import { asAdmin, fetchFrom, lamp, stockedShop } from '#test/fixtures/shop.ts'
 import { Shopper, ada } from '#test/fixtures/shopper.ts'
+import { SoukError } from '#util/errors.ts'
 
 async function atCheckout() {
   const { app } = await stockedShop()

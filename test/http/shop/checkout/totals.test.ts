@@ -2,10 +2,10 @@
 
 import { describe, expect, test, vi } from 'vitest'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { SoukError } from '#node/util/errors.ts'
 import { configure, putCode, setStock } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 import { Shopper, ada } from '#test/fixtures/shopper.ts'
+import { SoukError } from '#util/errors.ts'
 
 /** Returns a shopper at the checkout with shirts for 49.00 each, and the address filled in. */
 async function atCheckout(quantity = 1) {

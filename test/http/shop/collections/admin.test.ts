@@ -1,10 +1,10 @@
 /** The admin's forms for collections and the home page, as a browser without JavaScript submits them. */
 
 import { expect, test } from 'vitest'
-import { findImageNames } from '#node/util/image.ts'
 import { fetchFrom, stockedShop, type TestNode, type TestResponse } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { publishTheme } from '#test/http/shop/theme/client.ts'
+import { findImageNames } from '#util/image.ts'
 import { createPhoto, listHandles, put } from './client.ts'
 
 const addPath = '/admin/add-collection'

@@ -4,7 +4,6 @@ import sharp from 'sharp'
 import type { Sharp } from 'sharp'
 import { expect, test } from 'vitest'
 import { productImage } from '#http/core/ui/image.ts'
-import { imageWidths, parseImageUrl } from '#node/util/image.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -13,6 +12,7 @@ import {
   type TestResponse,
   type TestNode,
 } from '#test/fixtures/shop.ts'
+import { imageWidths, parseImageUrl } from '#util/image.ts'
 
 const path = '/api/admin/images'
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { toDay } from '#http/core/ui/i18n/days.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { buyer, buyerContact, buyLamps, configure, returnLamp } from '#test/fixtures/invoices.ts'
 import { adminToken, asAdmin, fetchFrom, stockedShop, type Json } from '#test/fixtures/shop.ts'
+import type { OrderId } from '#util/ids.ts'
 
 async function setUp() {
   const shop = await stockedShop()

@@ -7,11 +7,11 @@ import { findEInvoiceProblem, toEInvoice } from '#http/shop/invoices/e-invoice.t
 import { attachEInvoice } from '#http/shop/invoices/pdf/factur-x.ts'
 import { toSheet } from '#http/shop/invoices/sheet.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
-import { sum } from '#node/util/lists.ts'
 import { buyLamps, configure } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop } from '#test/fixtures/shop.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
 import { needs } from '#test/harness/requirements.ts'
+import { sum } from '#util/lists.ts'
 import {
   company,
   issueInvoice,

@@ -1,13 +1,13 @@
 /** Places orders in a test shop, and composes the e-mails about its events. */
 
 import { randomUUID } from 'node:crypto'
-import { featureParts } from '#node/lifecycle/features.ts'
 import { mailSetting, type Audience, type Mail } from '#node/shop/mail/mail.ts'
 import type { OrderRecord, OrderRequest } from '#node/shop/orders/order.ts'
 import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
-import type { UserId } from '#node/util/ids.ts'
+import { featureParts } from '#server/features.ts'
 import { configure } from '#test/fixtures/checkout.ts'
 import { fetchFrom, guest, stockedShop, type ShopOptions, type TestNode } from '#test/fixtures/shop.ts'
+import type { UserId } from '#util/ids.ts'
 
 /** A recipient in the state of the test shop. */
 export const contact = {

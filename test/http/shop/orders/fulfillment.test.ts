@@ -1,14 +1,14 @@
 /** Items that need no parcel, and items on backorder. */
 
 import { describe, expect, test, vi } from 'vitest'
-import { dayMs } from '#node/util/durations.ts'
-import type { OrderId, Sku, UserId } from '#node/util/ids.ts'
 import { allowBackorders, configure, setStock, shippingRate, taxRate } from '#test/fixtures/checkout.ts'
 import { configure as issueInvoices } from '#test/fixtures/invoices.ts'
 import { addCourse, asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { Shopper, ada } from '#test/fixtures/shopper.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { contact, mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
+import { dayMs } from '#util/durations.ts'
+import type { OrderId, Sku, UserId } from '#util/ids.ts'
 
 async function order(app: TestNode, ...skus: string[]): Promise<OrderId> {
   const { token, user } = await guest(app)

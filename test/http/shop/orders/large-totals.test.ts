@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { orderTotalMax, priceAmountMax } from '#node/util/money.ts'
 import { addCourse, asAdmin, fetchFrom, guest, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { contact, mailingShop, order } from '#test/http/shop/mail/mailbox.ts'
+import { orderTotalMax, priceAmountMax } from '#util/money.ts'
 
 const unitsMax = orderTotalMax / priceAmountMax
 const usd = (amount: number) => ({ amount, currency: 'USD' })

@@ -2,11 +2,11 @@
 
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
-import type { OrderId } from '#node/util/ids.ts'
 import { putCode, setStock } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { Shopper, ada } from '#test/fixtures/shopper.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import type { OrderId } from '#util/ids.ts'
 
 async function fillCart(app: TestNode, units: { [sku: string]: number }) {
   const { token } = await guest(app)

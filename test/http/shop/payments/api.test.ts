@@ -2,8 +2,7 @@
 
 import { describe, expect, test, vi } from 'vitest'
 import { paymentLinkLifetimeMs, OrderLinks } from '#http/shop/orders/order-links.ts'
-import { Keyring } from '#node/process/secrets/keyring.ts'
-import type { OrderId } from '#node/util/ids.ts'
+import { Keyring } from '#server/secrets/keyring.ts'
 import { withGateway } from '#test/fixtures/paypal/connection.ts'
 import {
   asAdmin,
@@ -15,6 +14,7 @@ import {
 } from '#test/fixtures/shop.ts'
 import { Shopper, ada } from '#test/fixtures/shopper.ts'
 import { AdminClient, placeGuestOrder } from '#test/http/admin-client.ts'
+import type { OrderId } from '#util/ids.ts'
 
 async function atPayment() {
   const { app } = await stockedShop(withGateway())

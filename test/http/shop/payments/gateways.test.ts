@@ -1,7 +1,6 @@
 /** Several gateways through the storefront, the admin and the API. */
 
 import { expect, test } from 'vitest'
-import type { OrderId } from '#node/util/ids.ts'
 import { connectMollie } from '#test/fixtures/mollie.ts'
 import { signEvent } from '#test/fixtures/paypal/account.ts'
 import { connectPayPal } from '#test/fixtures/paypal/connection.ts'
@@ -10,6 +9,7 @@ import { Shopper, ada } from '#test/fixtures/shopper.ts'
 import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
+import type { OrderId } from '#util/ids.ts'
 
 /** Starts a shop with Stripe and PayPal, and a shopper at its checkout. */
 async function start({ gateways = [], ...options }: ShopOptions = {}) {

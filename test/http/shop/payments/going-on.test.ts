@@ -1,11 +1,11 @@
 /** Orders at Stripe that could not go on: amounts that it refuses, and shoppers who leave its page. */
 
 import { expect, test } from 'vitest'
-import type { OrderId } from '#node/util/ids.ts'
 import { putCode, setStock } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { Shopper, ada } from '#test/fixtures/shopper.ts'
 import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
+import type { OrderId } from '#util/ids.ts'
 
 async function openShop(): Promise<TestNode> {
   const { gateway } = new StripeConnection()

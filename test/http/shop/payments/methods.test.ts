@@ -1,13 +1,13 @@
 /** Bank transfer and payment on delivery, from the settings to the invoice. */
 
 import { describe, expect, test } from 'vitest'
-import type { OrderId } from '#node/util/ids.ts'
 import { putCode, shippingRate } from '#test/fixtures/checkout.ts'
 import { buyerContact, configure } from '#test/fixtures/invoices.ts'
 import { withGateway } from '#test/fixtures/paypal/connection.ts'
 import { addCourse, asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { Shopper, ada } from '#test/fixtures/shopper.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import type { OrderId } from '#util/ids.ts'
 
 const bankTransfer = { enabled: true, instructions: 'Basar <GmbH>\nIBAN DE99' }
 const onDelivery = { enabled: true, instructions: 'Exact cash, please.' }

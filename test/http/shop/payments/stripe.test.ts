@@ -1,7 +1,6 @@
 /** Stripe through the storefront, the admin and the API. */
 
 import { expect, test } from 'vitest'
-import type { OrderId } from '#node/util/ids.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -15,6 +14,7 @@ import { errorResponse } from '#test/fixtures/stripe/account.ts'
 import { StripeConnection, signEvent } from '#test/fixtures/stripe/connection.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
+import type { OrderId } from '#util/ids.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 

@@ -5,12 +5,12 @@ import { expect, test } from 'vitest'
 import { createEpcMatrix } from '#http/shop/orders/payment/epc-qr.ts'
 import { createTransferQr } from '#http/shop/orders/payment/transfer.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { configure } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
+import type { OrderId } from '#util/ids.ts'
 
 const account = { holder: 'Basar GmbH', iban: 'DE89370400440532013000', bic: 'COBADEFFXXX', bank: '' }
 const erika = {

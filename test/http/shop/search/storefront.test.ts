@@ -6,7 +6,6 @@ import { listPhotos } from '#http/shop/catalog/storefront/gallery.ts'
 import { selectVariant } from '#http/shop/catalog/storefront/options.ts'
 import { parseSynonyms, formatSynonyms } from '#http/shop/search/admin.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import { SoukError } from '#node/util/errors.ts'
 import {
   adminToken,
   asAdmin,
@@ -16,6 +15,7 @@ import {
   type TestNode,
 } from '#test/fixtures/shop.ts'
 import { product, put, variant } from '#test/fixtures/stores.ts'
+import { SoukError } from '#util/errors.ts'
 
 const form = 'application/x-www-form-urlencoded'
 const pages = { accept: 'text/html', 'sec-fetch-site': 'same-origin' }

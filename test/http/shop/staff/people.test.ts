@@ -6,7 +6,6 @@ import { staffSessionLifetimeMs } from '#http/core/auth/staff-sessions.ts'
 import { loginFailuresMax } from '#http/core/server/rate-limits/attempt-limiter.ts'
 import { resetMailsPerHourMax } from '#http/shop/staff/links.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
-import { dayMs } from '#node/util/durations.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import {
   adminToken,
@@ -30,6 +29,7 @@ import {
   staffPath,
   toEmail,
 } from '#test/http/staff.ts'
+import { dayMs } from '#util/durations.ts'
 
 const waitMs = 30_000
 const call = (app: TestNode, method: string, path: string, json?: object) =>

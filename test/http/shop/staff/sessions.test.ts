@@ -4,9 +4,8 @@ import { expect, test, vi } from 'vitest'
 import { entriesPerDayMax } from '#http/core/auth/access-log.ts'
 import { freshLoginMs, idleTimeoutsMs } from '#http/core/auth/staff-sessions.ts'
 import { promptLifetimeMs } from '#http/core/routes/fresh-login.ts'
-import { features } from '#node/lifecycle/features.ts'
 import { brandSetting } from '#node/shop/theme/settings.ts'
-import { hourMs } from '#node/util/durations.ts'
+import { features } from '#server/features.ts'
 import { adminToken, asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import {
@@ -20,6 +19,7 @@ import {
   staffPath,
   toEmail,
 } from '#test/http/staff.ts'
+import { hourMs } from '#util/durations.ts'
 
 const waitMs = 20_000
 const prompt = 'Confirm it’s you'

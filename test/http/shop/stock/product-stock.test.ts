@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { Handle } from '#node/util/ids.ts'
 import { stockedShop } from '#test/fixtures/shop.ts'
 import { AdminClient, placeGuestOrder, readFormFields } from '#test/http/admin-client.ts'
+import type { Handle } from '#util/ids.ts'
 
 const path = '/admin/products/lamp'
 

@@ -2,7 +2,7 @@
 
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
-import { snippetRecords } from '#http/shop/snippets/schemas.ts'
+import { snippetRecords } from '#features/snippets/schemas.ts'
 import { pageRecords } from '#node/shop/content/content-page.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'

@@ -2,9 +2,9 @@
 
 import { strToU8, unzipSync, zipSync } from 'fflate'
 import { expect, test } from 'vitest'
-import { findImageNames } from '#node/util/image.ts'
 import { createPngLogo, toSvg } from '#test/fixtures/logos.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
+import { findImageNames } from '#util/image.ts'
 import { font, page, publishTheme, read, themedShop } from './client.ts'
 
 function importArchive(app: TestNode, bytes: Uint8Array, query = '', headers = asAdmin) {

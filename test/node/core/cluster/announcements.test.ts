@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { Announcer } from '#node/core/cluster/announcements.ts'
 import { MessageFields } from '#node/core/cluster/fields.ts'
 import { PrimaryTracker } from '#node/core/cluster/primary-tracker.ts'
-import { Emitter } from '#node/util/emitter.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
+import { Emitter } from '#util/emitter.ts'
 
 type Validator = (message: unknown, from: string) => string
 

@@ -2,9 +2,9 @@
 
 import { describe, expect, test } from 'vitest'
 import type { MemberRecord } from '#node/core/cluster/member.ts'
-import { application } from '#node/lifecycle/modules.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import { application } from '#server/modules.ts'
 import { TestStateMachine, createStateMachine, memberJoin, memoryStores } from '#test/fixtures/stores.ts'
+import type { MemberId } from '#util/ids.ts'
 
 const id = (text: string): MemberId => text as MemberId
 

@@ -1,10 +1,10 @@
 /** A node that can't serve well drains on its own, and takes no user that another member can take. */
 
 import { describe, expect, test } from 'vitest'
-import { SoukError } from '#node/util/errors.ts'
-import type { UserId } from '#node/util/ids.ts'
 import { changeCatalog, stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { SoukError } from '#util/errors.ts'
+import type { UserId } from '#util/ids.ts'
 
 let cluster: SimulatedCluster
 

@@ -4,9 +4,9 @@ import { MessageFields } from '#node/core/cluster/fields.ts'
 import type { heartbeatTopic } from '#node/core/cluster/messages.ts'
 import type { MessageOf } from '#node/core/network/messages.ts'
 import type { PeerInfo } from '#node/core/network/port.ts'
-import { Emitter } from '#node/util/emitter.ts'
-import type { MemberId } from '#node/util/ids.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
+import { Emitter } from '#util/emitter.ts'
+import type { MemberId } from '#util/ids.ts'
 
 const other = 'other' as MemberId
 const quiet = {

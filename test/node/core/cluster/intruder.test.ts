@@ -1,10 +1,10 @@
 /** A node with the cluster secret may connect and ask to join, but is not trusted until it is a member. */
 
 import { expect, test } from 'vitest'
-import type { IncarnationId } from '#node/util/ids.ts'
 import { changeCatalog, startCluster } from '#test/fixtures/simulated-cluster.ts'
 import { Intruder } from '#test/sim/faults/intruder.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { IncarnationId } from '#util/ids.ts'
 
 const calmPeriodMs = 15_000
 

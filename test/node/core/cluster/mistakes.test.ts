@@ -1,9 +1,9 @@
 /** Operator mistakes do no lasting harm once they are corrected. */
 
 import { expect, test } from 'vitest'
-import { dayMs } from '#node/util/durations.ts'
 import { changeCatalog, startCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { dayMs } from '#util/durations.ts'
 
 test('a node rejected by a peer with the wrong secret serves again when that peer is gone', async () => {
   const cluster = await startCluster({ nodes: 3 })

@@ -7,9 +7,9 @@ import {
   type WeightChange,
 } from '#node/core/cluster/capacity/overload.ts'
 import { serverSet } from '#node/core/homes/placement.ts'
-import { minuteMs } from '#node/util/durations.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
 import { changeCatalog, startCluster } from '#test/fixtures/simulated-cluster.ts'
+import { minuteMs } from '#util/durations.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 
 const id = (text: string): MemberId => text as MemberId
 const secondMs = 1_000

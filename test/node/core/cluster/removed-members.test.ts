@@ -1,11 +1,11 @@
 /** Members that were offline when they were removed. */
 
 import { expect, test } from 'vitest'
-import { SoukError } from '#node/util/errors.ts'
-import type { CommandId, NodeName, Sku, UserId } from '#node/util/ids.ts'
 import { startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { findSoleReplicas } from '#test/sim/faults/losses.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { SoukError } from '#util/errors.ts'
+import type { CommandId, NodeName, Sku, UserId } from '#util/ids.ts'
 
 /** A removed member's connections are closed by then. */
 const removalGraceMs = 3_000

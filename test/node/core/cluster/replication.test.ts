@@ -2,10 +2,10 @@
 
 import { expect, test } from 'vitest'
 import { findReplicationIssues } from '#node/ops/monitoring/replication-issues.ts'
-import type { Clock } from '#node/util/clock.ts'
-import { LagTracker } from '#node/util/lag.ts'
 import { changeCatalog, stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { Clock } from '#util/clock.ts'
+import { LagTracker } from '#util/lag.ts'
 
 test('a replica is behind until it first catches up and when it stalls, not while it keeps up', () => {
   let nowMs = 0

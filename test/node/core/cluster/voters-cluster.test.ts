@@ -2,9 +2,9 @@
 
 import { expect, test } from 'vitest'
 import { productionLimits } from '#node/core/log/limits.ts'
-import { SoukError } from '#node/util/errors.ts'
 import { changeCatalog, startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { SoukError } from '#util/errors.ts'
 
 const replaceVoterAfterMs = 20_000
 

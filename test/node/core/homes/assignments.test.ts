@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { AssignmentStore } from '#node/core/homes/assignments.ts'
-import type { ClusterTime } from '#node/util/clock.ts'
-import type { MemberId } from '#node/util/ids.ts'
 import { slowDisk } from '#test/fixtures/slow-disk.ts'
 import { user } from '#test/fixtures/stores.ts'
+import type { ClusterTime } from '#util/clock.ts'
+import type { MemberId } from '#util/ids.ts'
 
 test('an assignment that arrives while the previous one is being written is persisted too', async () => {
   const { scheduler, clock, local, commit } = slowDisk(100)

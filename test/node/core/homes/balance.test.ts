@@ -3,10 +3,10 @@
 import { describe, expect, test } from 'vitest'
 import type { HomeAssignment } from '#node/core/homes/messages.ts'
 import { maxAssignment } from '#node/core/homes/selection.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { cases } from '#test/harness/settings.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 
 const guests = cases(5_000, 1_500)
 const activeGuests = 500

@@ -1,9 +1,9 @@
 /** Any node forwards a request to the home server, and fails over when that dies. */
 
 import { describe, expect, test } from 'vitest'
-import type { Sku, UserId } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { Sku, UserId } from '#util/ids.ts'
 
 let cluster: SimulatedCluster
 

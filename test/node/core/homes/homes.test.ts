@@ -11,9 +11,9 @@ import {
   type LookupResponse,
   type SelectionInput,
 } from '#node/core/homes/selection.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'] as unknown as [MemberId, MemberId, MemberId, MemberId]
 const assignment = (epoch: number, home: MemberId): { epoch: number; home: MemberId } => ({ epoch, home })

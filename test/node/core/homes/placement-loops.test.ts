@@ -4,11 +4,11 @@
  */
 
 import { expect, test } from 'vitest'
-import { isSoukError } from '#node/util/errors.ts'
-import type { UserId } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { cases, seed as firstSeed } from '#test/harness/settings.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
+import { isSoukError } from '#util/errors.ts'
+import type { UserId } from '#util/ids.ts'
 
 const seeds = cases(40, 10)
 

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { serverSet } from '#node/core/homes/placement.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 
 const member = fc.record({
   id: fc.integer({ min: 1, max: 60 }).map((number) => `member${number}` as MemberId),

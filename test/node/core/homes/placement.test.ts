@@ -7,7 +7,7 @@ import {
   serverSet,
   type Load,
 } from '#node/core/homes/placement.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 
 const user = (number: number): UserId => `g20000-${number.toString(16).padStart(24, '0')}` as UserId
 const members = (count: number, capacity = 1): { id: MemberId; capacity: number }[] =>

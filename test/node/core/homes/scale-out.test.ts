@@ -1,9 +1,9 @@
 /** Counts what a visit costs and where it is served, as the cluster grows. */
 
 import { describe, expect, test, vi } from 'vitest'
-import type { NodeName, Sku, UserId } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { NodeName, Sku, UserId } from '#util/ids.ts'
 
 let cluster: SimulatedCluster
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { startBatchJob } from '#node/core/log/batch-job.ts'
-import type { Logger } from '#node/util/clock.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
+import type { Logger } from '#util/clock.ts'
 
 test('a job slows down while the log is busy, and catches up afterward', async () => {
   const scheduler = new Scheduler()

@@ -1,5 +1,5 @@
-import type { CancelTimer } from '#node/util/clock.ts'
 import { SimClock, type Scheduler } from '#test/sim/machines/scheduler.ts'
+import type { CancelTimer } from '#util/clock.ts'
 
 type Callback = () => void
 

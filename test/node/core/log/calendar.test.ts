@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { checkCalendar, initialCalendar, type Calendar, type ClockReadings } from '#node/core/log/calendar.ts'
-import { dayMs } from '#node/util/durations.ts'
+import { dayMs } from '#util/durations.ts'
 
 const starting = { uptimeMs: 0 }
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { ChangePuller } from '#node/core/log/change-puller.ts'
-import { systemClock } from '#node/process/runtime/system.ts'
+import { systemClock } from '#server/runtime/system.ts'
 
 type Context = ConstructorParameters<typeof ChangePuller>[0]
 

@@ -4,9 +4,9 @@
 
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { LogStore } from '#node/core/log/store.ts'
-import { CorruptDatabaseError } from '#node/util/errors.ts'
 import { changeCatalog, startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { CorruptDatabaseError } from '#util/errors.ts'
 
 async function begin(nodes: number): Promise<SimulatedCluster> {
   const cluster = await startCluster({ nodes })

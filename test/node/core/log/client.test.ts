@@ -5,12 +5,12 @@ import { z } from 'zod'
 import { LogClient } from '#node/core/log/client.ts'
 import type { LogClientOptions } from '#node/core/log/reads.ts'
 import { command, query, succeeded } from '#node/core/module.ts'
-import { Emitter } from '#node/util/emitter.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { CommandId, MemberId, Term } from '#node/util/ids.ts'
-import { Metrics } from '#node/util/metrics.ts'
-import { pause } from '#node/util/timing.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
+import { Emitter } from '#util/emitter.ts'
+import { SoukError } from '#util/errors.ts'
+import type { CommandId, MemberId, Term } from '#util/ids.ts'
+import { Metrics } from '#util/metrics.ts'
+import { pause } from '#util/timing.ts'
 
 const id = 'c:1' as CommandId
 const noop = command('test.noop', { level: 1, body: z.object({}), apply: () => succeeded(null) })

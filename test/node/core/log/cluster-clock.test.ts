@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { initialCalendar } from '#node/core/log/calendar.ts'
 import { ClusterClock } from '#node/core/log/cluster-clock.ts'
-import { dayMs } from '#node/util/durations.ts'
 import { memoryStores, type ShopDatabase } from '#test/fixtures/stores.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
+import { dayMs } from '#util/durations.ts'
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 

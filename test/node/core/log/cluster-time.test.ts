@@ -7,7 +7,7 @@ import {
   followClusterTimeMs,
   nextTimestampMs,
 } from '#node/core/log/cluster-time.ts'
-import { dayMs } from '#node/util/durations.ts'
+import { dayMs } from '#util/durations.ts'
 
 const startMs = Date.UTC(2026, 0, 1)
 /** Steps of a few seconds, each with an arbitrary wall clock reading. */

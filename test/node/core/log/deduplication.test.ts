@@ -6,10 +6,8 @@ import { DeduplicationTable } from '#node/core/log/deduplication.ts'
 import { Connection } from '#node/core/sqlite/connection.ts'
 import { openFile } from '#node/core/sqlite/open.ts'
 import { runCommand } from '#node/core/state/apply.ts'
-import { application } from '#node/lifecycle/modules.ts'
 import type { AccountRecord } from '#node/shop/accounts/account.ts'
-import { hourMs } from '#node/util/durations.ts'
-import type { CommandId } from '#node/util/ids.ts'
+import { application } from '#server/modules.ts'
 import {
   createStateMachine,
   handle,
@@ -26,6 +24,8 @@ import {
   type CommandBody,
   variantId,
 } from '#test/fixtures/stores.ts'
+import { hourMs } from '#util/durations.ts'
+import type { CommandId } from '#util/ids.ts'
 
 /** More entries than a result without an idempotency key is retained for. */
 const manyEntries = 210_000

@@ -6,7 +6,7 @@
  */
 
 import { describe, expect, test } from 'vitest'
-import { StorageError } from '#node/util/errors.ts'
+import { StorageError } from '#util/errors.ts'
 import { DriverCluster, toCommand, type DriverNode } from './drivers.ts'
 
 const seeds = [1, 2, 3, 4, 5]

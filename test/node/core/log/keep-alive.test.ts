@@ -3,9 +3,9 @@
 import { expect, test } from 'vitest'
 import { keepAliveMessages } from '#node/core/log/keep-alive.ts'
 import type { RaftInput } from '#node/core/raft/types.ts'
-import type { Sku } from '#node/util/ids.ts'
 import { changeCatalog, stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { Sku } from '#util/ids.ts'
 import { DriverCluster, toCommand, type DriverNode } from './drivers.ts'
 
 test.for(['primary', 'followers', 'all'])(

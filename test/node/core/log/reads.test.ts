@@ -4,10 +4,10 @@ import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { readIndexRpc } from '#node/core/log/messages.ts'
 import { VoterReads, query, type LogClientOptions, type QueryOptions } from '#node/core/log/reads.ts'
-import { Emitter } from '#node/util/emitter.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { outcomeUnknown, pause, withTimeout } from '#node/util/timing.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
+import { Emitter } from '#util/emitter.ts'
+import { SoukError } from '#util/errors.ts'
+import { outcomeUnknown, pause, withTimeout } from '#util/timing.ts'
 
 const nameQuery = query('name', { level: 1, request: z.object({}), response: z.string() })
 const voters = ['primary', 'secondary']

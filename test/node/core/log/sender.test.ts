@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { RaftSender } from '#node/core/log/sender.ts'
 import type { Transport } from '#node/core/network/port.ts'
 import type { RaftMessage } from '#node/core/raft/types.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 
 const [one, other] = ['one', 'other'] as unknown as [MemberId, MemberId]
 

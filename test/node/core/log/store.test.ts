@@ -5,14 +5,6 @@ import type { LogEntry } from '#node/core/raft/types.ts'
 import type { RevokedToken } from '#node/shop/accounts/account.ts'
 import type { CartRow } from '#node/shop/carts/carts-table.ts'
 import type { OutboxRow } from '#node/shop/orders/placing/outbox-table.ts'
-import { SoukError, InvariantError } from '#node/util/errors.ts'
-import {
-  createAccountId,
-  createGuestId,
-  type IncarnationId,
-  type MemberId,
-  type UserId,
-} from '#node/util/ids.ts'
 import {
   clusterId,
   intent,
@@ -25,6 +17,8 @@ import {
   type LocalDatabase,
 } from '#test/fixtures/stores.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
+import { SoukError, InvariantError } from '#util/errors.ts'
+import { createAccountId, createGuestId, type IncarnationId, type MemberId, type UserId } from '#util/ids.ts'
 
 function entry(index: number, term: number, data = `{"n":${index}}`): LogEntry {
   return { index, term, kind: 'command', data }

@@ -6,16 +6,16 @@ import { describe, expect, test } from 'vitest'
 import { proposeRpc } from '#node/core/log/messages.ts'
 import { errorToWire, wireErrorSchema } from '#node/core/network/frames.ts'
 import { raftMessageSchema } from '#node/core/network/raft-messages.ts'
-import { application } from '#node/lifecycle/modules.ts'
 import { accountRecordSchema } from '#node/shop/accounts/account.ts'
 import { importJobsRpc } from '#node/shop/catalog/messages.ts'
 import { productFieldsSchema } from '#node/shop/catalog/product.ts'
 import { variantTitle } from '#node/shop/catalog/variant.ts'
 import { orderIntentSchema } from '#node/shop/orders/placing/intent.ts'
-import { SoukError } from '#node/util/errors.ts'
+import { application } from '#server/modules.ts'
 import { asAdmin, fetchFrom, shirt, startShop } from '#test/fixtures/shop.ts'
 import { fields, intent, replace, user } from '#test/fixtures/stores.ts'
 import { repositoryFiles, root } from '#test/repository/sources.ts'
+import { SoukError } from '#util/errors.ts'
 
 const noTexts = ['a\ud800b', '\udc00', 'a\0b']
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { Ticker } from '#node/core/log/ticks.ts'
 import type { RaftInput } from '#node/core/raft/types.ts'
-import type { Environment } from '#node/util/environment.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
+import type { Environment } from '#util/environment.ts'
 import { DriverCluster, toCommand } from './drivers.ts'
 
 function createTicker(scheduler: Scheduler, woken: RaftInput[] = []): Ticker {

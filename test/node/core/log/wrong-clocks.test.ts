@@ -2,10 +2,10 @@
 
 import { expect, test } from 'vitest'
 import { clusterTimePersistIntervalMs } from '#node/core/log/cluster-clock.ts'
-import type { UserId, VariantId } from '#node/util/ids.ts'
 import { fetchFrom, createTestNode, type TestResponse } from '#test/fixtures/shop.ts'
 import { changeCatalog, startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { UserId, VariantId } from '#util/ids.ts'
 
 const weeksMs = 40 * 86_400_000
 

@@ -11,10 +11,10 @@ import {
 } from '#node/core/network/frames.ts'
 import { checkCluster, checkProof, makeProof, peerProtocol } from '#node/core/network/handshake.ts'
 import { createIdentity, toMemberId, toPeerId, decodePrivateKey } from '#node/core/network/identity.ts'
-import { Keyring } from '#node/process/secrets/keyring.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { parseMemberId } from '#node/util/ids.ts'
+import { Keyring } from '#server/secrets/keyring.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
+import { SoukError } from '#util/errors.ts'
+import { parseMemberId } from '#util/ids.ts'
 import { clusterA, clusterB, buildHello } from './transport-fixture.ts'
 
 describe('frames', () => {

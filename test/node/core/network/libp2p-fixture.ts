@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto'
 import { createServer, type AddressInfo } from 'node:net'
 import type { Lookup } from '#node/core/network/address.ts'
 import { createIdentity, createTransport } from '#node/core/network/transport.ts'
-import { systemClock, systemRandom } from '#node/process/runtime/system.ts'
-import { Keyring } from '#node/process/secrets/keyring.ts'
-import type { Clock } from '#node/util/clock.ts'
-import { parseNodeName } from '#node/util/ids.ts'
+import { systemClock, systemRandom } from '#server/runtime/system.ts'
+import { Keyring } from '#server/secrets/keyring.ts'
+import type { Clock } from '#util/clock.ts'
+import { parseNodeName } from '#util/ids.ts'
 import {
   RecordingHandlers,
   clusterA,

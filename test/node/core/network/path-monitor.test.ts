@@ -6,8 +6,8 @@
 import { expect, test } from 'vitest'
 import { PathMonitor } from '#node/core/network/path-monitor.ts'
 import type { ProbeResult } from '#node/core/network/port.ts'
-import { pause } from '#node/util/timing.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
+import { pause } from '#util/timing.ts'
 
 const probeTimeoutMs = 500
 

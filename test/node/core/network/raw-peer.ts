@@ -12,9 +12,9 @@ import { createIdentity, decodePrivateKey } from '#node/core/network/identity.ts
 import { createLibp2pNode, type Libp2pNode } from '#node/core/network/libp2p-node.ts'
 import { PendingConnections } from '#node/core/network/pending-connections.ts'
 import type { Lane } from '#node/core/network/port.ts'
-import { systemClock } from '#node/process/runtime/system.ts'
-import { Keyring } from '#node/process/secrets/keyring.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import { systemClock } from '#server/runtime/system.ts'
+import { Keyring } from '#server/secrets/keyring.ts'
+import type { MemberId } from '#util/ids.ts'
 import { clusterA, buildHello, type TestNode } from './transport-fixture.ts'
 
 export class RawLane {

@@ -2,9 +2,9 @@
 
 import { expect, test } from 'vitest'
 import { Reconnector } from '#node/core/network/reconnect.ts'
-import { parseMemberId, type MemberId } from '#node/util/ids.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
+import { parseMemberId, type MemberId } from '#util/ids.ts'
 import { collectingLogger } from './transport-fixture.ts'
 
 const low = parseMemberId('aaa')

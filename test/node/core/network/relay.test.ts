@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest'
 import { makeProof } from '#node/core/network/handshake.ts'
 import { pingAfterTicks } from '#node/core/network/peer-connection.ts'
-import type { MemberId } from '#node/util/ids.ts'
 import { SimKeyring } from '#test/sim/machines/network.ts'
+import type { MemberId } from '#util/ids.ts'
 import { SimulatedFixture } from './simulated-fixture.ts'
 import { introduce, mesh, type TestNode } from './transport-fixture.ts'
 

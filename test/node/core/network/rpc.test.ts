@@ -4,8 +4,8 @@ import { defineApplication } from '#node/core/application.ts'
 import { defineModule } from '#node/core/module.ts'
 import { rpc } from '#node/core/network/messages.ts'
 import { RpcRouter } from '#node/core/network/rpc.ts'
-import type { Logger } from '#node/util/clock.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { Logger } from '#util/clock.ts'
+import type { MemberId } from '#util/ids.ts'
 
 const schemas = { request: z.object({}), response: z.object({}) }
 

@@ -1,8 +1,8 @@
-import { parseMemberId, parseNodeName } from '#node/util/ids.ts'
 import { SimKeyring, SimNetwork } from '#test/sim/machines/network.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
 import type { NetworkSettings } from '#test/sim/machines/wire.ts'
+import { parseMemberId, parseNodeName } from '#util/ids.ts'
 import {
   RecordingHandlers,
   clusterA,

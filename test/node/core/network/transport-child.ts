@@ -4,9 +4,9 @@
  */
 
 import { createIdentity, createTransport } from '#node/core/network/transport.ts'
-import { systemClock, systemRandom } from '#node/process/runtime/system.ts'
-import { Keyring } from '#node/process/secrets/keyring.ts'
-import { parseMemberId } from '#node/util/ids.ts'
+import { systemClock, systemRandom } from '#server/runtime/system.ts'
+import { Keyring } from '#server/secrets/keyring.ts'
+import { parseMemberId } from '#util/ids.ts'
 import { RecordingHandlers, collectingLogger, buildHello } from './transport-fixture.ts'
 
 const [listen = '', secret = '', peer = '', p2p = ''] = process.argv.slice(2)

@@ -4,11 +4,11 @@ import type { Hello } from '#node/core/network/handshake.ts'
 import type { GossipVerdict, MessageOf, PeerRequest } from '#node/core/network/messages.ts'
 import type { PeerInfo, Transport, TransportHandlers } from '#node/core/network/port.ts'
 import type { RaftMessage } from '#node/core/raft/types.ts'
-import { application } from '#node/lifecycle/modules.ts'
 import type { revocationsTopic } from '#node/shop/accounts/messages.ts'
-import type { Logger } from '#node/util/clock.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { createIncarnationId, type ClusterId, type MemberId, type NodeName } from '#node/util/ids.ts'
+import { application } from '#server/modules.ts'
+import type { Logger } from '#util/clock.ts'
+import { SoukError } from '#util/errors.ts'
+import { createIncarnationId, type ClusterId, type MemberId, type NodeName } from '#util/ids.ts'
 
 export const clusterA = 'a'.repeat(32) as ClusterId
 export const clusterB = 'b'.repeat(32) as ClusterId

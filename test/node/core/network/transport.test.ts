@@ -3,8 +3,8 @@
 /** The contract of every Transport: the same tests on loopback and on the simulated network. */
 
 import { afterEach, describe, expect, test } from 'vitest'
-import { SoukError, isSoukError, type ErrorCode } from '#node/util/errors.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import { SoukError, isSoukError, type ErrorCode } from '#util/errors.ts'
+import type { MemberId } from '#util/ids.ts'
 import { Libp2pFixture } from './libp2p-fixture.ts'
 import { SimulatedFixture } from './simulated-fixture.ts'
 import {

@@ -2,7 +2,7 @@
 
 import { quorumSize } from '#node/core/raft/quorum.ts'
 import type { LogEntry, RaftEffects, RaftMessage } from '#node/core/raft/types.ts'
-import type { LogIndex, MemberId, Term } from '#node/util/ids.ts'
+import type { LogIndex, MemberId, Term } from '#util/ids.ts'
 import type { ClusterNode } from './member.ts'
 
 /** A violated safety property. */

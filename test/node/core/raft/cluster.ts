@@ -13,7 +13,7 @@ import type {
   RaftMessage,
   RaftOptions,
 } from '#node/core/raft/types.ts'
-import type { LogIndex, MemberId, Term } from '#node/util/ids.ts'
+import type { LogIndex, MemberId, Term } from '#util/ids.ts'
 import { RaftChecks } from './checks.ts'
 import { MemoryLog, type ClusterNode, type Disk } from './member.ts'
 

@@ -3,7 +3,7 @@
 import { decodeConfig, emptyConfig } from '#node/core/raft/config.ts'
 import type { Raft } from '#node/core/raft/raft.ts'
 import type { HardState, LogEntry, LogReader, RaftConfig } from '#node/core/raft/types.ts'
-import type { LogIndex, MemberId, Term } from '#node/util/ids.ts'
+import type { LogIndex, MemberId, Term } from '#util/ids.ts'
 
 /** An in-memory fake of `log.db`. */
 export class MemoryLog implements LogReader {

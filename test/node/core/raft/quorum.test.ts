@@ -12,8 +12,8 @@ import {
   reachedByMajority,
   voteResult,
 } from '#node/core/raft/quorum.ts'
-import type { MemberId } from '#node/util/ids.ts'
 import { cases } from '#test/harness/settings.ts'
+import type { MemberId } from '#util/ids.ts'
 import { memberId } from './cluster.ts'
 
 const runs = { numRuns: cases(2_000) }

@@ -4,7 +4,7 @@
 
 import { appendBytesMax } from '#node/core/raft/replication.ts'
 import type { RaftConfig, RaftInput } from '#node/core/raft/types.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 import { RaftViolation } from './checks.ts'
 import { memberId, RaftCluster, type ClusterOptions, type Envelope } from './cluster.ts'
 import type { ClusterNode } from './member.ts'

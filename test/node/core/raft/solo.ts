@@ -1,6 +1,6 @@
 import { Raft } from '#node/core/raft/raft.ts'
 import type { RaftConfig, RaftEffects, RaftInput, RaftMessage, RaftOptions } from '#node/core/raft/types.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { MemberId } from '#util/ids.ts'
 import { logOfTerms, memberId } from './cluster.ts'
 import { MemoryLog } from './member.ts'
 

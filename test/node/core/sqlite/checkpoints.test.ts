@@ -7,9 +7,9 @@ import { expect, test, vi } from 'vitest'
 import { Checkpointer } from '#node/core/sqlite/checkpoints.ts'
 import { Connection } from '#node/core/sqlite/connection.ts'
 import { openFile, type Schema } from '#node/core/sqlite/open.ts'
-import { closing } from '#node/util/closing.ts'
-import { StorageError } from '#node/util/errors.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { closing } from '#util/closing.ts'
+import { StorageError } from '#util/errors.ts'
 
 const schema: Schema = {
   title: 'test.db',

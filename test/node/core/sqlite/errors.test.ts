@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { Connection } from '#node/core/sqlite/connection.ts'
 import { openFile } from '#node/core/sqlite/open.ts'
-import { StorageError } from '#node/util/errors.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { StorageError } from '#util/errors.ts'
 
 describe('disk errors', () => {
   test('a full disk throws disk-full, rolls back fully, and recovers', () => {

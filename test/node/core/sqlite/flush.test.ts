@@ -9,10 +9,10 @@ import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { Connection } from '#node/core/sqlite/connection.ts'
 import { FileFlusher } from '#node/core/sqlite/file-flusher.ts'
 import { openFile, reopenFile } from '#node/core/sqlite/open.ts'
-import { application } from '#node/lifecycle/modules.ts'
-import { closing } from '#node/util/closing.ts'
-import { StorageError, UnlinkedFileError } from '#node/util/errors.ts'
+import { application } from '#server/modules.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
+import { closing } from '#util/closing.ts'
+import { StorageError, UnlinkedFileError } from '#util/errors.ts'
 
 /** The asynchronous fsyncs that have begun. Each lasts until the test ends it. */
 const fsyncs = vi.hoisted(() => [] as { descriptor: number; end: (error?: Error) => void }[])

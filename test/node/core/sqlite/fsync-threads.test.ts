@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { fsyncOnOwnThread } from '#node/core/sqlite/fsync-threads.ts'
 import { openStores } from '#node/core/state/databases.ts'
-import { closing } from '#node/util/closing.ts'
 import { options, temporaryDirectory } from '#test/fixtures/stores.ts'
+import { closing } from '#util/closing.ts'
 
 test('all three databases are flushed while every thread of libuv’s pool is blocked', async () => {
   using stores = closing(openStores(temporaryDirectory(), options()))

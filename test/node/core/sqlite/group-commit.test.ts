@@ -3,8 +3,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { GroupCommit, writeDurably } from '#node/core/sqlite/group-commit.ts'
-import { SoukError } from '#node/util/errors.ts'
-import { Metrics } from '#node/util/metrics.ts'
+import { SoukError } from '#util/errors.ts'
+import { Metrics } from '#util/metrics.ts'
 
 /** Records the writes of each transaction. The test controls timers and event loop iterations. */
 function createFixture() {

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict'
 import { onTestFinished } from 'vitest'
 import { ClusterNode } from '#node/core/node.ts'
 import { openStores } from '#node/core/state/databases.ts'
-import { createIncarnationId, type MemberId, type NodeName } from '#node/util/ids.ts'
 import { SimNetwork } from '#test/sim/machines/network.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
+import { createIncarnationId, type MemberId, type NodeName } from '#util/ids.ts'
 import { application as firstApplication } from './counter.ts'
 
 /** One process of the counter application. */

@@ -7,7 +7,7 @@ import { z } from 'zod'
 import { defineApplication } from '#node/core/application.ts'
 import { tableChanges } from '#node/core/cluster/changes.ts'
 import { command, defineModule, query, succeeded, type Database } from '#node/core/module.ts'
-import type { CommandId, LogIndex } from '#node/util/ids.ts'
+import type { CommandId, LogIndex } from '#util/ids.ts'
 
 const nameSchema = z.string().max(40)
 const rowSchema = z.object({ name: nameSchema, value: z.int(), revision: z.int() })

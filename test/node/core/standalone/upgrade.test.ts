@@ -8,7 +8,7 @@ import { z } from 'zod'
 import { defineApplication } from '#node/core/application.ts'
 import { finalizeAfterMs } from '#node/core/cluster/upgrades.ts'
 import type { AnyCommand } from '#node/core/log/commands.ts'
-import { minuteMs } from '#node/util/durations.ts'
+import { minuteMs } from '#util/durations.ts'
 import { CounterCluster, type CounterNode, type Release } from './cluster.ts'
 import { application } from './counter.ts'
 

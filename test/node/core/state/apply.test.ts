@@ -10,7 +10,6 @@ import type { OrderIntent } from '#crdt/types.ts'
 import { applyVersion } from '#node/shop/catalog/apply-broadcast.ts'
 import type { ProductChange } from '#node/shop/catalog/product.ts'
 import { orderStepSchema } from '#node/shop/orders/order.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
 import { computeCatalogDigest } from '#test/fixtures/catalog-digest.ts'
 import {
   TestStateMachine,
@@ -30,6 +29,7 @@ import {
 } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
 import { computeOrdersDigest } from '#test/node/shop/orders/digest.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 
 const name = fc.constantFrom('a', 'b', 'c', 'd')
 const price = fc.record({

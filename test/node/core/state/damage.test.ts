@@ -7,9 +7,7 @@ import { openStores } from '#node/core/state/databases.ts'
 import { findDamage } from '#node/core/state/scrubber/integrity.ts'
 import { CorruptShopError } from '#node/core/state/storage-monitor.ts'
 import { storeNames } from '#node/core/state/storage.ts'
-import { application } from '#node/lifecycle/modules.ts'
-import { CorruptDatabaseError, type StorageError } from '#node/util/errors.ts'
-import type { UserId } from '#node/util/ids.ts'
+import { application } from '#server/modules.ts'
 import {
   TestStateMachine,
   options,
@@ -18,6 +16,8 @@ import {
   temporaryDirectory,
   user,
 } from '#test/fixtures/stores.ts'
+import { CorruptDatabaseError, type StorageError } from '#util/errors.ts'
+import type { UserId } from '#util/ids.ts'
 
 const pageSizeBytes = 4_096
 

@@ -18,7 +18,6 @@ import { describe, expect, test } from 'vitest'
 import { formatVersion } from '#node/core/sqlite/format.ts'
 import { openFile, type Schema } from '#node/core/sqlite/open.ts'
 import { openStores } from '#node/core/state/databases.ts'
-import { CorruptDatabaseError, StorageError } from '#node/util/errors.ts'
 import {
   TestStateMachine,
   clusterId,
@@ -30,6 +29,7 @@ import {
   setCluster,
   temporaryDirectory,
 } from '#test/fixtures/stores.ts'
+import { CorruptDatabaseError, StorageError } from '#util/errors.ts'
 
 const files = ['log.db', 'shop.db', 'local.db']
 

@@ -13,11 +13,11 @@ import { changesetLengthMax } from '#node/core/sqlite/changesets.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { Migration } from '#node/core/sqlite/migrations.ts'
 import { openStores } from '#node/core/state/databases.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { CommandId } from '#node/util/ids.ts'
 import { appendCommands, applyLog } from '#test/fixtures/log-entries.ts'
 import { options } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
+import { SoukError } from '#util/errors.ts'
+import type { CommandId } from '#util/ids.ts'
 
 const runSql = command('sql', {
   level: 1,

@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from 'vitest'
 import type { AccountRecord } from '#node/shop/accounts/account.ts'
-import type { CommandId, UserId } from '#node/util/ids.ts'
 import { otherUser, user, storageBackends } from '#test/fixtures/stores.ts'
+import type { CommandId, UserId } from '#util/ids.ts'
 
 describe.each(storageBackends)('ShopDatabase, expiry in %s', (_kind, createBackend) => {
   test('revokes sessions in log order: all of an account, or single tokens until they expire', () => {

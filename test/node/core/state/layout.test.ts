@@ -6,7 +6,7 @@ import { defineModule } from '#node/core/module.ts'
 import { coreStorage } from '#node/core/state/core-schema.ts'
 import { openStores } from '#node/core/state/databases.ts'
 import { createLayout, select, type Declaration, type StorageDefinition } from '#node/core/state/layout.ts'
-import { application } from '#node/lifecycle/modules.ts'
+import { application } from '#server/modules.ts'
 import { options } from '#test/fixtures/stores.ts'
 
 const createNotes = 'CREATE TABLE notes (id INTEGER PRIMARY KEY)'

@@ -23,8 +23,8 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { openStores } from '#node/core/state/databases.ts'
 import { CorruptShopError } from '#node/core/state/storage-monitor.ts'
 import { storeNames, type StoreName } from '#node/core/state/storage.ts'
-import { CorruptDatabaseError, UnlinkedFileError, type StorageError } from '#node/util/errors.ts'
 import { options, setCluster, temporaryDirectory, type OpenedStores } from '#test/fixtures/stores.ts'
+import { CorruptDatabaseError, UnlinkedFileError, type StorageError } from '#util/errors.ts'
 
 type Node = { directory: string; stores: OpenedStores; failures: StorageError[] }
 

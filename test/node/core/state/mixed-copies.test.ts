@@ -7,8 +7,8 @@ import { describe, expect, test } from 'vitest'
 import { openStores } from '#node/core/state/databases.ts'
 import { openForRecovery } from '#node/core/state/recovery.ts'
 import { findDirectoryRefusal, peekClusterId, storeNames } from '#node/core/state/storage.ts'
-import { closing } from '#node/util/closing.ts'
 import { clusterId, options, setCluster, temporaryDirectory } from '#test/fixtures/stores.ts'
+import { closing } from '#util/closing.ts'
 
 const refusal = 'it has files of an earlier copy'
 

@@ -5,9 +5,9 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { reportTimeoutMs } from '#node/core/log/limits.ts'
 import { ReportRunner, overdueMs, reportsMax } from '#node/core/state/reports/runner.ts'
 import { SnapshotThreads } from '#node/core/state/snapshots/thread.ts'
-import type { Clock } from '#node/util/clock.ts'
-import { UnlinkedFileError, type StorageError } from '#node/util/errors.ts'
 import { copySnapshot, fileBackend, setCluster } from '#test/fixtures/stores.ts'
+import type { Clock } from '#util/clock.ts'
+import { UnlinkedFileError, type StorageError } from '#util/errors.ts'
 import { testReport } from './test-report.ts'
 
 function setUp() {

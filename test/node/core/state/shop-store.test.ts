@@ -3,8 +3,8 @@
 import { describe, expect, test } from 'vitest'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { ProductPage, ProductQuery, ProductSort } from '#node/shop/search/product-query.ts'
-import { SoukError } from '#node/util/errors.ts'
 import { handle, product, put, variant, storageBackends, type ShopDatabase } from '#test/fixtures/stores.ts'
+import { SoukError } from '#util/errors.ts'
 
 const getHandles = (page: ProductPage): string[] =>
   page.items.map((text) => (JSON.parse(text) as Product).handle as string)

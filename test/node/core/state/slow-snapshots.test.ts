@@ -1,9 +1,9 @@
 /** A snapshot that is slow to create, send or install is not restarted. */
 
 import { afterEach, expect, test, vi } from 'vitest'
-import { pause } from '#node/util/timing.ts'
 import { changeCatalog, stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { pause } from '#util/timing.ts'
 
 afterEach(() => void vi.restoreAllMocks())
 

@@ -4,10 +4,10 @@ import { expect, test } from 'vitest'
 import type { SnapshotSource } from '#node/core/state/snapshots/source.ts'
 import { SnapshotStore } from '#node/core/state/snapshots/store.ts'
 import { SnapshotTransfer } from '#node/core/state/snapshots/transfer.ts'
-import type { Clock, Random } from '#node/util/clock.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { MemberId } from '#node/util/ids.ts'
 import { TestStateMachine, memoryStores, replace } from '#test/fixtures/stores.ts'
+import type { Clock, Random } from '#util/clock.ts'
+import { SoukError } from '#util/errors.ts'
+import type { MemberId } from '#util/ids.ts'
 
 const [a, b, c] = ['a', 'b', 'c'] as MemberId[] as [MemberId, MemberId, MemberId]
 

@@ -8,7 +8,6 @@ import {
   decompressBlocks,
 } from '#node/core/state/snapshots/format.ts'
 import type { SnapshotSource } from '#node/core/state/snapshots/source.ts'
-import { SoukError } from '#node/util/errors.ts'
 import { computeCatalogDigest } from '#test/fixtures/catalog-digest.ts'
 import {
   TestStateMachine,
@@ -28,6 +27,7 @@ import {
   type StorageBackend,
   type OpenedStores,
 } from '#test/fixtures/stores.ts'
+import { SoukError } from '#util/errors.ts'
 
 const pairs: [string, () => StorageBackend, () => StorageBackend][] = [
   ['file to file', fileBackend, fileBackend],

@@ -6,8 +6,6 @@ import type { AccountRecord } from '#node/shop/accounts/account.ts'
 import { encodeProduct } from '#node/shop/catalog/canonical.ts'
 import type { CatalogHistoryEntry } from '#node/shop/catalog/product.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { CommandId, Digest, MemberId, Sku, UserId } from '#node/util/ids.ts'
 import {
   handle,
   intent,
@@ -21,6 +19,8 @@ import {
   storageBackends,
   variantId,
 } from '#test/fixtures/stores.ts'
+import { SoukError } from '#util/errors.ts'
+import type { CommandId, Digest, MemberId, Sku, UserId } from '#util/ids.ts'
 
 describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) => {
   test('keeps products exactly, with variants by id', () => {

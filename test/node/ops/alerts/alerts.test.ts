@@ -2,10 +2,10 @@
 
 import { expect, test } from 'vitest'
 import { mailSetting } from '#node/shop/mail/mail.ts'
-import { dayMs } from '#node/util/durations.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { sell } from '#test/node/ops/backup/bucket-shop.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { dayMs } from '#util/durations.ts'
 
 const afterMs = 10_000
 /** Long enough for any e-mail that a change causes, or that must not come. */

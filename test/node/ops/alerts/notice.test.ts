@@ -6,7 +6,7 @@ import { createNotice, isNoticeDue, type Situation } from '#node/ops/alerts/noti
 import { renderNotice } from '#node/ops/alerts/text.ts'
 import { toTroubles, TroubleTracker } from '#node/ops/alerts/troubles.ts'
 import type { HealthIssue } from '#node/ops/monitoring/health.ts'
-import { minuteMs } from '#node/util/durations.ts'
+import { minuteMs } from '#util/durations.ts'
 
 const afterMs = 5 * minuteMs
 const tickMs = 15_000

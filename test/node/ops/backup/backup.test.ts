@@ -4,10 +4,10 @@ import { expect, test } from 'vitest'
 import { createChunkReader } from '#node/core/state/snapshots/format.ts'
 import { verifyBackup } from '#node/ops/backup/file.ts'
 import { backupOpenRpc } from '#node/ops/backup/messages.ts'
-import type { UserId } from '#node/util/ids.ts'
 import { restoredCluster, extractShopDatabase, takeBackup } from '#test/fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { UserId } from '#util/ids.ts'
 
 const password = 'correct horse'
 

@@ -3,9 +3,9 @@
 import { expect, test, vi } from 'vitest'
 import { createEmptyTimeline, type StoredTimeline } from '#node/ops/backup/bucket/keys.ts'
 import { findExpired, findExpiredImages } from '#node/ops/backup/bucket/retention.ts'
-import { dayMs, hourMs } from '#node/util/durations.ts'
-import type { ImageName } from '#node/util/image.ts'
 import { clusterId } from '#test/fixtures/stores.ts'
+import { dayMs, hourMs } from '#util/durations.ts'
+import type { ImageName } from '#util/image.ts'
 
 /** Returns a timeline with a full backup at each of these log indexes, which are also their times. */
 function createTimeline(...indexes: number[]): StoredTimeline {

@@ -3,9 +3,8 @@
 import { onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { decodeObject } from '#node/ops/backup/bucket/objects.ts'
-import type { RestoreChoice } from '#node/ops/backup/restore/bucket-restore.ts'
+import type { RestoreChoice } from '#node/restore/bucket-restore.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { formatImageUrl, type ImageName } from '#node/util/image.ts'
 import { extractShopDatabase } from '#test/fixtures/backups.ts'
 import { isCopied, restoreInMemory, type BucketSpec } from '#test/fixtures/buckets.ts'
 import {
@@ -20,6 +19,7 @@ import { SimBucket } from '#test/sim/machines/bucket.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { MemoryImageStorage } from '#test/sim/machines/memory-image-storage.ts'
 import { wallStartMs } from '#test/sim/machines/scheduler.ts'
+import { formatImageUrl, type ImageName } from '#util/image.ts'
 
 /** Waits until the bucket has all changes. */
 export async function waitForCopy(cluster: SimulatedCluster): Promise<void> {

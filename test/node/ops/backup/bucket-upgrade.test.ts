@@ -1,7 +1,7 @@
 /** Restores from a bucket that was written before, across and after a rise of the feature level. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { application } from '#node/lifecycle/modules.ts'
+import { application } from '#server/modules.ts'
 import type { SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { restore, sellAndCopy, startShop } from './bucket-shop.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { CartExport } from '#node/ops/backup/cart-export.ts'
 import { decodeCartsPart, encodeCartsPart } from '#node/ops/backup/file.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 
 test('a backup part stays within the size limit when many members have large carts', async () => {
   const members = Array.from({ length: 60 }, (_, place) => ({ id: `m${place}` as MemberId }))

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { openStores } from '#node/core/state/databases.ts'
 import { createSnapshotFile } from '#node/core/state/snapshots/jobs.ts'
-import { application } from '#node/lifecycle/modules.ts'
+import { application } from '#server/modules.ts'
 import { options, temporaryDirectory } from '#test/fixtures/stores.ts'
 
 test('a backup leaves the last free disk space to the log, but a member’s snapshot may use it', async () => {

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest'
 import type { ShopStores } from '#node/modules.ts'
 import { isDifferentialEnough } from '#node/ops/backup/bucket/backup-plan.ts'
 import { listBucket } from '#node/ops/backup/bucket/listing.ts'
-import { dayMs } from '#node/util/durations.ts'
 import { wallStartMs } from '#test/sim/machines/scheduler.ts'
+import { dayMs } from '#util/durations.ts'
 import { findText, listKeys, restore, sell, sellAndCopy, startShop } from './bucket-shop.ts'
 
 const everyMs = 10_000

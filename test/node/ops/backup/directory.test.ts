@@ -1,9 +1,9 @@
 /** What a cluster does if its bucket is a directory. */
 
 import { expect, test } from 'vitest'
-import { SoukError } from '#node/util/errors.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { SimBucket } from '#test/sim/machines/bucket.ts'
+import { SoukError } from '#util/errors.ts'
 import { listKeys, restore, sellAndCopy } from './bucket-shop.ts'
 
 /** Starts three nodes. Each has one of two directories, by its number in `mounts`, or else none mounted. */

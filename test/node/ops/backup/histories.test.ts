@@ -6,9 +6,9 @@ import { listBucket } from '#node/ops/backup/bucket/listing.ts'
 import { encodeBlock, encodeObject } from '#node/ops/backup/bucket/objects.ts'
 import { splitHistories } from '#node/ops/backup/history/histories.ts'
 import { fenceShop } from '#node/ops/backup/history/takeover.ts'
-import { extendGenerations, findForkIndex } from '#node/util/generations.ts'
-import type { ClusterId } from '#node/util/ids.ts'
 import { SimKeyring } from '#test/sim/machines/network.ts'
+import { extendGenerations, findForkIndex } from '#util/generations.ts'
+import type { ClusterId } from '#util/ids.ts'
 import { listKeys, restore, sell, sellAndCopy, startShop, takeSnapshot } from './bucket-shop.ts'
 
 test.for([

@@ -10,11 +10,11 @@ import { emptyHoldNote } from '#node/core/cluster/timelines/hold-note.ts'
 import { listBucket } from '#node/ops/backup/bucket/listing.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import { hourMs, minuteMs } from '#node/util/durations.ts'
 import { recoverHost } from '#test/fixtures/recovered-host.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { isOnHold } from '#test/sim/faults/copied-shop.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { hourMs, minuteMs } from '#util/durations.ts'
 import {
   addPoster,
   listKeys,

@@ -1,8 +1,8 @@
 /** The shop finds damage in its backup, reports it, and repairs it. */
 
 import { expect, test, vi } from 'vitest'
-import { hourMs } from '#node/util/durations.ts'
 import type { SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { hourMs } from '#util/durations.ts'
 import { addPoster, listKeys, restore, sell, sellAndCopy, startShop } from './bucket-shop.ts'
 
 const everyMs = 20_000

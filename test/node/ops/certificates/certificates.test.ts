@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { dayMs, hourMs } from '#node/util/durations.ts'
 import { extractShopDatabase, restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { startCluster, type ClusterSpec, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { createKeyring, SimulatedDomain } from '#test/fixtures/simulated-domain.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { wallStartMs } from '#test/sim/machines/scheduler.ts'
+import { dayMs, hourMs } from '#util/durations.ts'
 
 const getChain = ({ api }: Host) => api.certificates.current()?.chain
 

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { getInfoDelayMs, getRenewalMs, getRetryDelayMs } from '#node/ops/certificates/schedule.ts'
 import type { Attempt } from '#node/ops/certificates/state.ts'
-import { dayMs, hourMs } from '#node/util/durations.ts'
+import { dayMs, hourMs } from '#util/durations.ts'
 
 const nowMs = 1_000 * dayMs
 const reach = { count: 1, isComplete: false }

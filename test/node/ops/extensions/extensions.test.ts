@@ -6,12 +6,12 @@ import { subscriptions } from '#node/ops/extensions/channel.ts'
 import { failingForMs } from '#node/ops/extensions/extensions.ts'
 import type { ExtensionPorts } from '#node/ops/extensions/port.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
-import { dayMs } from '#node/util/durations.ts'
-import { formatImageUrl } from '#node/util/image.ts'
 import { bootFromBackup, restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { newCluster, stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { replace, variant } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { dayMs } from '#util/durations.ts'
+import { formatImageUrl } from '#util/image.ts'
 
 type Handle = NonNullable<ExtensionPorts['extensionCode']>['handleEvent']
 

@@ -1,9 +1,9 @@
 /** When a join token stops being valid. */
 
 import { expect, test } from 'vitest'
-import { dayMs } from '#node/util/durations.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { startCluster } from '#test/fixtures/simulated-cluster.ts'
+import { dayMs } from '#util/durations.ts'
 
 const forbidden = { code: 'forbidden' }
 

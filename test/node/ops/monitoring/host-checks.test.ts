@@ -4,10 +4,10 @@ import { get } from 'node:http'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { ClockSkew } from '#node/ops/monitoring/clock-skew.ts'
 import { DiskForecast, type DiskSamples } from '#node/ops/monitoring/disk-space.ts'
-import { ServiceClocks } from '#node/process/network/service-clocks.ts'
-import { dayMs, hourMs, minuteMs } from '#node/util/durations.ts'
-import { formatMessage } from '#node/util/message.ts'
+import { ServiceClocks } from '#server/network/service-clocks.ts'
 import { startServer } from '#test/fixtures/local-server.ts'
+import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
+import { formatMessage } from '#util/message.ts'
 
 /** Follows a disk of 100 GB, whose node restarts after two days. Returns each start and end of a warning. */
 function playDisk(days: number, getFreeGb: (day: number) => number): string[] {

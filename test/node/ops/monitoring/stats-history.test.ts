@@ -1,9 +1,9 @@
 /** Every node keeps the last hour of all members' stats. */
 
 import { expect, test } from 'vitest'
-import { minuteMs } from '#node/util/durations.ts'
 import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { minuteMs } from '#util/durations.ts'
 
 function getHistory({ api }: Host, node: string) {
   const member = api.statsHistory.read().members.find((one) => one.node === node)

@@ -4,13 +4,13 @@
 
 import { expect, test, vi } from 'vitest'
 import { mailSetting } from '#node/shop/mail/mail.ts'
-import { minuteMs } from '#node/util/durations.ts'
-import { noPrimary } from '#node/util/timing.ts'
 import { changeCatalog, stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { listKinds, expectKinds } from '#test/fixtures/troubles.ts'
 import { sell } from '#test/node/ops/backup/bucket-shop.ts'
 import { Customer } from '#test/node/shop/orders/customer.ts'
+import { minuteMs } from '#util/durations.ts'
+import { noPrimary } from '#util/timing.ts'
 
 const alertAfterMs = 5_000
 const webhook = { url: 'https://books.test/secret-path', events: [], isOn: true }

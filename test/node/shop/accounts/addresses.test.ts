@@ -2,8 +2,6 @@
 
 import { describe, expect, test } from 'vitest'
 import { addressesMax } from '#node/shop/accounts/account.ts'
-import type { UserId } from '#node/util/ids.ts'
-import type { Address } from '#node/util/postal-address.ts'
 import {
   createStateMachine,
   orderId,
@@ -15,6 +13,8 @@ import {
 } from '#test/fixtures/stores.ts'
 import { newCustomer } from '#test/node/shop/orders/customer.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { UserId } from '#util/ids.ts'
+import type { Address } from '#util/postal-address.ts'
 
 const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
 const address: Address = {

@@ -2,10 +2,10 @@
 
 import { expect, test, vi } from 'vitest'
 import { noHome } from '#node/core/homes/retry-policy.ts'
-import { dayMs } from '#node/util/durations.ts'
-import type { UserId } from '#node/util/ids.ts'
 import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { dayMs } from '#util/durations.ts'
+import type { UserId } from '#util/ids.ts'
 
 const email = 'ada@example.test'
 const password = 'correct horse'

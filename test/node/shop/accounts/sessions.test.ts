@@ -1,12 +1,12 @@
 /** Session revocation on simulated nodes: voters, non-voters, and a node that was down. */
 
 import { expect, test } from 'vitest'
-import { dayMs } from '#node/util/durations.ts'
-import { createGuestId, type LogIndex, type UserId } from '#node/util/ids.ts'
 import { startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { TestStateMachine, memoryStores } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { dayMs } from '#util/durations.ts'
+import { createGuestId, type LogIndex, type UserId } from '#util/ids.ts'
 
 const email = 'ada@example.test'
 const password = 'correct horse'

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { actingAs } from '#http/core/auth/actor.ts'
-import { application } from '#node/lifecycle/modules.ts'
-import { diffValues } from '#node/util/audit.ts'
+import { application } from '#server/modules.ts'
 import { putCode } from '#test/fixtures/checkout.ts'
 import { readAuditPage } from '#test/fixtures/reports.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { diffValues } from '#util/audit.ts'
 
 const zoe = { kind: 'person', name: 'Zoë' }
 

@@ -3,10 +3,10 @@
 /** Write and read quorums of carts for each value of `--cart-acks`. */
 
 import { describe, expect, test } from 'vitest'
-import { pause } from '#node/util/timing.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { slowDown } from '#test/fixtures/slow-disk.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { pause } from '#util/timing.ts'
 
 let cluster: SimulatedCluster
 

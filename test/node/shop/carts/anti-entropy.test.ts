@@ -4,11 +4,11 @@ import { describe, expect, test } from 'vitest'
 import type { CartDocument } from '#crdt/cart.ts'
 import { cartPullRpc, cartPushRpc, cartRelayRpc, cartsPerMessageMax } from '#node/shop/carts/messages.ts'
 import { seal, unseal } from '#node/shop/carts/replication/relay.ts'
-import type { UserId } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { slowDown } from '#test/fixtures/slow-disk.ts'
 import { storedCart } from '#test/fixtures/stored-cart.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { UserId } from '#util/ids.ts'
 
 let cluster: SimulatedCluster
 

@@ -6,8 +6,8 @@ import type { CartWatermark } from '#node/shop/carts/messages.ts'
 import { CartBacklog } from '#node/shop/carts/replication/backlog.ts'
 import type { CartCursors } from '#node/shop/carts/replication/cursors.ts'
 import type { CartStore } from '#node/shop/carts/store.ts'
-import type { MemberId, UserId } from '#node/util/ids.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { MemberId, UserId } from '#util/ids.ts'
 
 test('no event checks the whole backlog in one tick, and all carts are eventually replicated', async () => {
   const count = 1_200

@@ -4,9 +4,9 @@ import { expect, test } from 'vitest'
 import { homeTakeoversRpc } from '#node/core/homes/messages.ts'
 import type { CartContent } from '#node/shop/carts/carts-table.ts'
 import { cartCopyRpc, type CartCopy } from '#node/shop/carts/messages.ts'
-import type { UserId } from '#node/util/ids.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { UserId } from '#util/ids.ts'
 
 /**
  * Returns two nodes, the copy of a cart with one appended edit, and a function that sends copies to `node`.

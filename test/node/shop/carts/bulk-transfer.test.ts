@@ -7,12 +7,12 @@ import { cartCopyRpc, cartPushRpc, type CartCopy } from '#node/shop/carts/messag
 import { CartBacklog, entriesPerMemberMax } from '#node/shop/carts/replication/backlog.ts'
 import { secondVoterWaitMsMax } from '#node/shop/carts/replication/bulk-transfer.ts'
 import { CartStore } from '#node/shop/carts/store.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { UserId } from '#node/util/ids.ts'
-import { pause } from '#node/util/timing.ts'
 import { startRejectingCarts } from '#test/fixtures/rejected-carts.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { SoukError } from '#util/errors.ts'
+import type { UserId } from '#util/ids.ts'
+import { pause } from '#util/timing.ts'
 
 /** Several rounds of anti-entropy on every member. */
 const quietMs = 10_000

@@ -3,10 +3,10 @@
 import { describe, expect, test } from 'vitest'
 import type { CartContent } from '#node/shop/carts/carts-table.ts'
 import { cartPushRpc } from '#node/shop/carts/messages.ts'
-import type { OrderId, Sku } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { slowDown } from '#test/fixtures/slow-disk.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { OrderId, Sku } from '#util/ids.ts'
 
 let cluster: SimulatedCluster
 

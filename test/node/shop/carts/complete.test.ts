@@ -1,9 +1,9 @@
 /** A cart is `complete` only if no acknowledged change can be missing. */
 
 import { describe, expect, test } from 'vitest'
-import type { UserId } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { UserId } from '#util/ids.ts'
 
 let cluster: SimulatedCluster
 

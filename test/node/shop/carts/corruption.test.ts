@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest'
 import type { CartContent, CartHead } from '#node/shop/carts/carts-table.ts'
-import type { Sku } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Sku } from '#util/ids.ts'
 
 const broken = Buffer.from('damaged')
 

@@ -4,10 +4,10 @@
  */
 
 import { expect, test } from 'vitest'
-import { dayMs } from '#node/util/durations.ts'
-import type { Sku, UserId } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { dayMs } from '#util/durations.ts'
+import type { Sku, UserId } from '#util/ids.ts'
 
 let cluster: SimulatedCluster
 

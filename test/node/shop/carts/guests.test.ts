@@ -3,11 +3,11 @@ import { CartTable, type CartContext } from '#node/shop/carts/carts-table.ts'
 import { GuestMerger } from '#node/shop/carts/guests.ts'
 import type { CartStore } from '#node/shop/carts/store.ts'
 import type { StoredCart } from '#node/shop/carts/stored-cart.ts'
-import { dayMs } from '#node/util/durations.ts'
-import type { OrderId, UserId } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
+import { dayMs } from '#util/durations.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
 
 let cluster: SimulatedCluster
 

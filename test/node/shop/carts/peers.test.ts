@@ -4,12 +4,12 @@ import { strict as assert } from 'node:assert'
 import { expect, test } from 'vitest'
 import { CartDocument } from '#crdt/cart.ts'
 import { cartPushRpc, type CartAck, type CartTransfer } from '#node/shop/carts/messages.ts'
-import type { UserId, VariantId } from '#node/util/ids.ts'
 import { decodeFrames, generator, mutate, sampleCart } from '#test/crdt/malformed.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { storedCart } from '#test/fixtures/stored-cart.ts'
 import { cases, seed } from '#test/harness/settings.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { UserId, VariantId } from '#util/ids.ts'
 
 const updates = cases(3_000)
 

@@ -2,9 +2,9 @@
 
 import { expect, test } from 'vitest'
 import { startupWaitMaxMs } from '#node/core/homes/startup-barrier.ts'
-import type { UserId } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { UserId } from '#util/ids.ts'
 
 /** Longer than rollback detection, a quorum read and a write wait for a peer together. */
 const slowDialMs = 2_800

@@ -2,11 +2,11 @@
 
 import { expect, test } from 'vitest'
 import type { CartContent } from '#node/shop/carts/carts-table.ts'
-import { dayMs } from '#node/util/durations.ts'
-import type { UserId } from '#node/util/ids.ts'
 import { takeBackup } from '#test/fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { dayMs } from '#util/durations.ts'
+import type { UserId } from '#util/ids.ts'
 
 const cartCount = 250
 const readMs = 2

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import type { CartContext } from '#node/shop/carts/carts-table.ts'
 import { CartStore, documentIdleMs } from '#node/shop/carts/store.ts'
-import type { UserId, VariantId } from '#node/util/ids.ts'
 import { slowDisk } from '#test/fixtures/slow-disk.ts'
 import { user } from '#test/fixtures/stores.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
+import type { UserId, VariantId } from '#util/ids.ts'
 
 function createSlowStore(isHome = (of: UserId) => of === user) {
   const { scheduler, local, commit, life, clock } = slowDisk(100)

@@ -7,11 +7,11 @@ import { cartCopyRpc, cartPushRpc, type CartTransfer } from '#node/shop/carts/me
 import type { CartBacklog } from '#node/shop/carts/replication/backlog.ts'
 import type { CartReplicator } from '#node/shop/carts/replication/replicator.ts'
 import { CartStream } from '#node/shop/carts/replication/stream.ts'
-import type { UserId } from '#node/util/ids.ts'
 import { startRejectingCarts } from '#test/fixtures/rejected-carts.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
+import type { UserId } from '#util/ids.ts'
 
 /** Several rounds of anti-entropy on every member. */
 const quietMs = 15_000

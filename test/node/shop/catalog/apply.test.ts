@@ -4,8 +4,6 @@ import { describe, expect, test } from 'vitest'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { catalogVersionSizeBytesMax } from '#node/shop/catalog/apply.ts'
 import type { CatalogChangeResult, ProductChange } from '#node/shop/catalog/product.ts'
-import { emptyDigest } from '#node/util/digest.ts'
-import { formatMessage } from '#node/util/message.ts'
 import { computeCatalogDigest } from '#test/fixtures/catalog-digest.ts'
 import {
   TestStateMachine,
@@ -20,6 +18,8 @@ import {
   variant,
   variantId,
 } from '#test/fixtures/stores.ts'
+import { emptyDigest } from '#util/digest.ts'
+import { formatMessage } from '#util/message.ts'
 
 function outcomes(outcome: ApplyOutcome): string[] {
   if (!outcome.result.ok) throw new Error(formatMessage(outcome.result.message))

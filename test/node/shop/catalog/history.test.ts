@@ -5,8 +5,6 @@ import { describe, expect, test } from 'vitest'
 import { diffProducts } from '#node/shop/catalog/diff.ts'
 import { HistoryTable, historyEntriesMax } from '#node/shop/catalog/history-table.ts'
 import type { CatalogHistoryEntry, ProductChange } from '#node/shop/catalog/product.ts'
-import { fieldChangesMax, type FieldChange } from '#node/util/audit.ts'
-import type { Handle } from '#node/util/ids.ts'
 import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 import {
   createStateMachine,
@@ -16,6 +14,8 @@ import {
   product,
   variant,
 } from '#test/fixtures/stores.ts'
+import { fieldChangesMax, type FieldChange } from '#util/audit.ts'
+import type { Handle } from '#util/ids.ts'
 
 const lampFields = { title: 'Lamp', vendor: 'Brass & Co', variants: [variant('LAMP', 100)] }
 

@@ -3,9 +3,9 @@
 import { expect, test } from 'vitest'
 import { RpcRouter } from '#node/core/network/rpc.ts'
 import { ImportFinder } from '#node/shop/catalog/import-finder.ts'
-import type { Logger } from '#node/util/clock.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { MemberId } from '#node/util/ids.ts'
+import type { Logger } from '#util/clock.ts'
+import { SoukError } from '#util/errors.ts'
+import type { MemberId } from '#util/ids.ts'
 
 type Node = { id: MemberId; finder: ImportFinder; rpc: RpcRouter; isUp: boolean }
 

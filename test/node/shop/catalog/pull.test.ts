@@ -3,10 +3,10 @@
 import { expect, test, vi } from 'vitest'
 import { versionsPerPullMax } from '#node/shop/catalog/messages.ts'
 import { fullSnapshotWaitMsMax, replayedSizeBytesMax } from '#node/shop/catalog/replicator.ts'
-import { SoukError } from '#node/util/errors.ts'
 import { changeCatalog, startCluster } from '#test/fixtures/simulated-cluster.ts'
 import { replace } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { SoukError } from '#util/errors.ts'
 
 test('a new member whose snapshot never comes pulls more versions than fit in a response', async () => {
   const cluster = await startCluster({ nodes: 1 })

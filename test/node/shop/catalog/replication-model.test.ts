@@ -15,7 +15,6 @@ import {
   type VersionAction,
 } from '#node/shop/catalog/apply-broadcast.ts'
 import type { CatalogVersionRecord } from '#node/shop/catalog/product.ts'
-import type { Digest } from '#node/util/ids.ts'
 import {
   createStateMachine,
   memoryStores,
@@ -25,6 +24,7 @@ import {
   type ShopDatabase,
 } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
+import type { Digest } from '#util/ids.ts'
 
 /** The primary's versions, and its state after each, starting with the empty catalog. */
 type History = { records: CatalogVersionRecord[]; states: { digest: Digest; rows: string[] }[] }

@@ -8,7 +8,6 @@ import {
   type VersionAction,
 } from '#node/shop/catalog/apply-broadcast.ts'
 import type { CatalogVersionRecord } from '#node/shop/catalog/product.ts'
-import type { Digest } from '#node/util/ids.ts'
 import { computeCatalogDigest } from '#test/fixtures/catalog-digest.ts'
 import {
   createStateMachine,
@@ -19,6 +18,7 @@ import {
   replace,
   variant,
 } from '#test/fixtures/stores.ts'
+import type { Digest } from '#util/ids.ts'
 
 const digest = (character: string): Digest => character.repeat(64) as Digest
 const own = { version: 5, digest: digest('5') }

@@ -6,10 +6,10 @@ import { applyVersion } from '#node/shop/catalog/apply-broadcast.ts'
 import type { ProductChange, ProductStatus } from '#node/shop/catalog/product.ts'
 import { addPastPrice } from '#node/shop/catalog/sales.ts'
 import { pastPricesMax, type PriceHistory, type VariantPatch } from '#node/shop/catalog/variant.ts'
-import { dayMs } from '#node/util/durations.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { createStateMachine, handle, merge, variantId } from '#test/fixtures/stores.ts'
+import { dayMs } from '#util/durations.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 const prices = (price: number, compareAt?: number): VariantPatch => ({

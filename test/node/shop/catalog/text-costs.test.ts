@@ -1,12 +1,12 @@
 /** Applying a product takes time linear in its size, so no input can stall the voters. */
 
 import { describe, expect, test } from 'vitest'
-import { application } from '#node/lifecycle/modules.ts'
 import { titleKey } from '#node/shop/catalog/normalize.ts'
 import type { ProductFields, ProductPatch } from '#node/shop/catalog/product.ts'
 import { parseQuery } from '#node/shop/search/query.ts'
 import { visitTerms } from '#node/shop/search/text/analyzer.ts'
 import { stripTags, extractText } from '#node/shop/search/text/html-text.ts'
+import { application } from '#server/modules.ts'
 import { expectLinear } from '#test/fixtures/linear.ts'
 import {
   createStateMachine,

@@ -13,8 +13,6 @@ import { matchVariants } from '#node/shop/catalog/variant-matching.ts'
 import { variantsMax, type Variant, type VariantPatch } from '#node/shop/catalog/variant.ts'
 import { findReferences } from '#node/shop/images/references.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import type { VariantId } from '#node/util/ids.ts'
-import { withValues } from '#node/util/message.ts'
 import { inEnglish } from '#test/fixtures/messages.ts'
 import {
   copySnapshot,
@@ -33,6 +31,8 @@ import {
 } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
 import { computeOrdersDigest } from '#test/node/shop/orders/digest.ts'
+import type { VariantId } from '#util/ids.ts'
+import { withValues } from '#util/message.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 

@@ -1,10 +1,10 @@
 /** A shop's currency and its digits are fixed when the cluster is created. */
 
 import { expect, onTestFinished, test } from 'vitest'
-import { checkCurrencyFlag, findIsoCurrency } from '#node/util/currencies.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { newCluster, startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { checkCurrencyFlag, findIsoCurrency } from '#util/currencies.ts'
 
 const listCurrencies = ({ up }: SimulatedCluster) => up.map(({ api }) => api.catalog.currency())
 const rupees = (digits: number, nodes: number) =>

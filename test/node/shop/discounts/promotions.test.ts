@@ -9,12 +9,12 @@ import {
 } from '#node/shop/discounts/discount.ts'
 import { getRemainder } from '#node/shop/orders/ledger/ledger.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import { sum } from '#node/util/lists.ts'
 import { shippingRate } from '#test/fixtures/checkout.ts'
 import { buyerContact } from '#test/fixtures/invoices.ts'
 import { LedgerShop, type Items } from '#test/fixtures/ledger-shop.ts'
 import { intent, intentLine, merge, orderId, tag, variantId } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
+import { sum } from '#util/lists.ts'
 
 const half = { type: 'percent', percent: '50' } as const
 const off = (amount: number) => ({ type: 'amount', amount }) as const

@@ -2,10 +2,9 @@
 
 import { expect, test } from 'vitest'
 import { defineModule } from '#node/core/module.ts'
-import { application } from '#node/lifecycle/modules.ts'
 import { ordersPerCommandMax } from '#node/shop/erasure/erasure.ts'
 import type { OrderStep } from '#node/shop/orders/order.ts'
-import type { UserId } from '#node/util/ids.ts'
+import { application } from '#server/modules.ts'
 import {
   TestStateMachine,
   createStateMachine,
@@ -17,6 +16,7 @@ import {
   variant,
   type CommandBody,
 } from '#test/fixtures/stores.ts'
+import type { UserId } from '#util/ids.ts'
 
 const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
 const contact = { name: 'Ada' }

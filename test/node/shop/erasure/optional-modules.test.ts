@@ -1,8 +1,8 @@
 /** An erasure reaches the personal data of every optional module. */
 
 import { expect, test } from 'vitest'
-import { application } from '#node/lifecycle/modules.ts'
 import { essentialModules } from '#node/modules.ts'
+import { application } from '#server/modules.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { variantId } from '#test/fixtures/stores.ts'

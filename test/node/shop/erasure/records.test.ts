@@ -5,10 +5,10 @@ import { z } from 'zod'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import { personalPageLength } from '#node/shop/records/messages.ts'
 import { RecordsTable } from '#node/shop/records/records-table.ts'
-import { dayMs } from '#node/util/durations.ts'
-import { overloaded } from '#node/util/timing.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { dayMs } from '#util/durations.ts'
+import { overloaded } from '#util/timing.ts'
 
 const email = 'ada@example.org'
 const schema = z.object({ id: z.string(), email: z.string() })

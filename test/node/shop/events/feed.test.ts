@@ -7,10 +7,10 @@ import type { ShopEvent } from '#node/api.ts'
 import { forkTimeline } from '#node/ops/backup/fork.ts'
 import type { FeedPage } from '#node/shop/events/event.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
-import type { ClusterId, OrderId, UserId } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { createStateMachine, replace, variant } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { ClusterId, OrderId, UserId } from '#util/ids.ts'
 
 const password = 'correct horse'
 

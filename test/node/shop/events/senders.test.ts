@@ -4,12 +4,12 @@ import { expect, test } from 'vitest'
 import { SenderChoice } from '#node/shop/events/delivery/sender-choice.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import { smtpConnections } from '#node/shop/mail/port.ts'
-import type { MemberId, OrderId, UserId } from '#node/util/ids.ts'
-import { pause } from '#node/util/timing.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { WebhookReceiver } from '#test/sim/clients/webhook-receiver.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { composePlainMail } from '#test/sim/machines/mail-server.ts'
+import type { MemberId, OrderId, UserId } from '#util/ids.ts'
+import { pause } from '#util/timing.ts'
 
 const addresses = { senderAddress: 'shop@sim.test', merchantAddress: null }
 

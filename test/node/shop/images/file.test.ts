@@ -6,7 +6,7 @@ import {
   readSize,
   type ReadRange,
 } from '#node/shop/images/file.ts'
-import { formatImageUrl, parseImageUrl, findImageNames } from '#node/util/image.ts'
+import { formatImageUrl, parseImageUrl, findImageNames } from '#util/image.ts'
 
 const sizes = [160, 320, 640].map((width) => ({
   width,

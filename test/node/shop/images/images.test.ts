@@ -2,13 +2,13 @@
 
 import { expect, test } from 'vitest'
 import { imageStoreRpc } from '#node/shop/images/messages.ts'
-import { dayMs } from '#node/util/durations.ts'
-import { formatImageUrl, type ImageName, type ImageSize } from '#node/util/image.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { replace, variant } from '#test/fixtures/stores.ts'
 import { slowDownImages } from '#test/sim/faults/losses.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { dayMs } from '#util/durations.ts'
+import { formatImageUrl, type ImageName, type ImageSize } from '#util/image.ts'
 
 const createSizes = (seed: number): ImageSize[] =>
   [160, 320].map((width) => ({ width, height: width, bytes: Buffer.alloc(width * 10, seed) }))

@@ -5,12 +5,9 @@
 import { expect, test } from 'vitest'
 import { createChunkReader } from '#node/core/state/snapshots/format.ts'
 import { verifyBackup } from '#node/ops/backup/file.ts'
-import { describeBackup } from '#node/process/recovery/restore.ts'
 import { nextWindow } from '#node/shop/images/fetch-window.ts'
 import { ImageInventory, type ImageContext } from '#node/shop/images/inventory.ts'
-import { dayMs } from '#node/util/durations.ts'
-import { formatImageUrl, type ImageName } from '#node/util/image.ts'
-import { every } from '#node/util/timing.ts'
+import { describeBackup } from '#server/recovery/restore.ts'
 import { takeBackup } from '#test/fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { replace, variant } from '#test/fixtures/stores.ts'
@@ -18,6 +15,9 @@ import { hasFullCases } from '#test/harness/settings.ts'
 import { slowDownImages } from '#test/sim/faults/losses.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { MemoryImageStorage } from '#test/sim/machines/memory-image-storage.ts'
+import { dayMs } from '#util/durations.ts'
+import { formatImageUrl, type ImageName } from '#util/image.ts'
+import { every } from '#util/timing.ts'
 
 type Three = [Host, Host, Host]
 const size = { width: 160, height: 160 }

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest'
 import { getLedger, getRemainder } from '#node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
-import { sum } from '#node/util/lists.ts'
 import { invoicingSettings } from '#test/fixtures/invoices.ts'
 import {
   createStateMachine,
@@ -15,6 +14,7 @@ import {
   variant,
 } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
+import { sum } from '#util/lists.ts'
 
 const goods = [
   { ...variant('lamp', 999) },

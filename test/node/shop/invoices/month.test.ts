@@ -8,8 +8,6 @@ import { balanceReport } from '#node/shop/orders/balances/balance-report.ts'
 import { getAmountDue, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import type { OrderId } from '#node/util/ids.ts'
-import { sum } from '#node/util/lists.ts'
 import { buyerContact, exportingSettings } from '#test/fixtures/invoices.ts'
 import { indexAllOrders, runReport } from '#test/fixtures/reports.ts'
 import {
@@ -22,6 +20,8 @@ import {
   type TestStateMachine,
 } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
+import type { OrderId } from '#util/ids.ts'
+import { sum } from '#util/lists.ts'
 
 const goods = [
   variant('lamp', 999),

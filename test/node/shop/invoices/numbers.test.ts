@@ -2,10 +2,10 @@
 
 import { expect, test } from 'vitest'
 import { toDay } from '#http/core/ui/i18n/days.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { recoverHost } from '#test/fixtures/recovered-host.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { OrderId } from '#util/ids.ts'
 import { listInvoices, place, sell, setInvoicing } from './sales.ts'
 
 async function listNumbers(cluster: SimulatedCluster): Promise<string[]> {

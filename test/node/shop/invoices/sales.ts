@@ -2,9 +2,9 @@
 
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { buyerContact, invoicingSettings } from '#test/fixtures/invoices.ts'
 import type { SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { OrderId } from '#util/ids.ts'
 
 /** Sets `invoicingSettings` with some changes. */
 export async function setInvoicing(

@@ -2,9 +2,9 @@
 
 import { expect, test } from 'vitest'
 import { mailSetting } from '#node/shop/mail/mail.ts'
-import type { Sku } from '#node/util/ids.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { Sku } from '#util/ids.ts'
 import { addresses, first, order, received, status, switchOn } from './mailing-cluster.ts'
 
 test('hundreds of deferred e-mails delay no other, outlast a failover, and are given up after three days', async () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { MailLimiter } from '#node/shop/mail/limiter.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
-import { dayMs, hourMs } from '#node/util/durations.ts'
+import { dayMs, hourMs } from '#util/durations.ts'
 
 test('by default, a mailbox gets 10 e-mails in its window, and all together 100 in an hour', () => {
   const limiter = new MailLimiter(dayMs)

@@ -6,11 +6,11 @@
 
 import { expect, test } from 'vitest'
 import { mailSetting } from '#node/shop/mail/mail.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { composePlainMail } from '#test/sim/machines/mail-server.ts'
+import type { OrderId } from '#util/ids.ts'
 import { addresses, first, order, received, status, switchOn } from './mailing-cluster.ts'
 
 test('switching SMTP on sends no old e-mail, which can still be previewed', async () => {

@@ -1,9 +1,9 @@
 /** Helpers for a simulated cluster that sends e-mails. */
 
 import { mailSetting } from '#node/shop/mail/mail.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import type { SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { OrderId } from '#util/ids.ts'
 
 export const addresses = { senderAddress: 'shop@sim.test', merchantAddress: 'merchant@sim.test' }
 export const first = (cluster: SimulatedCluster): Host => cluster.up[0] as Host

@@ -5,9 +5,9 @@ import { expireMails } from '#node/shop/mail/commands.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import { queuedCountsMax, queuedLifetimeMs, type QueuedMail } from '#node/shop/mail/queued.ts'
 import { RecordsTable } from '#node/shop/records/records-table.ts'
-import { hourMs } from '#node/util/durations.ts'
-import { findImageNames } from '#node/util/image.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { hourMs } from '#util/durations.ts'
+import { findImageNames } from '#util/image.ts'
 
 const mail = { to: 'ada@example.org', subject: 'A', text: `/pictures/${'a'.repeat(32)}/8x8.webp`, links: [] }
 

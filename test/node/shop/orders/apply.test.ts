@@ -9,8 +9,6 @@ import { describe, expect, test } from 'vitest'
 import type { OrderIntent } from '#crdt/types.ts'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import type { UserId } from '#node/util/ids.ts'
-import { formatMessage } from '#node/util/message.ts'
 import { summarize } from '#test/fixtures/reports.ts'
 import {
   createStateMachine,
@@ -28,6 +26,8 @@ import {
   type CommandBody,
   type TestStateMachine,
 } from '#test/fixtures/stores.ts'
+import type { UserId } from '#util/ids.ts'
+import { formatMessage } from '#util/message.ts'
 import { computeOrdersDigest } from './digest.ts'
 
 function lampShop(): TestStateMachine {

@@ -4,8 +4,7 @@ import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { runCommand } from '#node/core/state/apply.ts'
 import type { OpenedStores } from '#node/core/state/databases.ts'
-import { application } from '#node/lifecycle/modules.ts'
-import type { CommandId } from '#node/util/ids.ts'
+import { application } from '#server/modules.ts'
 import { appendCommands, applyLog } from '#test/fixtures/log-entries.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import {
@@ -20,6 +19,7 @@ import {
 import { drawCheckoutSettings } from '#test/sim/clients/checkout-settings.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
+import type { CommandId } from '#util/ids.ts'
 import { Customer } from './customer.ts'
 
 /** Starts recording the SQL statements on each node's `shop.db`. Returns a function that lists them. */

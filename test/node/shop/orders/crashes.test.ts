@@ -3,10 +3,10 @@
 /** Orders across crashes between any two steps, lost responses and takeovers (guarantees P3 and P4). */
 
 import { describe, expect, test } from 'vitest'
-import { SoukError } from '#node/util/errors.ts'
-import { outcomeUnknown } from '#node/util/timing.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { SoukError } from '#util/errors.ts'
+import { outcomeUnknown } from '#util/timing.ts'
 import { Customer, newCustomer } from './customer.ts'
 
 /** Returns a customer with a pending order of one lamp, because no primary was reachable. */

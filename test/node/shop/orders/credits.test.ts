@@ -15,9 +15,9 @@ import {
   type CreditRequest,
 } from '#node/shop/quotes/credits.ts'
 import { computeTotals, sumGross, type TaxLine, type TotalsInput } from '#node/shop/quotes/totals.ts'
-import { sum } from '#node/util/lists.ts'
 import { createStateMachine } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
+import { sum } from '#util/lists.ts'
 import { PricedOrder } from './priced-order.ts'
 
 const lamp = { unitPrice: 11_900, quantity: 1, rate: '19' }

@@ -5,10 +5,10 @@ import {
   type OrderRecord,
   type OrderRequest,
 } from '#node/shop/orders/order.ts'
-import type { OrderId, Sku, UserId } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { merge, variant } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { OrderId, Sku, UserId } from '#util/ids.ts'
 
 /**
  * A shopper on a simulated cluster whose voters are separate from the home servers, so that they can fail

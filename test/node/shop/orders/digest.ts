@@ -1,6 +1,6 @@
 import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
-import { RunningDigest } from '#node/util/digest.ts'
-import type { Digest } from '#node/util/ids.ts'
+import { RunningDigest } from '#util/digest.ts'
+import type { Digest } from '#util/ids.ts'
 
 /** Recomputes the orders' count and digest from the records. */
 export function computeOrdersDigest(orders: Iterable<OrderRecord>): { count: number; digest: Digest } {

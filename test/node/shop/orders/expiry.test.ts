@@ -5,8 +5,8 @@ import type { OrderIntent } from '#crdt/types.ts'
 import { expireOrder } from '#node/shop/orders/commands.ts'
 import { getDeadline } from '#node/shop/orders/ledger/ledger.ts'
 import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import { hourMs } from '#node/util/durations.ts'
 import { createStateMachine, intent, orderId, replace, variant, variantId } from '#test/fixtures/stores.ts'
+import { hourMs } from '#util/durations.ts'
 import { newCustomer } from './customer.ts'
 
 const settings = { ...initialCheckoutSettings, payWithinHours: 1 }

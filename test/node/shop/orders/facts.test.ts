@@ -4,11 +4,11 @@ import { describe, expect, test } from 'vitest'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { putInReview } from '#node/shop/orders/ledger/holds.ts'
 import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
-import { dayMs } from '#node/util/durations.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { buyer, buyerContact } from '#test/fixtures/invoices.ts'
 import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
 import { user } from '#test/fixtures/stores.ts'
+import { dayMs } from '#util/durations.ts'
+import type { OrderId } from '#util/ids.ts'
 
 const hasLeft: OrderChange = { to: 'shipped', hasLeft: true }
 const unit = (line: number) => ({ line, quantity: 1 })

@@ -16,9 +16,9 @@ import {
 } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderPageQuery, OrderRecord } from '#node/shop/orders/order.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
-import { sum } from '#node/util/lists.ts'
 import { runReport } from '#test/fixtures/reports.ts'
 import { cases, seed } from '#test/harness/settings.ts'
+import { sum } from '#util/lists.ts'
 import { Story, goodsEvents, moneyEvents, otherEvents, supplied } from './ledger-story.ts'
 
 const workLists: Partial<OrderPageQuery>[] = [

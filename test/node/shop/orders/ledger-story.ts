@@ -3,17 +3,17 @@
  */
 
 import assert from 'node:assert/strict'
+import type { Draft } from '#features/staff-orders/node/draft.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getExpectedLedger, getRemainder, isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { countOvershipped } from '#node/shop/orders/shipments/shipments.ts'
-import type { Draft } from '#node/shop/staff-orders/draft.ts'
-import type { OrderId } from '#node/util/ids.ts'
-import { formatMessage } from '#node/util/message.ts'
 import { exportingSettings } from '#test/fixtures/invoices.ts'
 import { LedgerShop, toLines, type Items } from '#test/fixtures/ledger-shop.ts'
 import { orderId, variantId, type CommandBody } from '#test/fixtures/stores.ts'
 import { seededRandom, type SeededRandom } from '#test/sim/machines/random.ts'
+import type { OrderId } from '#util/ids.ts'
+import { formatMessage } from '#util/message.ts'
 import { ModelOrder } from './ledger-model.ts'
 
 /** The units of each variant in stock at first. */

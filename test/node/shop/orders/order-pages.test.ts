@@ -11,7 +11,6 @@ import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { pageReport, sliceLengths } from '#node/shop/orders/reads/order-pages.ts'
 import { rankedOrdersMax } from '#node/shop/orders/reads/order-summary.ts'
 import { scanLengths } from '#node/shop/orders/search/order-search.ts'
-import type { UserId } from '#node/util/ids.ts'
 import { findUnboundedSteps } from '#test/fixtures/query-plans.ts'
 import { indexAllOrders, runReport, summarize } from '#test/fixtures/reports.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
@@ -23,6 +22,7 @@ import {
   user,
   type ShopDatabase,
 } from '#test/fixtures/stores.ts'
+import type { UserId } from '#util/ids.ts'
 
 type Filter = Omit<OrderPageQuery, 'limit' | 'cursor'>
 

@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from 'vitest'
 import { encodeCartToken } from '#node/shop/carts/pricing.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { Sku, VariantId } from '#node/util/ids.ts'
+import { SoukError } from '#util/errors.ts'
+import type { Sku, VariantId } from '#util/ids.ts'
 import { newCustomer } from './customer.ts'
 
 describe('placing', () => {

@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from 'vitest'
 import { planOutbox, sendsInFlightMax, type OutboxEntry } from '#node/shop/orders/placing/outbox-plan.ts'
-import { defaultBackoff, backoffMs } from '#node/util/timing.ts'
 import { orderId } from '#test/fixtures/stores.ts'
+import { defaultBackoff, backoffMs } from '#util/timing.ts'
 
 const nowMs = 1_000
 

@@ -1,8 +1,8 @@
 /** Every scan of orders for a page ends when it is overdue, and its cursor loses and repeats nothing. */
 
 import { expect, test } from 'vitest'
+import { customerReport } from '#features/customers/node/customer-report.ts'
 import type { Reader, Report } from '#node/core/state/reports/report.ts'
-import { customerReport } from '#node/shop/customers/customer-report.ts'
 import { contactsPerStep, personOrdersReport } from '#node/shop/erasure/person-orders.ts'
 import { balancePageReport } from '#node/shop/orders/balances/balance-page-report.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'

@@ -2,8 +2,8 @@ import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { insert } from '#node/shop/orders/placing/apply.ts'
 import { computeTotals, type TotalsInput } from '#node/shop/quotes/totals.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { intentLine, orderId, user, type TestOutcome, type TestStateMachine } from '#test/fixtures/stores.ts'
+import type { OrderId } from '#util/ids.ts'
 
 /**
  * A placed order with any tax rates, in a state machine. Each line has its own variant, whose stock starts at

@@ -10,9 +10,9 @@ import {
   decodeCartToken,
   encodeCartToken,
 } from '#node/shop/carts/pricing.ts'
-import { orderTotalMax, priceAmountMax } from '#node/util/money.ts'
 import { createStateMachine, replace, variant } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { orderTotalMax, priceAmountMax } from '#util/money.ts'
 import { newCustomer, type Customer } from './customer.ts'
 
 const price = fc.oneof(

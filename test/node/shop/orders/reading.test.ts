@@ -4,10 +4,10 @@ import { describe, expect, test } from 'vitest'
 import { frameSizeBytesMax } from '#node/core/network/frames.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { createStateMachine, intentLine, orderId, user } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { SoukError } from '#util/errors.ts'
+import type { OrderId } from '#util/ids.ts'
 import { newCustomer, type Customer } from './customer.ts'
 
 const contact = { name: 'Ada' }

@@ -4,12 +4,12 @@ import { expect, test } from 'vitest'
 import type { DiscountFields } from '#node/shop/discounts/discount.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
-import { hourMs } from '#node/util/durations.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { buyerContact } from '#test/fixtures/invoices.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { variantId } from '#test/fixtures/stores.ts'
 import { listInvoices, setInvoicing } from '#test/node/shop/invoices/sales.ts'
+import { hourMs } from '#util/durations.ts'
+import type { OrderId } from '#util/ids.ts'
 
 const lamp = variantId('LAMP')
 const discount: DiscountFields = {

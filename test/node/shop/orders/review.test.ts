@@ -2,12 +2,12 @@
 
 import { expect, test } from 'vitest'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
-import { hourMs } from '#node/util/durations.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { recoverHost } from '#test/fixtures/recovered-host.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { listInvoices, place, sell, setInvoicing } from '#test/node/shop/invoices/sales.ts'
+import { hourMs } from '#util/durations.ts'
+import type { OrderId } from '#util/ids.ts'
 
 const quietly = { issueDocuments: false, notify: false }
 

@@ -1,7 +1,7 @@
 /** The tables behind the search of orders: they change no result, follow each change, and fill themselves. */
 
 import { expect, test, vi } from 'vitest'
-import { customerReport } from '#node/shop/customers/customer-report.ts'
+import { customerReport } from '#features/customers/node/customer-report.ts'
 import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
 import type { OrderPageQuery, OrderRecord } from '#node/shop/orders/order.ts'
 import { pageReport } from '#node/shop/orders/reads/order-pages.ts'

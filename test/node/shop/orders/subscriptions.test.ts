@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from 'vitest'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { SoukError } from '#node/util/errors.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { SoukError } from '#util/errors.ts'
 import { Customer, newCustomer } from './customer.ts'
 
 /** Subscribes on one home server and orders on the other. */

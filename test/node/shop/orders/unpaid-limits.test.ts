@@ -5,8 +5,6 @@
 import { expect, test, vi } from 'vitest'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import { dayMs } from '#node/util/durations.ts'
-import type { UserId } from '#node/util/ids.ts'
 import {
   TestStateMachine,
   intentLine,
@@ -17,6 +15,8 @@ import {
   variant,
   variantId,
 } from '#test/fixtures/stores.ts'
+import { dayMs } from '#util/durations.ts'
+import type { UserId } from '#util/ids.ts'
 
 const names = Array.from({ length: 20 }, (_, index) => `v${index}`)
 const code = { code: 'FREE', value: { type: 'percent', percent: '100' }, isEnabled: true } as const

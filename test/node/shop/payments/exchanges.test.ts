@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { variantId } from '#test/fixtures/stores.ts'
+import type { OrderId } from '#util/ids.ts'
 import { StripeShop } from './stripe-shop.ts'
 
 const lamps = (quantity: number) => [{ variant: variantId('LAMP'), quantity }]

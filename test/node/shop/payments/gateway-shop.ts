@@ -3,12 +3,12 @@
 import type { Webhook } from '#node/shop/payments/gateway.ts'
 import type { GatewayPort } from '#node/shop/payments/port.ts'
 import type { CheckoutPage } from '#node/shop/payments/reconciler.ts'
-import { hourMs } from '#node/util/durations.ts'
 import { toCents, type Loss } from '#test/fixtures/gateways.ts'
 import { connectMollie } from '#test/fixtures/mollie.ts'
 import { signEvent } from '#test/fixtures/paypal/account.ts'
 import { connectPayPal } from '#test/fixtures/paypal/connection.ts'
 import { toWebhook } from '#test/fixtures/stripe/connection.ts'
+import { hourMs } from '#util/durations.ts'
 import { StripeShop, page } from './stripe-shop.ts'
 
 /** The gateways for which the contract is tested. */

@@ -3,16 +3,16 @@
 /** Payments through Stripe: the real SDK and a fake account, on a simulated cluster. */
 
 import { expect, test } from 'vitest'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import {
   canChargeAtStripe,
   fromStripeAmount,
   toStripeAmount,
-} from '#node/process/payment-gateways/stripe-amounts.ts'
-import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
-import { hourMs } from '#node/util/durations.ts'
+} from '#server/payment-gateways/stripe-amounts.ts'
 import { recipient } from '#test/fixtures/gateways.ts'
 import { errorResponse } from '#test/fixtures/stripe/account.ts'
 import { toWebhook } from '#test/fixtures/stripe/connection.ts'
+import { hourMs } from '#util/durations.ts'
 import { StripeShop, page } from './stripe-shop.ts'
 
 test('requests at all nodes, and a retry after a lost response, share one session', async () => {

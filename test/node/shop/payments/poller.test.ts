@@ -1,9 +1,9 @@
 /** One object that fails must not stop the others, or the cluster. */
 
 import { expect, test, vi } from 'vitest'
-import { application } from '#node/lifecycle/modules.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { recordSession } from '#node/shop/payments/commands.ts'
+import { application } from '#server/modules.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { Killed } from '#test/sim/machines/disk.ts'
 import { StripeShop } from './stripe-shop.ts'

@@ -3,9 +3,9 @@
 import { expect, test } from 'vitest'
 import { countRestocked, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { requestRefund } from '#node/shop/payments/commands.ts'
-import { ignoreExpected } from '#node/util/errors.ts'
 import { restoredCluster } from '#test/fixtures/backups.ts'
 import { errorResponse } from '#test/fixtures/stripe/account.ts'
+import { ignoreExpected } from '#util/errors.ts'
 import { StripeShop } from './stripe-shop.ts'
 
 const oneLamp = { lines: [{ line: 0, quantity: 1 }] }

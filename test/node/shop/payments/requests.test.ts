@@ -1,13 +1,13 @@
 /** What settled payments cost at their provider. */
 
 import { expect, test } from 'vitest'
-import { dayMs, hourMs } from '#node/util/durations.ts'
 import { problem } from '#test/fixtures/paypal/account.ts'
 import { connectPayPal } from '#test/fixtures/paypal/connection.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { cases } from '#test/harness/settings.ts'
 import { Customer } from '#test/node/shop/orders/customer.ts'
 import { wallStartMs } from '#test/sim/machines/scheduler.ts'
+import { dayMs, hourMs } from '#util/durations.ts'
 import { page } from './stripe-shop.ts'
 
 const paymentCount = 45

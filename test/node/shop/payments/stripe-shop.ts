@@ -2,7 +2,6 @@ import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import type { OrderRecord, OrderRequest } from '#node/shop/orders/order.ts'
 import type { GatewayPort } from '#node/shop/payments/port.ts'
 import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { openGateway } from '#test/fixtures/gateways.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
@@ -11,6 +10,7 @@ import { StripeConnection, toWebhook } from '#test/fixtures/stripe/connection.ts
 import { Customer } from '#test/node/shop/orders/customer.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { wallStartMs } from '#test/sim/machines/scheduler.ts'
+import type { OrderId } from '#util/ids.ts'
 
 /** The page of every session in these tests. */
 export const page = {

@@ -2,11 +2,11 @@
 
 import { expect, test } from 'vitest'
 import type { GatewayDefinition } from '#node/shop/payments/gateway.ts'
-import { minuteMs } from '#node/util/durations.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { errorResponse } from '#test/fixtures/stripe/account.ts'
 import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { listKinds, expectKinds } from '#test/fixtures/troubles.ts'
+import { minuteMs } from '#util/durations.ts'
 import { StripeShop } from './stripe-shop.ts'
 
 test.each([true, false])('a revoked key is found without an order (events: %s)', async (hasEvents) => {

@@ -3,8 +3,8 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { QuoteChoices, QuoteLine } from '#node/shop/quotes/quote.ts'
-import { sum } from '#node/util/lists.ts'
 import { shippingRate, taxRate } from '#test/fixtures/checkout.ts'
+import { sum } from '#util/lists.ts'
 import { code, line, price } from './pricing.ts'
 
 describe('shipping', () => {

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { computeCredit, computeRemainder, type Credit } from '#node/shop/quotes/credits.ts'
 import { computeTotals, type Reduction, type TotalsInput } from '#node/shop/quotes/totals.ts'
-import { sum } from '#node/util/lists.ts'
+import { sum } from '#util/lists.ts'
 
 type Case = Pick<TotalsInput, 'lines' | 'shipping'> & {
   name: string

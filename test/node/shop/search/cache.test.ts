@@ -13,7 +13,6 @@ import { encodeFile, readFile } from '#node/shop/search/cache/file.ts'
 import type { Cacheable, Part } from '#node/shop/search/cache/parts.ts'
 import { segmentRows } from '#node/shop/search/index/segment.ts'
 import { loadLanguage } from '#node/shop/search/text/languages.ts'
-import type { Clock } from '#node/util/clock.ts'
 import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 import {
   copySnapshot,
@@ -28,6 +27,7 @@ import {
 } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
 import { MemoryCacheStorage } from '#test/sim/machines/memory-cache-storage.ts'
+import type { Clock } from '#util/clock.ts'
 
 /** A clock whose timers fire only in `advance`. */
 class ManualClock implements Clock {

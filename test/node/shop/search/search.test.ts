@@ -6,12 +6,12 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openMemory } from '#node/core/sqlite/open.ts'
-import { application } from '#node/lifecycle/modules.ts'
 import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import { titleKey } from '#node/shop/catalog/normalize.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { stepRows } from '#node/shop/search/columns.ts'
 import type { ProductPage, ProductQuery } from '#node/shop/search/product-query.ts'
+import { application } from '#server/modules.ts'
 import {
   handle,
   memoryStores,

@@ -3,13 +3,12 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openMemory } from '#node/core/sqlite/open.ts'
-import { application } from '#node/lifecycle/modules.ts'
 import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import { sortNaturally } from '#node/shop/search/natural-order.ts'
 import type { ProductQuery } from '#node/shop/search/product-query.ts'
-import type { VariantId } from '#node/util/ids.ts'
+import { application } from '#server/modules.ts'
 import {
   handle,
   memoryStores,
@@ -20,6 +19,7 @@ import {
   type ShopDatabase,
 } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
+import type { VariantId } from '#util/ids.ts'
 
 const some = <const T>(...values: T[]) => fc.constantFrom(...values)
 const names = some('a', 'b', 'c', 'd')

@@ -3,15 +3,15 @@
 /** Stock as state of the log: orders, replication of sold-out variants, fencing, and restores. */
 
 import { expect, test, vi } from 'vitest'
-import { hourMs } from '#node/util/durations.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import type { CommandId } from '#node/util/ids.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { recoverHost } from '#test/fixtures/recovered-host.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { merge, remove, replace, variant, variantId } from '#test/fixtures/stores.ts'
 import { Customer, newCustomer } from '#test/node/shop/orders/customer.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { hourMs } from '#util/durations.ts'
+import { isSoukError } from '#util/errors.ts'
+import type { CommandId } from '#util/ids.ts'
 
 const lamp = variantId('LAMP')
 

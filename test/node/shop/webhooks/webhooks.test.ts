@@ -3,11 +3,11 @@
 import { Webhook } from 'standardwebhooks'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { webhookRecords } from '#node/shop/webhooks/webhook.ts'
-import { dayMs } from '#node/util/durations.ts'
-import type { OrderId, UserId } from '#node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { WebhookReceiver } from '#test/sim/clients/webhook-receiver.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { dayMs } from '#util/durations.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
 
 type Shop = { cluster: SimulatedCluster; receiver: WebhookReceiver; secret: string; user: UserId }
 

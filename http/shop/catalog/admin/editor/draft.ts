@@ -9,7 +9,7 @@ import { toDay, toLastDay } from '#http/core/ui/i18n/days.ts'
 import type { Image } from '#http/shop/images/admin/section.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import { variantTitle, type Variant } from '#node/shop/catalog/variant.ts'
-import type { VariantId } from '#node/util/ids.ts'
+import type { VariantId } from '#util/ids.ts'
 import { formatMeasurement } from './measurement.ts'
 import { formatMetadata } from './metadata.ts'
 

@@ -16,9 +16,9 @@ import {
   type ProductFields,
   type ProductChange,
 } from '#node/shop/catalog/product.ts'
-import { hasErrorCode } from '#node/util/errors.ts'
-import { invalidRequest } from '#node/util/field-errors.ts'
-import { parseHandle, type Handle } from '#node/util/ids.ts'
+import { hasErrorCode } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
+import { parseHandle, type Handle } from '#util/ids.ts'
 import { toDraft, type Draft } from './draft.ts'
 import { toPatch, type PatchResult } from './patch.ts'
 import { applySteps, type StepResult } from './steps.ts'

@@ -1,7 +1,7 @@
 /** Metadata as one input of the product form, with a `key: value` on each line. */
 
 import { t } from '#http/core/ui/i18n/admin.ts'
-import { tryParseJson } from '#node/util/json.ts'
+import { tryParseJson } from '#util/json.ts'
 import {
   metadataKeyLengthMax,
   metadataKeysMax,
@@ -9,7 +9,7 @@ import {
   metadataValueLengthMax,
   type Metadata,
   type MetadataPatch,
-} from '#node/util/metadata.ts'
+} from '#util/metadata.ts'
 
 /** Writes a text that a line could not hold as a JSON string. */
 function quote(text: string, isKey: boolean): string {

@@ -25,12 +25,12 @@ import {
   type Variant,
   type VariantPatch,
 } from '#node/shop/catalog/variant.ts'
-import { invalidRequest } from '#node/util/field-errors.ts'
-import type { Handle, VariantId } from '#node/util/ids.ts'
-import { indexBy } from '#node/util/lists.ts'
-import { getIssueMessage } from '#node/util/message.ts'
-import type { Metadata } from '#node/util/metadata.ts'
-import { priceAmountMax } from '#node/util/money.ts'
+import { invalidRequest } from '#util/field-errors.ts'
+import type { Handle, VariantId } from '#util/ids.ts'
+import { indexBy } from '#util/lists.ts'
+import { getIssueMessage } from '#util/message.ts'
+import type { Metadata } from '#util/metadata.ts'
+import { priceAmountMax } from '#util/money.ts'
 import { toCombinationKey, type Draft, type VariantDraft } from './draft.ts'
 import { readMeasurement } from './measurement.ts'
 import { formatMetadata, readMetadata } from './metadata.ts'

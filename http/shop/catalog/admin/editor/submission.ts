@@ -10,9 +10,9 @@ import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { moveToPositions, readText } from '#http/core/ui/forms/form-input.ts'
 import { readImages, type Image } from '#http/shop/images/admin/section.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import { omitUndefined, text, variantIdSchema } from '#node/util/id-schemas.ts'
-import { tryParseJson } from '#node/util/json.ts'
-import { indexBy } from '#node/util/lists.ts'
+import { omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
+import { tryParseJson } from '#util/json.ts'
+import { indexBy } from '#util/lists.ts'
 import {
   blankVariant,
   optionsMax,

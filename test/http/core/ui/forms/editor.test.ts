@@ -1,10 +1,10 @@
 /** The life cycle of admin forms, on the form of a discount code. */
 
 import { expect, test, vi } from 'vitest'
-import { SoukError } from '#node/util/errors.ts'
-import { invalidField } from '#node/util/field-errors.ts'
 import { startShop, type TestResponse } from '#test/fixtures/shop.ts'
 import { readFormFields, AdminClient } from '#test/http/admin-client.ts'
+import { SoukError } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
 
 const addPath = '/admin/discounts/new'
 const path = '/admin/discounts/SPRING'

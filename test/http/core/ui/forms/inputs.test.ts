@@ -10,8 +10,8 @@ import {
   type InputValues,
 } from '#http/core/ui/forms/input.ts'
 import { InputTypes } from '#http/core/ui/forms/inputs.ts'
-import { priceAmountMax } from '#node/util/money.ts'
 import { readFormFields } from '#test/http/admin-client.ts'
+import { priceAmountMax } from '#util/money.ts'
 
 const input = new InputTypes({ locale: 'de', code: 'EUR', digits: 2 })
 const seller = input

@@ -7,10 +7,10 @@ import { withAdminLanguage } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import { commandResultSchema, failed } from '#node/core/log/outcome.ts'
 import { errorFromWire, errorToWire, wireErrorSchema } from '#node/core/network/frames.ts'
-import { isSoukError } from '#node/util/errors.ts'
-import { getFieldErrors, invalidField } from '#node/util/field-errors.ts'
-import { messageSchema } from '#node/util/id-schemas.ts'
-import { nested, toIssue, withValues, type Message } from '#node/util/message.ts'
+import { isSoukError } from '#util/errors.ts'
+import { getFieldErrors, invalidField } from '#util/field-errors.ts'
+import { messageSchema } from '#util/id-schemas.ts'
+import { nested, toIssue, withValues, type Message } from '#util/message.ts'
 
 const inGerman = (message: Message): string => withAdminLanguage('de', () => translateMessage(message))
 const notInCatalog = (title: string) => withValues('{title} is not in the catalog', { title })

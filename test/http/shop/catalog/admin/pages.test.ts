@@ -1,9 +1,9 @@
 /** The admin product pages: create, edit with optimistic concurrency control, delete. */
 
 import { expect, test, vi } from 'vitest'
-import { SoukError } from '#node/util/errors.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields as formOf } from '#test/http/admin-client.ts'
+import { SoukError } from '#util/errors.ts'
 
 const type = 'application/x-www-form-urlencoded'
 

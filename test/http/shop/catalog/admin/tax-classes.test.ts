@@ -1,9 +1,9 @@
 /** Tax classes in the product form, the bulk edit and the API. */
 
 import { expect, test } from 'vitest'
-import { parseHandle } from '#node/util/ids.ts'
 import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { parseHandle } from '#util/ids.ts'
 
 const path = '/admin/products/shirt'
 

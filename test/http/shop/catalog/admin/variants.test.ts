@@ -3,10 +3,10 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { productChangeSchema, type Product } from '#node/shop/catalog/product.ts'
-import { parseHandle } from '#node/util/ids.ts'
 import { startShop } from '#test/fixtures/shop.ts'
 import { cases } from '#test/harness/settings.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { parseHandle } from '#util/ids.ts'
 
 type Fields = { readonly [name: string]: string }
 

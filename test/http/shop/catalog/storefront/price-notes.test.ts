@@ -2,10 +2,10 @@
 
 import { expect, test } from 'vitest'
 import { legalSetting } from '#node/shop/content/legal.ts'
-import { parseHandle } from '#node/util/ids.ts'
 import { configure, shippingRate, taxRate } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { parseHandle } from '#util/ids.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 const grams = (quantityValue: number) => ({

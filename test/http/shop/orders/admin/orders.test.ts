@@ -2,10 +2,10 @@
 
 import { describe, expect, test, vi } from 'vitest'
 import { trackingUrl } from '#http/shop/orders/carriers.ts'
-import { SoukError } from '#node/util/errors.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields, placeGuestOrder } from '#test/http/admin-client.ts'
+import { SoukError } from '#util/errors.ts'
+import type { OrderId } from '#util/ids.ts'
 
 async function setUp(...names: string[]) {
   const { app, apps } = await stockedShop()

@@ -1,13 +1,13 @@
 /** The review after a restore, and the reopening of an order, through the admin and the API. */
 
 import { expect, test } from 'vitest'
-import { holdOldOrders } from '#node/ops/backup/restore/old-orders.ts'
+import { holdOldOrders } from '#node/restore/old-orders.ts'
 import { expireOrder } from '#node/shop/orders/commands.ts'
-import { hourMs } from '#node/util/durations.ts'
 import { buyLamps, configure } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
+import { hourMs } from '#util/durations.ts'
 
 async function setUp() {
   const { app, cluster } = await stockedShop()

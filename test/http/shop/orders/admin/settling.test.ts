@@ -6,8 +6,6 @@ import { listRelated } from '#node/shop/orders/ledger/exchanges.ts'
 import { getLedger, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { recordDisputes } from '#node/shop/payments/commands.ts'
-import { ignoreExpected } from '#node/util/errors.ts'
-import type { OrderId, Sku } from '#node/util/ids.ts'
 import type { TestNode } from '#test/fixtures/shop.ts'
 import { cases, seed } from '#test/harness/settings.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
@@ -15,6 +13,8 @@ import { mailingShop, order as placeOrder } from '#test/http/shop/mail/mailbox.t
 import { drawEdit, drawExchange } from '#test/sim/clients/drafts.ts'
 import { drawTransition } from '#test/sim/clients/transitions.ts'
 import { seededRandom, type SeededRandom } from '#test/sim/machines/random.ts'
+import { ignoreExpected } from '#util/errors.ts'
+import type { OrderId, Sku } from '#util/ids.ts'
 
 /** The labels that two kinds of merchants press, in the order of their preference. */
 const habits = {

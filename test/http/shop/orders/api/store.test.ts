@@ -3,8 +3,6 @@
 import { parse } from 'csv-parse/sync'
 import { describe, expect, test } from 'vitest'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { dayMs } from '#node/util/durations.ts'
-import type { OrderId } from '#node/util/ids.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -13,6 +11,8 @@ import {
   type TestResponse,
   type TestNode,
 } from '#test/fixtures/shop.ts'
+import { dayMs } from '#util/durations.ts'
+import type { OrderId } from '#util/ids.ts'
 
 /** Places one order of LAMP per note, as one shopper, a day apart. */
 async function placeOrders(app: TestNode, notes: readonly string[]): Promise<string> {

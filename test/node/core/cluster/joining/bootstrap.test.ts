@@ -3,8 +3,8 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Bootstrap, type DialResult } from '#node/core/cluster/joining/bootstrap.ts'
-import type { MemberId } from '#node/util/ids.ts'
 import { cases } from '#test/harness/settings.ts'
+import type { MemberId } from '#util/ids.ts'
 
 const id = (text: string): MemberId => text as MemberId
 const addresses = ['a:1', 'b:1', 'c:1']

@@ -1,9 +1,9 @@
 /** State that a node needs right after joining. */
 
 import { expect, test } from 'vitest'
-import { dayMs } from '#node/util/durations.ts'
-import { SoukError } from '#node/util/errors.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { dayMs } from '#util/durations.ts'
+import { SoukError } from '#util/errors.ts'
 
 test('a new member knows the earlier server sets that may still hold a cart', async () => {
   const cluster = await stockedCluster(3)

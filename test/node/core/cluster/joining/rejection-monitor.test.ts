@@ -1,9 +1,9 @@
 /** A node that all peers reject stops serving; a node that reaches no peer keeps serving (guarantee P8). */
 
 import { expect, test } from 'vitest'
-import type { UserId } from '#node/util/ids.ts'
 import { startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { UserId } from '#util/ids.ts'
 
 const guest = async (cluster: SimulatedCluster, host: Host): Promise<UserId> => {
   const { user } = await cluster.run(host.api.users.createGuest())

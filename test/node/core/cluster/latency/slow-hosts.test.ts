@@ -3,10 +3,10 @@
 /** Each kind of slow host, as the primary n1 and as the secondary n2, delays shoppers only briefly (P31). */
 
 import { expect, test } from 'vitest'
-import type { Handle } from '#node/util/ids.ts'
 import { seed } from '#test/harness/settings.ts'
 import { checkSlowHost } from '#test/sim/checkers/slow-host.ts'
 import { slowHostKinds } from '#test/sim/faults/slow-hosts.ts'
+import type { Handle } from '#util/ids.ts'
 import { startWithPrimary } from './cluster.ts'
 
 test.for(slowHostKinds.flatMap((kind) => ['n1', 'n2'].map((name) => [kind, name] as const)))(

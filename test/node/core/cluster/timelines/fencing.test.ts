@@ -1,13 +1,13 @@
 /** After a takeover, returning members of the old cluster are fenced, so only one shop runs. */
 
 import { expect, test } from 'vitest'
-import type { ClusterId } from '#node/util/ids.ts'
 import { restoredCluster, restoreHost, takeBackup } from '#test/fixtures/backups.ts'
 import { recoverHost } from '#test/fixtures/recovered-host.ts'
 import { changeCatalog, startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { SimBucket } from '#test/sim/machines/bucket.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { SimKeyring } from '#test/sim/machines/network.ts'
+import type { ClusterId } from '#util/ids.ts'
 
 const getClusterId = (host: Host): string | null => host.stores.log.identity().clusterId
 const isFenced = (cluster: SimulatedCluster, host: Host): boolean =>

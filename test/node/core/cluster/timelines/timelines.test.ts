@@ -8,13 +8,13 @@ import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { skipAhead } from '#node/core/cluster/timelines/timeline.ts'
 import type { SerializedStores } from '#node/core/state/storage.ts'
-import type { ClusterId } from '#node/util/ids.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { recoverHost } from '#test/fixtures/recovered-host.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { checkTimelines, recordTimelines } from '#test/sim/checkers/timelines.ts'
 import { probeCluster, sellLamp } from '#test/sim/faults/second-restore.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import type { ClusterId } from '#util/ids.ts'
 
 const first = (cluster: SimulatedCluster): Host => cluster.up[0] as Host
 const backUp = (cluster: SimulatedCluster): Promise<Buffer> => cluster.run(takeBackup(first(cluster)))

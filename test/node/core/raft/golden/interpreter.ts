@@ -3,9 +3,9 @@
 import { encodeConfig } from '#node/core/raft/config.ts'
 import { appendBytesMax } from '#node/core/raft/replication.ts'
 import type { LogEntry, RaftEffects, RaftInput, RaftMessage } from '#node/core/raft/types.ts'
-import type { MemberId } from '#node/util/ids.ts'
 import { memberId, RaftCluster, type DriverMutant, type Envelope } from '#test/node/core/raft/cluster.ts'
 import type { ClusterNode } from '#test/node/core/raft/member.ts'
+import type { MemberId } from '#util/ids.ts'
 
 /** Bounds one `settle`, to detect a livelock. */
 const deliveriesMax = 10_000

@@ -1,10 +1,10 @@
 /** The scrubber on a non-voter: finding a corrupt catalog, and replacing it with a voter's. */
 
 import { expect, test, vi } from 'vitest'
-import { overloaded } from '#node/util/timing.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { merge, variant } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { overloaded } from '#util/timing.ts'
 import { damage, wrongTitle } from './damage.ts'
 
 /** Starts a shop with one non-voter, which is the `victim`. */

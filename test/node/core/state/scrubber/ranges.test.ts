@@ -4,8 +4,8 @@ import { expect, test } from 'vitest'
 import { scrubRangeRpc } from '#node/core/state/messages.ts'
 import type { RowKey } from '#node/core/state/scrubber/ranges.ts'
 import { evaluateRange, type Round, type Sample } from '#node/core/state/scrubber/verdict.ts'
-import type { Digest, MemberId } from '#node/util/ids.ts'
 import { memoryStores } from '#test/fixtures/stores.ts'
+import type { Digest, MemberId } from '#util/ids.ts'
 
 test('every table can be read in ranges, without a scan or a sort', () => {
   const { shop, connections } = memoryStores()

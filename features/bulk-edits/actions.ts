@@ -1,0 +1,314 @@
+/**
+ * Bulk product changes. They skip products newer than the request's `catalogVersion`, so retries are safe.
+ */
+
+import { randomUUID, hash } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
+import { z } from '@hono/zod-openapi'
+import { ImportTally, sendAll } from '#features/imports/batches.ts'
+import { importProductsMax } from '#features/imports/limits.ts'
+import { formatWarning, type ImportReport, importResponse } from '#features/imports/schemas.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { listLimitMax } from '#http/core/limits.ts'
+import { priceBody } from '#http/core/routes/money.ts'
+import { requireVersion } from '#http/core/routes/versions.ts'
+import { toProductQuery, parseProducts } from '#http/shop/catalog/actions.ts'
+import {
+  handleField,
+  filterText,
+  filterName,
+  saleEndField,
+  saleTimeField,
+  taxClassField,
+} from '#http/shop/catalog/schemas.ts'
+import { addTax, findAddedRate, needsPriorPrice, removeTax } from '#http/shop/catalog/shown-prices.ts'
+import { productStatusSchema, type Product, type ProductChange } from '#node/shop/catalog/product.ts'
+import { describeVariant, findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
+import { SoukError } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
+import type { Handle } from '#util/ids.ts'
+import { formatMessage, isMessage, withValues, type Message } from '#util/message.ts'
+import { priceAmountMax } from '#util/money.ts'
+
+/** The response schema of a bulk edit. */
+export const bulkResponse = importResponse
+  .pick({
+    created: true,
+    updated: true,
+    unchanged: true,
+    catalogVersion: true,
+    diff: true,
+    warnings: true,
+    variantsUntaxed: true,
+  })
+  .extend({
+    matched: z.int().describe('Products that match the filter or the handles'),
+    rejected: z.array(z.object({ handle: z.string(), reason: z.string() })),
+  })
+  .openapi('BulkAnswer')
+/** The result of a bulk edit. */
+export type BulkReport = Omit<z.output<typeof bulkResponse>, 'rejected' | 'warnings'> &
+  Pick<ImportReport, 'warnings'> & { rejected: { handle: string; reason: Message }[] }
+
+/** Returns the result of a bulk edit as the API has it, with English messages. */
+export function formatBulkReport({
+  rejected,
+  warnings,
+  ...report
+}: BulkReport): z.output<typeof bulkResponse> {
+  return {
+    ...report,
+    rejected: rejected.map(({ handle, reason }) => ({ handle, reason: formatMessage(reason) })),
+    ...(warnings && { warnings: warnings.map(formatWarning) }),
+  }
+}
+
+/** A price change in percent. It has at most two decimals, because prices are computed in basis points. */
+const percent = z
+  .number()
+  .min(-100)
+  .max(1_000)
+  .refine((value) => Math.abs(value * 100 - Math.round(value * 100)) < 1e-6, 'at most two decimal places')
+const signedAmount = z.int().min(-priceAmountMax).max(priceAmountMax)
+
+/** The request body of a bulk change: which products (handles or a filter), and what to change. */
+export const bulkBody = z
+  .strictObject({
+    handles: z.array(handleField).min(1).max(10_000).optional(),
+    filter: z
+      .strictObject({
+        q: filterText,
+        category: filterName,
+        tag: filterName,
+        vendor: filterName,
+        minPrice: priceBody.shape.amount.optional(),
+        maxPrice: priceBody.shape.amount.optional(),
+        status: productStatusSchema.optional(),
+        untaxed: z.boolean().optional(),
+      })
+      .optional()
+      .describe('The filters of the product list; `{}` matches all products'),
+    change: z.discriminatedUnion('kind', [
+      z.strictObject({ kind: z.literal('status'), status: productStatusSchema }),
+      z.strictObject({ kind: z.literal('tax-class'), taxClass: taxClassField }),
+      z.strictObject({ kind: z.literal('taxable'), taxable: z.boolean() }),
+      z.strictObject({
+        kind: z.literal('price-percent'),
+        percent: percent.describe('Applied to every variant’s price, rounded half up to a minor unit'),
+      }),
+      z.strictObject({ kind: z.literal('price-add'), amount: signedAmount.describe('Minor units') }),
+      z.strictObject({ kind: z.literal('price-set'), amount: priceBody.shape.amount }),
+      z.strictObject({
+        kind: z.literal('sale-start'),
+        percent: percent
+          .refine((value) => value > 0 && value <= 100, 'above 0 and at most 100')
+          .describe('The discount on the regular price, which becomes the compare-at price'),
+        startsAt: saleTimeField.optional().describe('Schedules the sale. By default, it starts at once'),
+        endsAt: saleEndField
+          .optional()
+          .describe('When the regular price returns. Null is never. By default, the sale keeps its end'),
+        priceEnding: z
+          .int()
+          .min(0)
+          .max(999)
+          .optional()
+          .describe(
+            'Rounds down to a price that ends in these minor units, such as 99, ' +
+              'unless that takes off over a tenth',
+          ),
+      }),
+      z
+        .strictObject({ kind: z.literal('sale-end') })
+        .describe('Restores the regular price, and clears the compare-at price'),
+      z.strictObject({ kind: z.literal('sale-cancel') }).describe('Cancels the scheduled sale'),
+    ]),
+    catalogVersion: z
+      .int()
+      .min(0)
+      .optional()
+      .describe(
+        'The catalog version that you reviewed. Products changed since then are skipped. ' +
+          'Required for price changes, except in a dry run',
+      ),
+  })
+  .refine(
+    ({ handles, filter }) => (handles === undefined) !== (filter === undefined),
+    'either handles or filter',
+  )
+  .openapi('BulkChange')
+type BulkBody = z.output<typeof bulkBody>
+type VariantChange = Exclude<BulkBody['change'], { kind: 'status' }>
+type PriceChange = Extract<VariantChange, { kind: `price-${string}` }>
+
+/** How many products a bulk change processes before it yields to the event loop. */
+const productsPerTick = 50
+
+/** Returns the changed price in minor units, rounding percentages half up, or null if it is out of range. */
+export function applyPriceChange(amount: number, change: PriceChange): number | null {
+  const wanted = computeAmount(amount, change)
+  return wanted >= 0 && wanted <= priceAmountMax ? wanted : null
+}
+
+function computeAmount(amount: number, change: PriceChange): number {
+  if (change.kind === 'price-set') return change.amount
+  if (change.kind === 'price-add') return amount + change.amount
+  // A price (at most 10^9) times a factor in basis points (below 10^6) is still a safe integer.
+  const scaled = amount * (10_000 + Math.round(change.percent * 100))
+  return Math.floor((scaled + 5_000) / 10_000)
+}
+
+/**
+ * Returns the minor units after which a price ending repeats: one major unit, or 100 in a currency without
+ * decimals.
+ */
+export function getEndingStep(digits: number): number {
+  return Math.max(100, 10 ** digits)
+}
+
+/**
+ * Rounds a price down to an ending, so that the discount is at least the announced one. A price that would
+ * lose over a tenth stays.
+ */
+export function roundToEnding(amount: number, ending: number, step: number): number {
+  const rounded = Math.floor((amount - ending) / step) * step + ending
+  return (amount - rounded) * 10 > amount ? amount : rounded
+}
+
+/** Rounds the price that shoppers see, which may have tax added, and returns it as it is entered. */
+function roundSalePrice({ node }: AppContext, variant: Variant, amount: number, ending: number): number {
+  const rate = findAddedRate(node, variant)
+  const step = getEndingStep(node.catalog.currency().digits)
+  return removeTax(roundToEnding(addTax(amount, rate), ending, step), rate)
+}
+
+/** Returns the end of the running or scheduled sale that a new one replaces, unless that is too early. */
+function findKeptEnd({ saleEndsAt, scheduledSale }: Variant, startsAt: string | undefined): string | null {
+  if (startsAt === undefined) return saleEndsAt
+  const endsAt = scheduledSale === undefined ? saleEndsAt : scheduledSale.endsAt
+  return endsAt !== null && endsAt > startsAt ? endsAt : null
+}
+
+/**
+ * Returns a variant's patch, or null if its price is out of range. A second sale replaces the first one's
+ * discount.
+ */
+function changeVariant(shop: AppContext, variant: Variant, change: VariantChange) {
+  if (change.kind === 'tax-class') return { taxClass: change.taxClass }
+  if (change.kind === 'taxable') return { taxable: change.taxable }
+  const { price } = variant
+  const regular = findFormerPrice(variant) ?? price
+  if (change.kind === 'sale-end') return { price: regular, compareAtPrice: null }
+  if (change.kind === 'sale-cancel') return { scheduledSale: null }
+  if (change.kind === 'sale-start') {
+    const { priceEnding, startsAt, endsAt = findKeptEnd(variant, change.startsAt) } = change
+    const exact = computeAmount(regular.amount, { kind: 'price-percent', percent: -change.percent })
+    const amount = priceEnding === undefined ? exact : roundSalePrice(shop, variant, exact, priceEnding)
+    if (startsAt !== undefined)
+      return {
+        scheduledSale: amount < regular.amount ? { price: { ...price, amount }, startsAt, endsAt } : null,
+      }
+    const saleEndsAt = amount < regular.amount ? endsAt : null
+    return { price: { ...price, amount }, compareAtPrice: regular, saleEndsAt }
+  }
+  const amount = applyPriceChange(price.amount, change)
+  return amount === null ? null : { price: { ...price, amount } }
+}
+
+/** Returns the change for one product, or the reason for skipping it. */
+function toProductChange(
+  shop: AppContext,
+  product: Product | null,
+  seen: number,
+  change: BulkBody['change'],
+): ProductChange | Message {
+  if (product === null) return 'there is no such product'
+  const { handle, catalogVersion: ifMatch } = product
+  if (ifMatch > seen) return withValues('it was changed in catalog version {version}', { version: ifMatch })
+  if (change.kind === 'status') return { op: 'merge', handle, fields: { status: change.status }, ifMatch }
+  const variants = []
+  for (const variant of product.variants) {
+    const changed = changeVariant(shop, variant, change)
+    if (changed === null)
+      return withValues('the new price of {name} is below zero or too high', {
+        name: describeVariant(variant),
+      })
+    variants.push({ id: variant.id, sku: variant.sku, ...changed })
+  }
+  return { op: 'merge', handle, fields: { variants }, ifMatch }
+}
+
+/**
+ * Returns the handles of all products to change. Changing products while paging through them would shift
+ * pages.
+ */
+async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }: BulkBody) {
+  if (listed !== undefined) return [...new Set(listed)]
+  const handles = new Set<Handle>()
+  let cursor: string | undefined
+  do {
+    await shop.node.search.preparingLists(filter.q)
+    const query = toProductQuery({ ...filter, sort: 'title', limit: listLimitMax, cursor }, filter.status)
+    const page = shop.node.search.products(query)
+    for (const { handle } of parseProducts(page)) handles.add(handle)
+    if (handles.size > importProductsMax)
+      throw new SoukError(
+        'too-large',
+        withValues('one request changes at most {count} products', { count: importProductsMax }),
+      )
+    cursor = page.next ?? undefined
+    await setImmediate()
+  } while (cursor !== undefined)
+  return [...handles]
+}
+
+/** @throws `invalid-request` if a sale has ended already, or its price ending does not fit the currency */
+function checkSale({ node }: AppContext, change: BulkBody['change']): void {
+  if (change.kind !== 'sale-start') return
+  const { startsAt = '', endsAt, priceEnding = 0 } = change
+  if (endsAt && endsAt <= startsAt) throw invalidField('change.endsAt', 'must be after the start')
+  if (endsAt && Date.parse(endsAt) <= node.clusterTime.calendarMs())
+    throw invalidField('change.endsAt', 'must be in the future')
+  const step = getEndingStep(node.catalog.currency().digits)
+  if (priceEnding >= step)
+    throw invalidField('change.priceEnding', withValues('must be less than {max}', { max: step }))
+}
+
+/**
+ * Applies or previews a bulk change.
+ * @throws `invalid-request` for a price change without `catalogVersion`, `behind`, `too-large`, or what a
+ * catalog change throws
+ */
+export async function applyBulkChange(
+  shop: AppContext,
+  body: BulkBody,
+  options: { dryRun: boolean; key: string | undefined; by: string },
+): Promise<BulkReport> {
+  const { change, catalogVersion: seen = shop.node.catalog.version() } = body
+  const changesPrices = change.kind.startsWith('price-') || change.kind.startsWith('sale-')
+  if (body.catalogVersion === undefined && changesPrices && !options.dryRun)
+    throw invalidField(
+      'catalogVersion',
+      'missing',
+      'catalogVersion: required; send the version that a dry run returned',
+    )
+  checkSale(shop, change)
+  await requireVersion(shop, seen)
+  const handles = await matchedHandles(shop, body)
+  const tally = new ImportTally(seen, needsPriorPrice(shop.node))
+  const lines = async function* (): AsyncGenerator<string> {
+    for (const [line, handle] of handles.entries()) {
+      if (line % productsPerTick === 0) await setImmediate()
+      const changed = toProductChange(shop, shop.node.catalog.product(handle), seen, change)
+      if (isMessage(changed)) tally.reject({ line, reason: changed })
+      else yield JSON.stringify([line, changed])
+    }
+  }
+  const keyHash = hash('sha256', JSON.stringify([options.key ?? randomUUID(), body]))
+  await sendAll(shop, lines(), { ...options, keyHash }, tally)
+  const report = tally.toReport(options.dryRun)
+  const rejected = report.rejected.map(({ line, reason }) => ({ handle: handles[line] ?? '', reason }))
+  // A preview returns the catalog version that it read. To apply the change, the client sends that version
+  // back.
+  const catalogVersion = options.dryRun ? seen : report.catalogVersion
+  return { ...report, catalogVersion, matched: handles.length, rejected }
+}

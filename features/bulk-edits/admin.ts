@@ -1,0 +1,288 @@
+/** Bulk product changes in the admin UI: choose an action in the list, preview it, then confirm. */
+
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import { z } from 'zod'
+import { previewRowsMax, differenceTable, warningTable } from '#features/imports/admin/report.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { largeForm } from '#http/core/limits.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { check } from '#http/core/routes/input.ts'
+import { readForm } from '#http/core/routes/page.ts'
+import { describeError } from '#http/core/ui/admin-components.ts'
+import { selectedIds } from '#http/core/ui/admin-lists.ts'
+import { alert, hidden, select, itemList, textLink } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import { buttonForm } from '#http/core/ui/forms/form-page.ts'
+import { formatDecimal, getAmountFormat, readAmount, readPercent } from '#http/core/ui/forms/numbers.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { translateMessage } from '#http/core/ui/i18n/errors.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { readSaleEnd, readSaleStart } from '#http/shop/catalog/admin/sale-end.ts'
+import { listTaxClassChoices, parseTaxClassChoice } from '#http/shop/catalog/admin/tax-classes.ts'
+import { productLink } from '#http/shop/catalog/paths.ts'
+import { productSelectionForms } from '#http/shop/catalog/slots.ts'
+import { hasErrorCode } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
+import { type BulkReport, applyBulkChange, bulkBody, getEndingStep } from './actions.ts'
+
+const actions = [
+  ['active', msg('Publish')],
+  ['draft', msg('Set as draft')],
+  ['archived', msg('Archive')],
+  ['price-percent', msg('Adjust prices by percent')],
+  ['price-add', msg('Adjust prices by amount')],
+  ['price-set', msg('Set prices to')],
+  ['sale-start', msg('Start a sale by percent')],
+  ['sale-end', msg('End the sale')],
+  ['sale-cancel', msg('Cancel the scheduled sale')],
+  ['taxable', msg('Charge tax')],
+  ['untaxed', msg('Charge no tax')],
+] as const
+
+/** Returns the usual price endings in minor units, with their labels. */
+function listEndings(shop: AppContext): [string, string][] {
+  const { digits, locale } = getAmountFormat(shop)
+  const step = getEndingStep(digits)
+  const endings = [99, 95, 90, 0].map((hundredths): [string, string] => {
+    const ending = (hundredths * step) / 100
+    const digitsShown = formatDecimal(formatPrice(step + ending, digits).slice(1), locale)
+    return [String(ending), t('Round down to …{ending}', { ending: digitsShown })]
+  })
+  return [['', t('No rounding')], ...endings]
+}
+
+/** Renders the inputs that say what to change, filled with `typed`. */
+function actionInputs(shop: AppContext, typed: FormValues): Html {
+  const { action = '', value = '', ending = '', firstDay = '', lastDay = '' } = typed
+  const { code: currency, locale } = getAmountFormat(shop)
+  const taxActions = listTaxClassChoices(shop.node.quotes.taxClasses()).map(
+    ([choice, name]) => [choice, t('Set tax class: {name}', { name })] as const,
+  )
+  const choices = [...actions.map(([choice, label]) => [choice, t(label)] as const), ...taxActions]
+  return html`${select('action', t('Action'), choices, action)}
+    <input
+      name="value"
+      value="${value}"
+      inputmode="decimal"
+      autocomplete="off"
+      aria-label="${t('Percentage, or amount in {currency}', { currency })}"
+      placeholder="${t('e.g. -10 or {amount}', { amount: formatDecimal('12.50', locale) })}"
+    />
+    <span class="sale-options inline">
+      ${select('ending', t('Rounding'), listEndings(shop), ending)}
+      <label class="inline"
+        >${t('First day')} <input type="date" name="firstDay" value="${firstDay}"
+      /></label>
+      <label class="inline">${t('Last day')} <input type="date" name="lastDay" value="${lastDay}" /></label>
+    </span>`
+}
+
+/** Renders the toolbar that changes the selected products, or all products that match the filter. */
+function bulkActions({ sort: _sort, ...filter }: FormValues, total: number, shop: AppContext): Html {
+  return html`<div class="actions needs-write" role="toolbar" aria-label="${t('Bulk actions')}">
+    ${hidden(filter)}
+    <span class="count" role="status"></span>
+    ${actionInputs(shop, {})}
+    <button name="scope" value="ticked">${t('Preview for selected')}</button>
+    <button name="scope" value="all" class="secondary outline">
+      ${t('Preview for all {total, number}', { total })}
+    </button>
+  </div>`
+}
+
+/** The form around the list of products. */
+export const bulkForm = productSelectionForms.fill({
+  render: (shop, { filter, total, list }) =>
+    html`<form method="post" action="/admin/bulk" class="selectable">
+      ${bulkActions(filter, total, shop)} ${list}
+    </form>`,
+})
+
+/**
+ * Parses a signed price to minor units.
+ * @throws `invalid-request`
+ */
+function parseSignedAmount(shop: AppContext, text: string): number {
+  const { locale, digits } = getAmountFormat(shop)
+  const amount = readAmount(text.replace(/^[-−+]/, ''), locale, digits)
+  if (typeof amount === 'string') throw invalidRequest(text === '' ? t('enter an amount') : amount)
+  return /^[-−]/.test(text) ? -amount : amount
+}
+
+/**
+ * Parses the options of a sale.
+ * @throws `invalid-request`
+ */
+function parseSaleOptions(shop: AppContext, { firstDay, lastDay, ending }: Action) {
+  const start = firstDay === '' ? null : readSaleStart(shop, firstDay)
+  if (start !== null && 'error' in start) throw invalidRequest(start.error)
+  const end = readSaleEnd(shop, lastDay)
+  if ('error' in end) throw invalidRequest(end.error)
+  return { ...start, ...(end.endsAt !== null && end), ...(ending !== '' && { priceEnding: Number(ending) }) }
+}
+
+/** The inputs that say what to change. */
+type Action = Readonly<Record<'action' | 'value' | 'firstDay' | 'lastDay' | 'ending', string>>
+
+function parseChange(shop: AppContext, inputs: Action): unknown {
+  const { action, value } = inputs
+  const taxClass = parseTaxClassChoice(action)
+  if (taxClass !== null) return { kind: 'tax-class', taxClass: taxClass || null }
+  const percent = readPercent(value)
+  switch (action) {
+    case 'price-percent':
+      if (!/^-?\d+(\.\d+)?$/.test(percent))
+        throw invalidRequest(
+          t('enter a percentage such as -10 or {example}', {
+            example: formatDecimal('7.5', shop.i18n.locale),
+          }),
+        )
+      return { kind: action, percent: Number(percent) }
+    case 'sale-start': {
+      const discount = /^-?\d+(\.\d\d?)?$/.test(percent) ? Math.abs(Number(percent)) : 0
+      if (discount === 0 || discount > 100) throw invalidRequest(t('enter a discount in percent, such as 20'))
+      return { kind: action, percent: discount, ...parseSaleOptions(shop, inputs) }
+    }
+    case 'sale-end':
+    case 'sale-cancel':
+      return { kind: action }
+    case 'taxable':
+    case 'untaxed':
+      return { kind: 'taxable', taxable: action === 'taxable' }
+    case 'price-add':
+    case 'price-set':
+      return { kind: action, amount: parseSignedAmount(shop, value) }
+    default:
+      return { kind: 'status', status: action }
+  }
+}
+
+const formSchema = z.object({
+  action: z.string().max(100),
+  value: z.string().trim().max(20).default(''),
+  firstDay: z.string().max(20).default(''),
+  lastDay: z.string().max(20).default(''),
+  ending: z.string().max(3).default(''),
+  scope: z.enum(['ticked', 'all']).default('all'),
+  version: z
+    .string()
+    .regex(/^\d{1,15}$/)
+    .optional(),
+  key: z.string().max(200).optional(),
+})
+const filterParsers = new Map<string, (text: string) => unknown>([
+  ['minPrice', Number],
+  ['maxPrice', Number],
+  ['untaxed', (text) => text === 'true'],
+])
+
+function describeAction(shop: AppContext, action: string, value: string): string {
+  const percent = formatDecimal(readPercent(value), shop.i18n.locale)
+  if (action === 'price-percent') return t('Adjust prices by {percent}%', { percent })
+  if (action === 'sale-start') return t('Start a sale by {percent}%', { percent })
+  return t(actions.find(([name]) => name === action)?.[1] ?? msg('Set tax class'))
+}
+
+/** Returns the fields of a form that say which products to change: the filter, and the selected rows. */
+function listTargetFields(form: FormValues): [name: string, value: string][] {
+  return Object.entries(form).filter(([name]) => !Object.hasOwn(formSchema.shape, name))
+}
+
+function readFilter(form: FormValues): FormValues {
+  return Object.fromEntries(listTargetFields(form).filter(([name]) => !name.startsWith('pick.')))
+}
+
+/**
+ * Parses the form of a bulk product change.
+ * @throws `invalid-request`
+ */
+function parseBulkForm(shop: AppContext, form: FormValues) {
+  const { action, value, firstDay, lastDay, ending, scope, version, key } = check(formSchema, form, 'form')
+  const handles = selectedIds(form)
+  const filter = readFilter(form)
+  if (scope === 'ticked' && handles.length === 0) throw invalidRequest(t('select at least one product'))
+  const given = Object.entries(filter).map(([name, text]) => [name, filterParsers.get(name)?.(text) ?? text])
+  const selection = scope === 'ticked' ? { handles } : { filter: Object.fromEntries(given) as object }
+  const seen = version === undefined ? {} : { catalogVersion: Number(version) }
+  return {
+    body: check(
+      bulkBody,
+      { ...selection, change: parseChange(shop, { action, value, firstDay, lastDay, ending }), ...seen },
+      'form',
+    ),
+    label: describeAction(shop, action, value),
+    scope,
+    // The first submission has no catalog version and only previews. The confirmation form adds the version.
+    isPreview: version === undefined,
+    key,
+  }
+}
+
+function skippedHtml({ rejected }: BulkReport): Html | '' {
+  if (rejected.length === 0) return ''
+  const items = rejected
+    .slice(0, previewRowsMax)
+    .map(({ handle, reason }) => [productLink(handle), ': ', translateMessage(reason)])
+  return html`<h2>${t('Skipped')}</h2>
+    ${itemList(items)}`
+}
+
+function describeCounts({ updated, unchanged, rejected }: BulkReport, isPreview: boolean): string {
+  const counted = [
+    isPreview
+      ? t('{count, plural, one {# product} other {# products}} to update', { count: updated })
+      : t('{count, plural, one {# product} other {# products}} updated', { count: updated }),
+    unchanged === 0 ? '' : t('{count} unchanged', { count: unchanged }),
+    rejected.length === 0 ? '' : t('{count} skipped', { count: rejected.length }),
+  ]
+  return counted.filter((text) => text !== '').join(', ')
+}
+
+/** Renders a refused change for correction. It keeps the selection, and leads to a new preview. */
+function correctionForm(shop: AppContext, form: FormValues): Html | '' {
+  const { scope = 'all' } = form
+  if (scope === 'ticked' && selectedIds(form).length === 0) return ''
+  return html`<form method="post" action="/admin/bulk" class="correction">
+    ${hidden({ ...Object.fromEntries(listTargetFields(form)), scope })}
+    <div class="actions">${actionInputs(shop, form)}<button>${t('Update preview')}</button></div>
+  </form>`
+}
+
+async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
+  const form = await readForm(context)
+  const listHref = `/admin/products${toQueryString(readFilter(form))}`
+  const back = html`<p>${textLink(listHref, t('Back to products'))}</p>`
+  try {
+    const { body, label, scope, isPreview, key } = parseBulkForm(shop, form)
+    const report = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })
+    const { updated, catalogVersion } = report
+    const confirmed = { ...form, scope, version: String(catalogVersion), key: randomUUID() }
+    const confirmForm = html`<form method="post" action="/admin/bulk" class="confirm-form row">
+      ${hidden(confirmed)}<button>
+        ${t('Update {count, plural, one {# product} other {# products}}', { count: updated })}
+      </button>
+    </form>`
+    return {
+      title: label,
+      body: html`<h1>
+          ${isPreview ? t('{action}: preview', { action: label }) : t('{action}: done', { action: label })}
+        </h1>
+        <p role="status">${describeCounts(report, isPreview)}.</p>
+        ${isPreview && updated > 0 ? confirmForm : ''} ${skippedHtml(report)} ${warningTable(report, false)}
+        ${differenceTable(shop, report)} ${back}`,
+    }
+  } catch (error) {
+    const isInvalid = hasErrorCode(error, 'invalid-request')
+    // Retrying with the same idempotency key resumes the change and applies nothing twice.
+    const retryForm = buttonForm('/admin/bulk', t('Try again'), '', hidden(form))
+    const body = html`<h1>${t('Bulk update')}</h1>
+      ${alert(describeError(error))} ${isInvalid ? correctionForm(shop, form) : retryForm} ${back}`
+    return { title: t('Products'), body, status: isInvalid ? 400 : 503 }
+  }
+}
+
+/** The route that previews and applies a bulk change. */
+export const bulkPages = [adminPage('catalog:write').post('/admin/bulk', largeForm, bulkView)]

@@ -1,0 +1,166 @@
+/** The list of customers, and the page of one. */
+
+import { html } from 'hono/html'
+import { hasPermission } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { queryTextLengthMax } from '#http/core/limits.ts'
+import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { checkQuery } from '#http/core/routes/input.ts'
+import { pageQuery } from '#http/core/routes/request-schemas.ts'
+import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
+import { indexingNotice, listTable, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
+import { buttonLink, factList, hidden, nextPageLink, textLink } from '#http/core/ui/components.ts'
+import { formatEmail } from '#http/core/ui/email.ts'
+import { section } from '#http/core/ui/forms/fields.ts'
+import { buttonForm } from '#http/core/ui/forms/form-page.ts'
+import { formatMoney } from '#http/core/ui/forms/numbers.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { addressHtml } from '#http/shop/addresses/address.ts'
+import { resultsShownMax, resultsSection, resultsHref } from '#http/shop/dashboard/search.ts'
+import { searchResults } from '#http/shop/dashboard/slots.ts'
+import { orderLink, statusBadge } from '#http/shop/orders/admin/components.ts'
+import { customerPaths } from '#http/shop/orders/slots.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { customersQuery } from './api.ts'
+import { examinedOrdersMax, type Customer } from './node/customer.ts'
+import { customersModule } from './node/module.ts'
+import { notesCard } from './notes.ts'
+
+const listPath = '/admin/customers'
+
+/** Returns the path of the customer who has an order or an account. */
+function customerHref(id: string): string {
+  return `${listPath}/${id}`
+}
+
+function formatCount({ orderCount: count, isComplete }: Customer): string {
+  return isComplete
+    ? t('{count, plural, one {# order} other {# orders}}', { count })
+    : t('More than {count, number} orders', { count })
+}
+
+/** Returns the cells that summarize a customer in a list. */
+function customerCells(shop: AppContext, customer: Customer): (Html | string)[] {
+  const { id, name, email, addresses, lastOrder, paid } = customer
+  const place = [addresses[0]?.city, addresses[0]?.country].filter(Boolean).join(', ')
+  return [
+    html`${textLink(customerHref(id), name ?? formatEmail(email))}<small
+        >${[name && formatEmail(email), place].filter(Boolean).join(' · ')}</small
+      >`,
+    html`${formatCount(customer)}<small>${lastOrder && relativeTime(shop, lastOrder.at)}</small>`,
+    formatMoney(shop, paid),
+  ]
+}
+
+async function listView({ shop, context }: AdminVisit): Promise<View> {
+  const query = checkQuery(nonEmptyQuery(context), customersQuery)
+  const { q } = query
+  const { items, next, isIndexing } = await shop.node
+    .servicesOf(customersModule)
+    .customers.list(omitUndefined(query))
+  const title = t('Customers')
+  const search = searchInput(q, { placeholder: t('Name, email or address'), lengthMax: queryTextLengthMax })
+  const none =
+    q === undefined ? t('Customers appear here with their first order or account.') : t('No customers found.')
+  const empty = next === null ? none : t('Nothing so far. The next page searches older entries.')
+  const rows = items.map((customer) => customerCells(shop, customer))
+  const body = html`${pageHead(title)} ${searchForm(listPath, title, search)}
+  ${indexingNotice({ isIndexing })}
+  ${listTable('list amounts customers', [t('Customer'), t('Orders'), t('Amount spent')], rows, empty)}
+  ${nextPageLink(listPath, { q }, next)}`
+  return { title, body }
+}
+
+function contactHtml({ branding }: AppContext, { email, account, addresses }: Customer): Html {
+  const date = account === null ? '' : branding.admin.day(account.createdAt)
+  const status = account?.isEmailVerified
+    ? t('Has an account since {date}, and has verified the email address.', { date })
+    : t('Has an account since {date}. The email address is not verified.', { date })
+  const imported = t('Imported on {date}. Has not set a password yet.', { date })
+  const places = addresses.map((address) => addressHtml(branding.admin, address))
+  return html`${section(
+    t('Contact'),
+    html`<p class="breakable">${textLink(`mailto:${email}`, formatEmail(email))}</p>
+      <p class="muted">
+        ${account === null ? t('Has no account.') : account.hasPassword ? status : imported}
+      </p>`,
+  )}
+  ${places.length === 0 ? '' : section(t('Addresses'), places)}`
+}
+
+function figuresHtml(shop: AppContext, customer: Customer): Html {
+  const { paid, amountDue, refundDue, isComplete } = customer
+  const partial = t('The sums cover the latest {count, number} orders.', { count: examinedOrdersMax })
+  return html`${factList('facts', [
+    [t('Orders'), formatCount(customer)],
+    [t('Amount spent'), formatMoney(shop, paid)],
+    amountDue > 0 && [t('The customer owes'), formatMoney(shop, amountDue)],
+    refundDue > 0 && [t('Refund due'), formatMoney(shop, refundDue)],
+  ])}
+  ${isComplete ? '' : html`<p class="muted">${partial}</p>`}`
+}
+
+async function customerView(visit: AdminVisit): Promise<View> {
+  const { shop, context, staff } = visit
+  const customer = await shop.node.servicesOf(customersModule).customers.get(context.req.param('id') ?? '')
+  const { id, email, name, notes } = customer
+  const page = await shop.node.orders.list({
+    email,
+    ...omitUndefined(checkQuery(nonEmptyQuery(context), pageQuery)),
+  })
+  const rows = page.items.map((order) => [
+    html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
+    statusBadge(shop, order),
+    formatMoney(shop, getCurrent(order).total),
+  ])
+  const create = buttonLink(`/admin/orders/new?from=${id}`, t('Create order'))
+  const erase = buttonForm(
+    '/admin/erasures/preview',
+    t('Erase data…'),
+    'secondary outline',
+    hidden({ email }),
+  )
+  const actions = html`<div class="toolbar">
+    ${hasPermission(staff, 'customers:erase') ? erase : ''}
+    ${hasPermission(staff, 'orders:write') ? create : ''}
+  </div>`
+  const title = name ?? formatEmail(email)
+  const orders = listTable('list amounts', [], rows, t('No orders yet.'))
+  const body = html`${breadcrumb(listPath, t('Customers'))} ${pageHead(title, actions)}
+    ${figuresHtml(shop, customer)}
+    <div class="columns customer">
+      ${section(t('Orders'), [orders, nextPageLink(customerHref(id), {}, page.next)])}
+      <div>${contactHtml(shop, customer)} ${notesCard(visit, 'customers', id, notes)}</div>
+    </div>`
+  return { title, body }
+}
+
+/** The admin pages of customers. */
+export const customerPages = [
+  adminPage('customers:read').get(listPath, listView),
+  adminPage('customers:read').get(`${listPath}/:id`, customerView),
+]
+
+/** Leads from an order to its customer, if it has one. */
+export const customerOfOrder = customerPaths.fill({
+  find: ({ staff }, { id, contact, number, erasure }) =>
+    contact?.email && number !== null && !erasure && hasPermission(staff, 'customers:read')
+      ? customerHref(id)
+      : null,
+})
+
+/** The customers among the results of the admin's search. */
+export const foundCustomers = searchResults.fill({
+  position: 20,
+  permission: 'customers:read',
+  async render({ shop }, q) {
+    const { items, next } = await shop.node
+      .servicesOf(customersModule)
+      .customers.list({ q, limit: resultsShownMax })
+    const rows = items.map((customer) => customerCells(shop, customer))
+    const more = next === null ? null : t('View all customers')
+    return [resultsSection(t('Customers'), rows, resultsHref(listPath, q, { items, next }), more)]
+  },
+})

@@ -1,0 +1,250 @@
+/** Derives customers from the orders and accounts, through the index of the contacts' e-mail addresses. */
+
+import { pickAddress, type Contact } from '#crdt/order-details.ts'
+import { parseInstant } from '#node/core/log/outcome.ts'
+import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
+import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
+import { isTrusted, type AccountRecord } from '#node/shop/accounts/account.ts'
+import { getAmountDue, getLedger, isByStaff, isPaidOrShipped } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { contactEmail } from '#node/shop/orders/reads/contact-email.ts'
+import { owner } from '#node/shop/orders/reads/order-pages.ts'
+import { OrderSearch, type Slice as OrderSlice } from '#node/shop/orders/search/order-search.ts'
+import { toComparableEmail, toStoredEmail } from '#util/email.ts'
+import { sumBy } from '#util/lists.ts'
+import type { Address } from '#util/postal-address.ts'
+import {
+  examinedOrdersMax,
+  type Customer,
+  type CustomerPage,
+  type CustomerQuery,
+  type Note,
+} from './customer.ts'
+
+/** The accounts that one step examines (at most about 20 ms). */
+const accountsPerStep = 5_000
+/** The contacts that one step of a list without a search examines. */
+const contactsPerStep = 1_000
+const addressesMax = 10
+const shownNotesMax = 200
+/** Notes are looked for at this many of a customer's latest orders. */
+const notedOrdersMax = 20_000
+const cursorList = 'customers'
+
+const byEmail = `order_contacts INDEXED BY order_contacts_by_email`
+
+function parseRows<Value>(rows: readonly { json: string }[]): Value[] {
+  return rows.map(({ json }) => JSON.parse(json) as Value)
+}
+
+function listAddresses(
+  reader: Reader,
+  contacts: readonly Contact[],
+  account: AccountRecord | undefined,
+): Address[] {
+  const saved = reader.all<{ json: string }>(
+    'SELECT json FROM addresses WHERE account = ?',
+    account?.id ?? '',
+  )
+  const all = [...contacts.map(pickAddress), ...parseRows<Address>(saved)].filter(({ address }) => address)
+  const distinct = Map.groupBy(all, ({ name, address, postalCode }) =>
+    `${name} ${address} ${postalCode}`.toLowerCase(),
+  )
+  return [...distinct.values().take(addressesMax)].map(([first]) => first!)
+}
+
+function listNotes(reader: Reader, email: string, account: AccountRecord | undefined): Note[] {
+  const sql = `SELECT json FROM staff_notes WHERE subject IN (SELECT ? UNION ALL SELECT id FROM (
+    SELECT id FROM ${byEmail} CROSS JOIN orders USING (log_index) WHERE ${contactEmail} = lower(?)
+    ORDER BY log_index DESC LIMIT ?))`
+  const notes = parseRows<Note>(reader.all(sql, account?.id ?? '', email, notedOrdersMax))
+  return notes
+    .filter(({ isAboutCustomer }) => isAboutCustomer)
+    .sort((one, other) => parseInstant(other.at) - parseInstant(one.at) || other.id - one.id)
+    .slice(0, shownNotesMax)
+}
+
+/** An order with its contact. `owner` is the account or the guest who placed it. */
+type CustomerOrder = OrderRecord & { readonly contact: Contact; readonly owner: string }
+
+/**
+ * Returns the users whose input counts as the customer's own, because anybody can type any e-mail address:
+ * the account that has verified it, or else those for whom a payment, a shipment or staff vouch, or else the
+ * first to use it. `orders` are newest first.
+ */
+function findOwnUsers(orders: readonly CustomerOrder[], account: AccountRecord | undefined): string[] {
+  if (account?.isEmailVerified) return [account.id]
+  const vouched = orders.filter((order) => isPaidOrShipped(order) || isByStaff(order)).map((one) => one.owner)
+  if (account !== undefined && isTrusted(account)) vouched.push(account.id)
+  if (vouched.length > 0) return vouched
+  const oldest = orders.at(-1)
+  if (account === undefined) return oldest === undefined ? [] : [oldest.owner]
+  return [oldest !== undefined && oldest.createdAt < account.createdAt ? oldest.owner : account.id]
+}
+
+/**
+ * Returns the customer with an address, or null if that has neither an account nor an order that was placed.
+ */
+function readCustomer(reader: Reader, email: string, isDetailed: boolean): Customer | null {
+  const sql = `SELECT json, contact, ${owner} AS owner FROM ${byEmail} CROSS JOIN orders USING (log_index)
+    WHERE ${contactEmail} = lower(?) ORDER BY log_index DESC LIMIT ?`
+  const rows = reader.all<{ json: string; contact: string; owner: string }>(sql, email, examinedOrdersMax + 1)
+  const orders = rows
+    .slice(0, examinedOrdersMax)
+    .map((row) => ({
+      ...(JSON.parse(row.json) as OrderRecord),
+      contact: JSON.parse(row.contact) as Contact,
+      owner: row.owner,
+    }))
+    .filter(({ number }) => number !== null)
+  const accountSql = 'SELECT json FROM accounts WHERE email_key = ?'
+  const [account] = parseRows<AccountRecord>(reader.all(accountSql, toComparableEmail(email)))
+  const ownUsers = new Set(findOwnUsers(orders, account))
+  const ownAccount = account !== undefined && ownUsers.has(account.id) ? account : undefined
+  // Notes go to this id, and an order without payment or shipment may be deleted as spam.
+  const id = (orders.findLast(isPaidOrShipped) ?? ownAccount ?? orders.at(-1))?.id
+  const last = orders[0]
+  if (id === undefined) return null
+  const ledgers = orders.map((order) => ({ total: order.total, ...getLedger(order) }))
+  const contacts = orders.filter((one) => ownUsers.has(one.owner) || isByStaff(one)).map((one) => one.contact)
+  const addresses = listAddresses(reader, contacts, ownAccount)
+  const contact = contacts[0] ?? { name: ownAccount?.name, ...addresses[0], email: account?.email }
+  return {
+    id,
+    email: contact.email ?? email,
+    name: contacts[0]?.billingAddress?.name ?? contacts[0]?.name ?? ownAccount?.name ?? null,
+    ...(isDetailed && { contact }),
+    account: account
+      ? {
+          id: account.id,
+          createdAt: account.createdAt,
+          isEmailVerified: account.isEmailVerified ?? false,
+          hasPassword: account.passwordHash !== '',
+        }
+      : null,
+    orderCount: orders.length,
+    spent: sumBy(ledgers, ({ total, credited }) => total - credited),
+    paid: sumBy(ledgers, (one) => Math.max(0, Math.min(one.total - one.credited, one.paid - one.refunded))),
+    amountDue: sumBy(orders, getAmountDue),
+    refundDue: sumBy(ledgers, ({ balance }) => Math.max(0, -balance)),
+    isComplete: rows.length <= examinedOrdersMax,
+    lastOrder: last === undefined ? null : { id: last.id, at: last.createdAt },
+    addresses: isDetailed ? addresses : addresses.slice(0, 1),
+    notes: isDetailed ? listNotes(reader, email, account) : [],
+  }
+}
+
+function findCustomer(reader: Reader, id: string): Customer | null {
+  const sql = `SELECT contact ->> '$.email' AS email FROM orders CROSS JOIN order_contacts USING (log_index)
+    WHERE id = ? AND is_erasure_pending IS NULL UNION ALL SELECT json ->> 'email' FROM accounts WHERE id = ?`
+  const email = reader.one<{ email: string | null }>(sql, id, id)?.email
+  return email ? readCustomer(reader, email, true) : null
+}
+
+/**
+ * A place in the list: after the contact with the log index `key`, or, once that is 0, after the account
+ * `id`.
+ */
+type Position = { readonly key: number; readonly id: string }
+type Slice = { readonly found: readonly (Position & { email: string })[]; readonly end: Position | null }
+
+/** Returns the test of a stored contact. Without a search, every contact passes. */
+function createTest(search: OrderSearch | null): (contact: string) => boolean {
+  return (contact) => search?.matchesContact(JSON.parse(contact) as Contact) ?? true
+}
+
+/**
+ * Returns SQL that is true unless one of the next contacts with an address, after a log index, matches too.
+ */
+function hasNoLaterMatch(email: string, after: string): string {
+  return `NOT EXISTS (SELECT 1 FROM (SELECT contact FROM ${byEmail} WHERE ${contactEmail} = lower(${email})
+    AND log_index > ${after} ORDER BY log_index LIMIT ${examinedOrdersMax}) later
+    WHERE accepts(later.contact))`
+}
+
+/** Returns the next orders below a log index whose contact matches. */
+function findOrders(reader: Reader, before: number, search: OrderSearch | null): OrderSlice {
+  if (search === null) {
+    const sql = 'SELECT log_index FROM order_contacts WHERE log_index < ? ORDER BY log_index DESC LIMIT ?'
+    const found = reader.numbers(sql, before, contactsPerStep)
+    return { found, end: found[contactsPerStep - 1] ?? null }
+  }
+  if (search.named === null) return search.scan('contact', before, false)
+  const named = search.named.filter((index) => index < before)
+  return { found: search.select('contact', named), end: null }
+}
+
+/** Finds the latest matching contact of each address. So another's later order hides no customer. */
+function scanContacts(reader: Reader, { key }: Position, search: OrderSearch | null, limit: number): Slice {
+  const orders = findOrders(reader, key, search)
+  const sql = `SELECT log_index FROM order_contacts own WHERE log_index IN (SELECT value FROM json_each(?))
+    AND ${contactEmail} IS NOT NULL AND ${hasNoLaterMatch(`own.contact ->> '$.email'`, 'own.log_index')}
+    ORDER BY log_index DESC LIMIT ?`
+  const emailSql = `SELECT contact ->> '$.email' AS email FROM order_contacts WHERE log_index = ?`
+  const found = reader
+    .filter(createTest(search), sql, JSON.stringify(orders.found), limit)
+    .map((index) => ({ key: index, id: '', ...reader.one<{ email: string }>(emailSql, index)! }))
+  return { found, end: { key: found[limit - 1]?.key ?? orders.end ?? 0, id: '' } }
+}
+
+/** Finds the accounts whose address has no order that matches. */
+function scanAccounts(reader: Reader, { id: after }: Position, search: OrderSearch | null): Slice {
+  if (search?.named) return { found: [], end: null }
+  const lastSql = 'SELECT id FROM accounts WHERE id > ? ORDER BY id LIMIT 1 OFFSET ?'
+  const last = reader.one<{ id: string }>(lastSql, after, accountsPerStep - 1)?.id
+  // Folding only changes the case of ASCII text, so LIKE rules out most accounts.
+  const sql = `SELECT id, json ->> 'email' AS email, ifnull(json ->> 'name', '') AS name FROM accounts
+    WHERE id > ? AND id <= ?
+    AND (json LIKE ? OR length(json) != octet_length(json) OR instr(email_key, 'xn--')) ORDER BY id`
+  const pattern = `%${search?.longestWord ?? ''}%`
+  const orderSql = `SELECT 1 WHERE ${hasNoLaterMatch('?', '0')}`
+  const found = reader
+    .all<{ id: string; email: string; name: string }>(sql, after, last ?? '~', pattern)
+    .filter(({ email, name }) => search?.matchesContact({ email, name }) ?? true)
+    .filter(({ email }) => reader.filter(createTest(search), orderSql, email).length > 0)
+  return {
+    found: found.map(({ id, email }) => ({ key: 0, id, email })),
+    end: last === undefined ? null : { key: 0, id: last },
+  }
+}
+
+function* readMatches(
+  reader: Reader,
+  { limit, cursor }: CustomerQuery,
+  search: OrderSearch | null,
+): Steps<CustomerPage> {
+  const start = { key: Number.MAX_SAFE_INTEGER, id: '' }
+  let position: Position | null =
+    cursor === undefined ? start : (decodeCursor(cursorList, 'number', cursor) as Position)
+  const items: Customer[] = []
+  do {
+    const { found, end }: Slice =
+      position.key > 0
+        ? scanContacts(reader, position, search, limit + 1)
+        : scanAccounts(reader, position, search)
+    for (const { email, ...place } of found) {
+      const customer = readCustomer(reader, email, false)
+      if (customer !== null && items.length === limit)
+        return { items, next: encodeCursor(cursorList, position) }
+      if (customer !== null) items.push(customer)
+      position = place
+      if ((customer?.orderCount ?? 0) > 50 && (yield))
+        return { items, next: encodeCursor(cursorList, position) }
+    }
+    position = end
+  } while (position !== null && !(yield))
+  return { items, next: position && encodeCursor(cursorList, position) }
+}
+
+function* readPage(reader: Reader, query: CustomerQuery): Steps<CustomerPage> {
+  const { id, q } = query
+  if (id !== undefined) return { items: [findCustomer(reader, id) ?? []].flat(), next: null }
+  const named = q?.includes('@') ? readCustomer(reader, toStoredEmail(q), false) : null
+  if (named !== null) return { items: [named], next: null }
+  const search = q === undefined ? null : new OrderSearch(reader, q)
+  const page = yield* readMatches(reader, query, search)
+  return search?.isIndexing ? { ...page, isIndexing: true } : page
+}
+
+/** Reads a page of customers, or one customer with all addresses and notes. */
+export const customerReport: Report<CustomerQuery, CustomerPage> = { url: import.meta.url, read: readPage }

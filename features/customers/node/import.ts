@@ -1,0 +1,49 @@
+/**
+ * Customers from another shop. Each becomes an account without a password, which only a password reset opens.
+ */
+
+import { z } from 'zod'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import { command, succeeded } from '#node/core/module.ts'
+import { createAccount, saveAddress } from '#node/shop/accounts/commands.ts'
+import { describeBatch } from '#util/audit.ts'
+import { omitUndefined, text } from '#util/id-schemas.ts'
+import { customersPerCommandMax, importedCustomerSchema } from './customer.ts'
+import type { NoteRows } from './notes.ts'
+
+/**
+ * Creates an account for each address that has none, and returns for each customer whether it did. It adds
+ * nothing to an existing account, because anybody can register any address.
+ */
+export const importCustomers = command('customers.import', {
+  level: 1,
+  body: z.object({
+    customers: z.array(importedCustomerSchema).min(1).max(customersPerCommandMax),
+    by: text().max(100),
+  }),
+  result: z.array(z.boolean()),
+  isRepeatableForDay: true,
+  apply(rows: NoteRows, { customers, by }, position) {
+    const at = formatInstant(position.atMs)
+    const outcomes = customers.map(({ id, email, name, address, note }) => {
+      const account = { id, email, ...omitUndefined({ name }), passwordHash: '', createdAt: at }
+      if (!createAccount.apply(rows, { account }, position).result.ok) return false
+      if (address !== undefined)
+        saveAddress.apply(rows, { user: id, address: { ...address, id: 'imported' } }, position)
+      if (note !== undefined)
+        rows.notes.insert({
+          id: rows.notes.nextImportedId(),
+          subject: id,
+          isAboutCustomer: true,
+          text: note,
+          by,
+          at,
+        })
+      return true
+    })
+    return succeeded(outcomes)
+  },
+  author: ({ by }) => by,
+  audit: () => (result) =>
+    describeBatch('customer.imported', 'customers', (result as boolean[]).filter(Boolean).length),
+})

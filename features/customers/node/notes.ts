@@ -1,0 +1,101 @@
+import { z } from 'zod'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import { command, failed, succeeded } from '#node/core/module.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { Describe } from '#util/audit.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
+import { withValues } from '#util/message.ts'
+import { noteSchema, type Note } from './customer.ts'
+
+/** The most notes of one order or account. */
+const notesMax = 100
+
+/** The tables that notes need. */
+export type NoteRows = OrderRows & { readonly notes: NoteTable }
+
+/**
+ * The table `staff_notes`. Triggers delete a note with the contact of its order, or with its account. If an
+ * order gets another e-mail address, the notes on the customer move to another order with the old one.
+ */
+export class NoteTable {
+  readonly #connection: Connection
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+  }
+
+  get(id: number): Note | null {
+    return this.#connection.oneJson('SELECT json FROM staff_notes WHERE id = ?', id)
+  }
+
+  /** Returns the notes of an order or an account, newest first. */
+  list(subject: string): Note[] {
+    const sql = 'SELECT json FROM staff_notes WHERE subject = ? ORDER BY id DESC'
+    return this.#connection.all<{ json: string }>(sql, subject).map(({ json }) => JSON.parse(json) as Note)
+  }
+
+  /** Returns an unused negative id. One command imports many notes, so their ids can't be log indexes. */
+  nextImportedId(): number {
+    const [lowest = 0] = this.#connection.numbers('SELECT id FROM staff_notes ORDER BY id LIMIT 1')
+    return Math.min(lowest, 0) - 1
+  }
+
+  insert(note: Note): void {
+    const { id, subject } = note
+    this.#connection.run(
+      'INSERT INTO staff_notes (id, subject, json) VALUES (?, ?, ?)',
+      id,
+      subject,
+      JSON.stringify(note),
+    )
+  }
+
+  delete(id: number): void {
+    this.#connection.run('DELETE FROM staff_notes WHERE id = ?', id)
+  }
+}
+
+/** A note's text is personal data. A customer is named by the order or the account that has the note. */
+function describeNote(rows: NoteRows, id: string, isAboutCustomer: boolean, verb: string): Describe {
+  const subject = rows.orders.getHead(id as OrderId)?.number ?? ''
+  const action = `${isAboutCustomer ? 'customer' : 'order'}.${verb}`
+  return () => [{ action, subject, subjectId: id, changes: [] }]
+}
+
+/** Adds a note. The result is its id. */
+export const addNote = command('note.add', {
+  level: 1,
+  body: noteSchema.omit({ id: true, at: true }),
+  isRepeatableForDay: true,
+  apply({ notes, orders, accounts }: NoteRows, note, { index, atMs }) {
+    const { subject, isAboutCustomer } = note
+    const found =
+      orders.getHead(subject as OrderId) ?? (isAboutCustomer ? accounts.get(subject as UserId) : null)
+    if (found === null) return failed('not-found', 'there is no such order or customer')
+    if (notes.list(subject).length >= notesMax)
+      return failed('conflict', withValues('there are {count} notes already', { count: notesMax }))
+    orders.addContactRow(subject as OrderId)
+    notes.insert({ id: index, ...note, at: formatInstant(atMs) })
+    return succeeded(index)
+  },
+  audit: (rows, { subject, isAboutCustomer }) => describeNote(rows, subject, isAboutCustomer, 'note-added'),
+})
+
+/** Deletes a note, with `authorId` only one of that author. It succeeds for one that is gone. */
+export const deleteNote = command('note.delete', {
+  level: 1,
+  body: z.object({ id: z.int(), isAboutCustomer: z.boolean(), authorId: noteSchema.shape.authorId }),
+  apply({ notes }: NoteRows, { id, isAboutCustomer, authorId }) {
+    const note = notes.get(id)
+    if (note?.isAboutCustomer === !isAboutCustomer) return failed('not-found', 'there is no such note')
+    if (note !== null && authorId !== undefined && note.authorId !== authorId)
+      return failed('forbidden', 'your role may delete only your own notes')
+    notes.delete(id)
+    return succeeded(null)
+  },
+  audit(rows, { id }) {
+    const note = rows.notes.get(id)
+    return note === null ? () => [] : describeNote(rows, note.subject, note.isAboutCustomer, 'note-deleted')
+  },
+})

@@ -1,0 +1,175 @@
+/** The notes of staff on orders and on customers: their card, their forms and their endpoints. */
+
+import { randomUUID } from 'node:crypto'
+import { z } from '@hono/zod-openapi'
+import { html } from 'hono/html'
+import { hasPermission, type Permission, type Staff } from '#http/core/auth/roles.ts'
+import type { AppRequest } from '#http/core/context.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { check, computeCommandId, idempotencyKey } from '#http/core/routes/input.ts'
+import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { changeHeaders, requestObject } from '#http/core/routes/request-schemas.ts'
+import { responseObject, timeField } from '#http/core/routes/response-schemas.ts'
+import { relativeTime } from '#http/core/ui/admin-components.ts'
+import { hidden, itemList } from '#http/core/ui/components.ts'
+import { disclosure, field, section } from '#http/core/ui/forms/fields.ts'
+import { buttonForm, confirmButton } from '#http/core/ui/forms/form-page.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { pathOrder } from '#http/shop/orders/schemas.ts'
+import { orderCustomerCards } from '#http/shop/orders/slots.ts'
+import { SoukError } from '#util/errors.ts'
+import { noteLengthMax, type Note } from './node/customer.ts'
+import { customersModule } from './node/module.ts'
+
+const kinds = {
+  orders: { permission: 'shipments:write', noun: 'an order' },
+  customers: { permission: 'customers:write', noun: 'a customer' },
+} as const satisfies { [name: string]: { permission: Permission; noun: string } }
+type Kind = keyof typeof kinds
+
+const noteBody = requestObject('NewNote', { text: z.string().trim().min(1).max(noteLengthMax) })
+/** The response schema of a note. */
+export const noteResponse = responseObject('Note', {
+  id: z.int(),
+  text: z.string(),
+  by: z.string(),
+  at: timeField,
+})
+
+/** Returns a note as the API shows it. */
+export function serializeNote({ id, text, by, at }: Note): z.output<typeof noteResponse> {
+  return { id, text, by, at }
+}
+
+/** Returns the author whose notes a staff member may delete, or undefined if they may delete any. */
+function findOwnAuthor(staff: Staff): string | undefined {
+  return hasPermission(staff, 'customers:write') ? undefined : staff.id
+}
+
+/** Renders the card with the notes on the order or the customer `id`. */
+export function notesCard(
+  { shop, staff }: AdminVisit,
+  kind: Kind,
+  id: string,
+  notes: readonly Note[],
+): Html | '' {
+  const path = `/admin/${kind}/${id}/notes`
+  const mayWrite = hasPermission(staff, kinds[kind].permission)
+  if (!mayWrite && notes.length === 0) return ''
+  const own = findOwnAuthor(staff)
+  const mayDelete = ({ authorId }: Note): boolean => mayWrite && (own === undefined || own === authorId)
+  const remove = (note: Note): Html =>
+    confirmButton(
+      `${path}/${note.id}/delete`,
+      [t('Delete'), t('Yes, delete note')],
+      t('This can’t be undone.'),
+    )
+  const items = notes.map(
+    (note) =>
+      html`<p>${note.text}</p>
+        <small>${note.by} · ${relativeTime(shop, note.at)}</small> ${mayDelete(note) ? remove(note) : ''}`,
+  )
+  const input = {
+    name: 'text',
+    label: t('Note'),
+    rows: 3,
+    lengthMax: noteLengthMax,
+    hint: t('Only staff see it.'),
+  }
+  const form = buttonForm(path, t('Save note'), 'secondary', [
+    hidden({ key: randomUUID() }),
+    field({ typed: {}, optional: '' }, input),
+  ])
+  return section(t('Notes'), [
+    items.length === 0 ? '' : itemList(items, 'notes'),
+    mayWrite ? disclosure(t('Add a note'), form) : '',
+  ])
+}
+
+async function add(
+  { shop, context, staff }: AdminVisit,
+  kind: Kind,
+  text: string,
+  key: string | undefined,
+): Promise<number> {
+  const { customers } = shop.node.servicesOf(customersModule)
+  const subject =
+    kind === 'orders' ? pathOrder(context) : (await customers.get(context.req.param('id') ?? '')).id
+  const note = { subject, isAboutCustomer: kind === 'customers', text, by: staff.name, authorId: staff.id }
+  return await customers.addNote(note, key === undefined ? key : computeCommandId('note', [key, note]))
+}
+
+async function remove({ shop, context, staff }: AdminVisit, kind: Kind): Promise<void> {
+  const id = context.req.param('note') ?? ''
+  if (!/^-?\d{1,15}$/.test(id)) throw new SoukError('not-found', 'there is no such note')
+  await shop.node
+    .servicesOf(customersModule)
+    .customers.deleteNote(Number(id), kind === 'customers', findOwnAuthor(staff))
+}
+
+function createRoutes(kind: Kind) {
+  const { permission, noun } = kinds[kind]
+  const back = ({ shop, context }: AppRequest): Response =>
+    seeOther(shop, `/admin/${kind}/${encodeURIComponent(context.req.param('id') ?? '')}`)
+  return [
+    adminPage(permission).post(`/admin/${kind}/:id/notes`, async (visit) => {
+      const { text, key } = await readForm(visit.context)
+      await add(visit, kind, check(noteBody, { text }, 'form').text, key)
+      return back(visit)
+    }),
+    adminPage(permission).post(`/admin/${kind}/:id/notes/:note/delete`, async (visit) => {
+      await remove(visit, kind)
+      return back(visit)
+    }),
+    administrator(permission).post(`/api/admin/${kind}/{id}/notes`, {
+      summary: `Add a note on ${noun}. Only staff see it, and an erasure deletes it`,
+      headers: changeHeaders,
+      body: noteBody,
+      responses: { 201: noteResponse.pick({ id: true }) },
+      problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
+      handler: async (request) => ({
+        id: await add(request, kind, request.body.text, idempotencyKey(request.context)),
+      }),
+    }),
+    administrator(permission).delete(`/api/admin/${kind}/{id}/notes/{note}`, {
+      summary: `Delete a note on ${noun}. A packer can delete only their own`,
+      responses: { 204: 'Deleted' },
+      handler: (request) => remove(request, kind),
+    }),
+  ]
+}
+
+/** The routes that list, add and delete notes. */
+export const noteRoutes = [
+  administrator('orders:read').get('/api/admin/orders/{id}/notes', {
+    summary: 'List the notes on an order, newest first',
+    responses: { 200: z.object({ items: z.array(noteResponse) }) },
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop: { node }, context }) => {
+      const { order } = await node.orders.get(pathOrder(context))
+      return {
+        items: (await node.servicesOf(customersModule).customers.listNotes(order.id)).map(serializeNote),
+      }
+    },
+  }),
+  ...createRoutes('orders'),
+  ...createRoutes('customers'),
+]
+
+/** The notes on the admin's order. They can't be read without a primary. */
+export const orderNotes = orderCustomerCards.fill({
+  permission: 'orders:read',
+  render: async (visit, { order, stale }) =>
+    stale
+      ? ''
+      : [
+          notesCard(
+            visit,
+            'orders',
+            order.id,
+            await visit.shop.node.servicesOf(customersModule).customers.listNotes(order.id),
+          ),
+        ],
+})

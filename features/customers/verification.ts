@@ -1,0 +1,133 @@
+/**
+ * Verifies an account's e-mail address, which gives it the guests' orders with that address. The link works
+ * only in a session of its account. Otherwise whoever has registered another person's address would get their
+ * orders as soon as they click.
+ */
+
+import { z } from '@hono/zod-openapi'
+import { html } from 'hono/html'
+import { signToken, verifyToken } from '#http/core/auth/tokens.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { shopper, tagged } from '#http/core/routes/endpoint.ts'
+import { readLink } from '#http/core/routes/link-tokens.ts'
+import { bestEffort, hasAccount, readForm, seeOther, visitors } from '#http/core/routes/page.ts'
+import { requestObject } from '#http/core/routes/request-schemas.ts'
+import { computeClientId } from '#http/core/server/client-ip.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { hidden, narrowView, textLink } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import { buttonForm } from '#http/core/ui/forms/form-page.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { opening, paragraph, type MailRule } from '#http/core/ui/mail/content.ts'
+import { customers } from '#http/shop/accounts/storefront/components.ts'
+import { dayMs } from '#util/durations.ts'
+import { SoukError } from '#util/errors.ts'
+import { isGuest, type UserId } from '#util/ids.ts'
+import { customersModule } from './node/module.ts'
+
+const path = '/verify-email'
+/** The account is `v`, so that neither this token nor that of a password reset passes as the other. */
+const claimsSchema = z.object({ v: z.string(), g: z.int().min(0), e: z.number() })
+
+type UserRequest = AppRequest & { readonly user: UserId }
+
+/** Returns the `sessionsSince` of a valid token for this account, or null. */
+function readToken({ signer, node }: AppContext, user: UserId, token: string): number | null {
+  const { data } = claimsSchema.safeParse(verifyToken(signer, 'password', token))
+  return data?.v === user && data.e > node.clusterTime.calendarMs() ? data.g : null
+}
+
+async function requestLink({ shop, context, user }: UserRequest): Promise<void> {
+  if (isGuest(user)) throw new SoukError('forbidden', 'a guest has no email address')
+  const address = shop.clientIps.of(context)
+  shop.attempts.count('passwordLinksPerHour', address)
+  await shop.node
+    .servicesOf(customersModule)
+    .customers.requestVerification(user, computeClientId(shop.signer, address))
+}
+
+async function verify({ shop, user }: UserRequest, token: string): Promise<void> {
+  const since = readToken(shop, user, token)
+  if (since === null) throw new SoukError('forbidden', 'this link is invalid or has expired')
+  await shop.node.servicesOf(customersModule).customers.verifyEmail(user, since)
+}
+
+/** Renders the offer to verify an account's address, unless it is verified or the shop sends no e-mail. */
+export async function verificationOffer({ node, i18n }: AppContext, user: UserId): Promise<Html | ''> {
+  const account = node.mail.isConfigured() ? await bestEffort(node.users.describe(user)) : null
+  if (account?.user.email === undefined || account.user.isEmailVerified) return ''
+  return await buttonForm(
+    `${path}/request`,
+    i18n.t('account.verify.do'),
+    'secondary',
+    html`<p>${i18n.t('account.verify.offer')}</p>`,
+  )
+}
+
+function verificationView({ i18n }: AppContext, content: Html, status = 200): View {
+  return { ...narrowView(i18n.t('account.verify.title'), content), status }
+}
+
+/** The pages and endpoints that request and use the link. */
+export const verificationRoutes = [
+  customers('next=/orders').post(`${path}/request`, { cost: costs.accountChange }, async (visit) => {
+    await requestLink(visit)
+    return verificationView(visit.shop, html`<p>${visit.shop.i18n.t('account.verify.sent')}</p>`)
+  }),
+  visitors.get(path, { cost: costs.remote, hasLinkToken: true }, ({ shop, context, shopper: session }) => {
+    const { i18n } = shop
+    const { id, token = '' } = readLink({ shop, context }) ?? {}
+    const next = `${path}${toQueryString({ link: id })}`
+    const link = textLink(`/login${toQueryString({ next })}`, i18n.t('orders.logOnLink'))
+    if (!hasAccount(session))
+      return verificationView(shop, html`<p>${i18n.write('account.verify.logIn', { link })}</p>`)
+    if (readToken(shop, session.claims.user, token) === null)
+      return verificationView(shop, html`<p>${i18n.t('account.verify.expired')}</p>`, 410)
+    return verificationView(shop, buttonForm(path, i18n.t('account.verify.confirm'), '', hidden({ token })))
+  }),
+  customers('next=/orders').post(path, { cost: costs.accountChange }, async (visit) => {
+    await verify(visit, (await readForm(visit.context))['token'] ?? '')
+    return seeOther(visit.shop, '/orders')
+  }),
+  ...tagged('users', [
+    shopper.post('/api/account/verifications', {
+      summary: 'Email the link that verifies the account’s address',
+      cost: costs.accountChange,
+      responses: { 204: 'Accepted' },
+      problems: ['forbidden', 'too-many-requests', 'no-primary', 'outcome-unknown'],
+      handler: requestLink,
+    }),
+    shopper.post('/api/account/verifications/finish', {
+      summary:
+        'Verify the address with the link’s `token`. ' +
+        'The account then has the guests’ orders with that address',
+      cost: costs.accountChange,
+      body: requestObject('Verification', { token: z.string().min(1).max(2_000) }),
+      responses: { 204: 'Verified' },
+      problems: ['forbidden', 'no-primary', 'outcome-unknown'],
+      handler: (request) => verify(request, request.body.token),
+    }),
+  ]),
+]
+
+/** The e-mail with the link, which is valid for a day. */
+export const verificationMail: MailRule = {
+  on: 'account.verification-requested',
+  to: 'customer',
+  draft({ i18n, branding, signer, shopUrl }, { subject, at, account, verificationSince }) {
+    if (verificationSince === undefined) return null
+    const token = signToken(signer, 'password', {
+      v: subject,
+      g: verificationSince,
+      e: Date.parse(at) + dayMs,
+    })
+    return {
+      customer: account?.email,
+      ...opening(i18n, 'verify', { shop: branding.brand.name }),
+      blocks: [
+        { kind: 'button', label: i18n.t('account.verify.title'), url: `${shopUrl}${path}?token=${token}` },
+        ...paragraph(i18n.t('mail.verify.ignore')),
+      ],
+    }
+  },
+}

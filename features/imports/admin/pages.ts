@@ -1,0 +1,307 @@
+import { randomUUID } from 'node:crypto'
+import { html, raw } from 'hono/html'
+import { z } from 'zod'
+import { exportCatalog } from '#features/imports/catalog-export.ts'
+import { receiveImport } from '#features/imports/import.ts'
+import { getImportJobs } from '#features/imports/jobs.ts'
+import { fileKinds } from '#features/imports/kinds.ts'
+import { importFormSizeBytesMax } from '#features/imports/limits.ts'
+import {
+  columnChoiceSchema,
+  type ColumnChoice,
+  type ImportJob,
+  importQuery,
+} from '#features/imports/schemas.ts'
+import { imageCopyProgress, refreshLink } from '#features/remote-images/admin.ts'
+import { wordingLengthMax } from '#features/subscribers/node/subscriber.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { adminPage } from '#http/core/routes/admin-page.ts'
+import { check, readQuery } from '#http/core/routes/input.ts'
+import { readForm, readMultipart, seeOther } from '#http/core/routes/page.ts'
+import { exportQuery, keyField } from '#http/core/routes/request-schemas.ts'
+import { breadcrumb, relativeTime, toSentence } from '#http/core/ui/admin-components.ts'
+import { pageHead } from '#http/core/ui/admin-lists.ts'
+import { defineAsset } from '#http/core/ui/assets/sources.ts'
+import { alert, buttonLink, hidden, secondaryButton, textLink } from '#http/core/ui/components.ts'
+import { columnSelects, readColumnSelects } from '#http/core/ui/forms/columns.ts'
+import { disclosure, field, type Choice, type Content } from '#http/core/ui/forms/fields.ts'
+import { attempt } from '#http/core/ui/forms/submission.ts'
+import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { reportHtml, titledTable } from './report.ts'
+
+/** The script of the import page. */
+export const importScript = defineAsset('import.js', new URL('./import.js', import.meta.url))
+
+const path = '/admin/import'
+
+function importHref(id: string): string {
+  return `/admin/imports/${id}`
+}
+
+function fileForm(): Html {
+  const hint = t(
+    'Choose an export of products, stock, customers or redirects from Shopify, WooCommerce or Souk, or drop it on this page.',
+  )
+  return html`<form
+    method="post"
+    action="${path}"
+    enctype="multipart/form-data"
+    class="box file import-form needs-write"
+    data-one-file="${t('Import one file at a time.')}"
+  >
+    ${hidden({ key: randomUUID(), dryRun: 'true' })}
+    <label class="drop"
+      >${t('File')}
+      <small>${hint}</small>
+      <input type="file" name="file" required
+    /></label>
+    <label
+      ><input type="checkbox" name="deleteVariants" value="true" />
+      ${t('Delete variants that are not in the file')}
+    </label>
+    <small>${t('This affects only products for which the file has at least one variant.')}</small>
+    <label
+      ><input type="checkbox" name="copyImages" value="false" />
+      ${t('Link to images instead of copying them')}</label
+    >
+    <small>${t('Linked images disappear when their host closes.')}</small>
+    <button>${t('Preview import')}</button>
+    <small>${t('You can review the changes before importing.')}</small>
+  </form>`
+}
+
+/** Renders the questions about a file of subscribers. No answer is preselected. */
+function consentFields({ consent, wording = '' }: ColumnChoice): Html {
+  const choices: Choice[] = [
+    ['', t('Choose…')],
+    ['agreed', t('Only people who agreed')],
+    ['left', t('Only people who left')],
+    ['by-column', t('It depends on a column')],
+  ]
+  const form = { typed: { consent: consent ?? '', wording }, optional: '' }
+  return html`${field(form, { name: 'consent', label: t('Who is in this file?'), choices })}
+  ${field(form, {
+    name: 'wording',
+    label: t('How they agreed'),
+    hint: t('Stored with each address, such as “Form in our old shop, confirmed by email”.'),
+    lengthMax: wordingLengthMax,
+    isOptional: true,
+  })}`
+}
+
+/** Renders the upload of a file for the mailing list. Its preview is that of any other import. */
+function subscribersView(): View {
+  const title = t('Import subscribers')
+  const body = html`${breadcrumb('/admin/subscribers', t('Mailing list'))} ${pageHead(title)}
+    <form method="post" action="${path}" enctype="multipart/form-data" class="box needs-write">
+      ${hidden({ key: randomUUID(), dryRun: 'true', kind: 'subscribers' })}
+      <p>${t('An import sends no email, and whoever has unsubscribed stays so. You see a preview first.')}</p>
+      <label>${t('CSV file')} <input type="file" name="file" required /></label>
+      ${consentFields({})}
+      <button>${t('Preview import')}</button>
+    </form>`
+  return { title, body }
+}
+
+const importFields = importQuery.extend({ file: z.instanceof(File), key: keyField })
+/** An upload may exceed the file size limit, by its multipart boundaries and its other fields. */
+const uploadSizeBytesMax = importFormSizeBytesMax + 8_192
+
+/** The page title for each job state, as a pair: for a real import, and for a preview. */
+const headlines = {
+  reading: [msg('Reading file'), msg('Reading file')],
+  changing: [msg('Importing'), msg('Preparing preview')],
+  done: [msg('Import complete'), msg('Import preview')],
+  failed: [msg('Import failed'), msg('Preview failed')],
+} as const satisfies { [state in ImportJob['state']]: readonly [string, string] }
+
+const previewCounts = {
+  created: msg('{count, plural, one {# product} other {# products}} to create'),
+  updated: msg('{count, number} to update'),
+  stock: msg('stock of {count, plural, one {# variant} other {# variants}} to set'),
+  deleted: msg('{count, plural, one {# variant} other {# variants}} to delete'),
+}
+const importCounts = {
+  created: msg('{count, plural, one {# product} other {# products}} created'),
+  updated: msg('{count, number} updated'),
+  stock: msg('stock of {count, plural, one {# variant} other {# variants}} set'),
+  deleted: msg('{count, plural, one {# variant} other {# variants}} deleted'),
+}
+
+/** The texts of a file that has no products. */
+const listTexts = {
+  customers: {
+    toCreate: msg('{count, plural, one {# customer} other {# customers}} to create'),
+    created: msg('{count, plural, one {# customer} other {# customers}} created'),
+    confirm: msg('Import {count, plural, one {# customer} other {# customers}}'),
+    list: msg('Customers'),
+    caution: msg('Nobody gets an email. An import can’t be undone, except by erasing each customer.'),
+  },
+  redirects: {
+    toCreate: msg('{count, plural, one {# redirect} other {# redirects}} to create'),
+    created: msg('{count, plural, one {# redirect} other {# redirects}} created'),
+    confirm: msg('Import {count, plural, one {# redirect} other {# redirects}}'),
+    list: msg('Redirects'),
+  },
+  subscribers: {
+    toCreate: msg('{count, number} to subscribe'),
+    created: msg('{count, number} subscribed'),
+    toUpdate: msg('{count, number} to unsubscribe'),
+    updated: msg('{count, number} unsubscribed'),
+    confirm: msg('Import this file'),
+    list: msg('Mailing list'),
+    caution: msg('You can’t undo unsubscribing. Only the people themselves can subscribe again.'),
+  },
+}
+
+function countsHtml({ kind, created, updated, unchanged, rejectedLines, dryRun, answer }: ImportJob): Html {
+  const texts = dryRun ? previewCounts : importCounts
+  const createdKey = dryRun ? 'toCreate' : 'created'
+  const parts = [
+    t(kind ? listTexts[kind][createdKey] : texts.created, { count: created }),
+    t(kind === 'subscribers' ? listTexts[kind][dryRun ? 'toUpdate' : 'updated'] : texts.updated, {
+      count: updated,
+    }),
+    t('{count, number} unchanged', { count: unchanged }),
+  ]
+  const { variantsKept, variantsDeleted, stockUpdated, redirectsCreated } = answer ?? {}
+  if (redirectsCreated !== undefined)
+    parts.push(t(listTexts.redirects[createdKey], { count: redirectsCreated }))
+  if (stockUpdated !== undefined) parts.push(t(texts.stock, { count: stockUpdated }))
+  if (variantsKept !== undefined)
+    parts.push(
+      t('{count, plural, one {# variant} other {# variants}} not in the file kept', { count: variantsKept }),
+    )
+  if (variantsDeleted !== undefined) parts.push(t(texts.deleted, { count: variantsDeleted }))
+  if (rejectedLines > 0)
+    parts.push(t('{count, plural, one {# line} other {# lines}} skipped', { count: rejectedLines }))
+  return html`<p class="counts">${parts.join(' · ')}</p>`
+}
+
+function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
+  const { id, kind, dryRun, state, created, updated, rejectedLines, importedAs, previewedAs } = job
+  if (previewedAs !== undefined) {
+    const values = { a: linkTo(importHref(previewedAs)) }
+    return html`<p>${tHtml('This file has a <a>newer preview</a>.', values)}</p>`
+  }
+  if (state !== 'done') return ''
+  if (!dryRun && kind) return html`<p>${buttonLink(`/admin/${kind}`, t(listTexts[kind].list))}</p>`
+  if (!dryRun) return html`<p>${buttonLink(shop.hosts.homeHref, t('View shop'))}</p>`
+  if (importedAs !== undefined)
+    return html`<p>${tHtml('This file has been <a>imported</a>.', { a: linkTo(importHref(importedAs)) })}</p>`
+  const count = created + updated
+  if (count === 0 && job.answer?.redirectsCreated === undefined)
+    return html`<p>${t('There is nothing to import.')} ${textLink(path, t('Choose another file'))}</p>`
+  const label = kind
+    ? t(listTexts[kind].confirm, { count })
+    : t('Import {count, plural, one {# product} other {# products}}', { count })
+  const caution = kind && kind !== 'redirects' ? html`<small>${t(listTexts[kind].caution)}</small>` : ''
+  return html`<form method="post" action="${importHref(id)}" class="confirm-form row">
+    <button>${label}</button>
+    ${caution} ${rejectedLines === 0 ? '' : html`<small>${t('Lines with errors will be skipped.')}</small>`}
+    ${textLink(path, t('Choose another file'))}
+  </form>`
+}
+
+/** Renders the forms that preview a file again, as another kind or with other columns. */
+function columnForms({ id, state, dryRun, endedAt, columns, importedAs, previewedAs }: ImportJob): Html | '' {
+  if (!dryRun || endedAt === null || columns === undefined || (importedAs ?? previewedAs)) return ''
+  const { kind } = columns
+  const choices = Object.entries(fileKinds).map(([name, { label }]) => [name, t(label)] as const)
+  const forms = html`<form method="post" action="${importHref(id)}" class="kind-form needs-write">
+      ${field({ typed: { kind }, optional: '' }, { name: 'kind', label: t('The file has'), choices })}
+      ${secondaryButton(t('Change kind'))}
+    </form>
+    <form method="post" action="${importHref(id)}" class="columns-form needs-write">
+      ${hidden({ kind })} ${kind === 'subscribers' ? consentFields(columns) : ''}
+      ${columnSelects(fileKinds[kind].fields, columns)} ${secondaryButton(t('Update preview'))}
+    </form>`
+  return html`<div class="box">${disclosure(t('Choose columns'), forms, state === 'failed')}</div>`
+}
+
+function describeProgress({ kind, read, products, done }: ImportJob): string {
+  if (kind) return t('{count, plural, one {# line} other {# lines}} read', { count: read })
+  if (products === 0) return t('{count, plural, one {# product} other {# products}} read', { count: read })
+  return t('{done} of {count, plural, one {# product} other {# products}}', { done, count: products })
+}
+
+/**
+ * Renders an import's status page. While the import runs, htmx polls it; without JavaScript, a link reloads
+ * it.
+ */
+function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View {
+  const { id, state, products, done, answer, problem, endedAt } = job
+  const title = t(headlines[state][job.dryRun ? 1 : 0])
+  const href = importHref(id)
+  const polling =
+    `hx-get="${href}" hx-trigger="every 1s" ` + 'hx-select="#import" hx-target="#import" hx-swap="outerHTML"'
+  const amount = products === 0 ? '' : html`value="${done}" max="${products}"`
+  const progress = html`<progress aria-label="${title}" ${amount}></progress>
+    <p>${describeProgress(job)}</p>
+    ${refreshLink(href)}`
+  const body = html`<section id="import" data-state="${state}" ${endedAt === null ? raw(polling) : ''}>
+    <h1>${title}</h1>
+    ${message} ${endedAt === null ? progress : ''}
+    ${alert(problem === null ? null : toSentence(problem.message))}
+    ${job.dryRun && state === 'failed' ? '' : countsHtml(job)} ${nextStepHtml(shop, job)} ${columnForms(job)}
+    ${endedAt === null || job.dryRun || job.kind ? '' : imageCopyProgress()}
+    ${answer === null ? '' : reportHtml(shop, answer, job.dryRun)}
+    <p>${textLink('/admin/products', t('Products'))} · ${textLink(path, t('All imports'))}</p>
+  </section>`
+  return { title, body }
+}
+
+async function importsView(shop: AppContext, message: Content = ''): Promise<View> {
+  const jobs = await getImportJobs(shop).newestFirst()
+  const rows = jobs.map((job) => [
+    html`${textLink(importHref(job.id), t(headlines[job.state][job.dryRun ? 1 : 0]))}
+      <small>${job.by}, ${relativeTime(shop, job.startedAt)}</small>`,
+    countsHtml(job),
+  ])
+  const body = html`${pageHead(t('Import'))} ${message} ${fileForm()}
+  ${titledTable(t('Recent imports'), 'list', [], rows)}`
+  return { title: t('Import'), body, scripts: [importScript] }
+}
+
+/** The admin pages for catalog import (upload, preview, confirm) and export. */
+export const importPages = [
+  adminPage('catalog:read').get(path, ({ shop }) => importsView(shop)),
+  adminPage('customers:write').get('/admin/subscribers/import', subscribersView),
+  adminPage('catalog:write').post(path, { uploadSizeBytesMax }, async ({ shop, context, staff }) => {
+    const receive = async () => {
+      const { file, ...fields } = check(
+        importFields,
+        Object.fromEntries(await readMultipart(context)),
+        'form',
+      )
+      const type = /\.(jsonl|ndjson)$/i.test(file.name) ? 'application/jsonl' : 'text/csv'
+      const options = { ...fields, type, by: staff.name, role: staff.role, retainsFile: true } as const
+      return await receiveImport(shop, [await file.bytes()], options)
+    }
+    const start = async () => seeOther(shop, importHref((await getImportJobs(shop).start(receive)).id))
+    return await attempt(start, (message) => importsView(shop, message))
+  }),
+  adminPage('catalog:read').get('/admin/imports/:id', async ({ shop, context }) =>
+    jobView(shop, await getImportJobs(shop).get(context.req.param('id') ?? '')),
+  ),
+  adminPage('catalog:write').post('/admin/imports/:id', async ({ shop, context, staff }) => {
+    const preview = context.req.param('id') ?? ''
+    const jobs = getImportJobs(shop)
+    const form = await readForm(context)
+    const chosen = { ...form, columns: readColumnSelects(form) }
+    const choice = form['kind'] === undefined ? undefined : check(columnChoiceSchema, chosen, 'form')
+    const importer = { by: staff.name, role: staff.role }
+    const start = async () =>
+      seeOther(shop, importHref(await jobs.importPreviewed(preview, importer, choice)))
+    const expired = alert(t('This preview has expired. No changes were made. Upload the file again.'))
+    return await attempt(start, async (message, { code }) => {
+      if (code === 'not-found') return await importsView(shop, expired)
+      if (code === 'outcome-unknown') return await importsView(shop, message)
+      return jobView(shop, await jobs.get(preview), message)
+    })
+  }),
+  adminPage('catalog:read').get('/admin/export', (visit) =>
+    exportCatalog(visit, readQuery(visit.context, exportQuery).format),
+  ),
+]

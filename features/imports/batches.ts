@@ -1,0 +1,306 @@
+/** Splits the product changes of an import into batches and commits each batch as one log entry. */
+
+import { createHash } from 'node:crypto'
+import { setTimeout } from 'node:timers/promises'
+import type { AppContext } from '#http/core/context.ts'
+import type { Header } from '#http/core/csv/table.ts'
+import { catalogChangeSizeBytesMax, type ProductChange } from '#node/shop/catalog/product.ts'
+import { variantsMax } from '#node/shop/catalog/variant.ts'
+import type { ImportedProduct } from '#node/shop/stock/stock.ts'
+import { SoukError, isSoukError } from '#util/errors.ts'
+import { parseCommandId } from '#util/ids.ts'
+import { ascending } from '#util/lists.ts'
+import { nested, withValues, type Message } from '#util/message.ts'
+import type { ImportReport } from './schemas.ts'
+import { previewBatch, type BatchResult as Result } from './stock.ts'
+import { Warnings } from './warnings.ts'
+
+/**
+ * The most imported products per log entry. Applying a batch of this size blocks each node for about 10 ms.
+ * Smaller batches slow the import down: at half the size, each product takes 20% longer.
+ */
+export const importBatchProductsMax = 100
+/** The size limit of one batch of imported products, which is committed as one log entry. */
+const importBatchSizeBytesMax = 128 * 1024
+/**
+ * How many batches of an import are in flight: one commits while another is applied. More would delay
+ * shoppers' requests without speeding up the import.
+ */
+export const importBatchesInFlightMax = 2
+/** The most products for which a dry run reports a field-by-field diff. */
+const importDiffMax = 1_000
+/** The most ignored columns that an import reports by name. */
+const ignoredColumnsMax = 500
+/** The most rejected lines that an import reports individually. */
+const rejectedLinesMax = 10_000
+/**
+ * The size limit of the rejected lines and the diff in an import's report. The report must fit one RPC frame.
+ */
+const importDetailsSizeBytesMax = 2 * 1024 * 1024
+
+/**
+ * How long an import retries a failed batch of products. This outlasts a Raft election of a second or two.
+ */
+const importRetryMs = 10_000
+/** The delay between retries of an import batch. */
+const importRetryPauseMs = 250
+
+const priorPriceWarning =
+  'Shoppers see a lower compare-at price, or none. In the EU it is at most the lowest price in the 30 days before the reduction.'
+
+/** An input line that was skipped, and why. */
+type RejectedLine = { readonly line: number; readonly reason: Message }
+/**
+ * A product change with its stock, the input line on which it starts, and the URLs that are to lead to the
+ * product.
+ */
+export type LineChange = Readonly<ImportedProduct> & {
+  readonly line: number
+  readonly oldPaths?: readonly string[] | undefined
+}
+
+/**
+ * The size limit of one product's change. It is the limit of a log command, minus space for its other fields.
+ */
+export const changeSizeBytesMax = catalogChangeSizeBytesMax - 4_096
+
+type Difference = NonNullable<ImportReport['diff']>[number]
+
+/** A list that drops further items once it reaches a count or size limit. */
+class BoundedList<T> {
+  readonly items: T[] = []
+  readonly #max: number
+  #leftBytes = importDetailsSizeBytesMax
+
+  constructor(max: number) {
+    this.#max = max
+  }
+
+  push(detail: T): void {
+    if (this.items.length === this.#max || this.#leftBytes < 0) return
+    this.#leftBytes -= Buffer.byteLength(JSON.stringify(detail))
+    if (this.#leftBytes >= 0) this.items.push(detail)
+  }
+}
+
+/** The counts of an import that has not begun. */
+export const initialCounts = { done: 0, created: 0, updated: 0, unchanged: 0, rejectedLines: 0 }
+
+/** Accumulates the outcome of an import: counts, rejected lines, what was not kept, and the dry-run diff. */
+export class ImportTally {
+  readonly counts = { ...initialCounts }
+  catalogVersion: number
+  /** The number of values that were not kept, by the title of their CSV column. */
+  readonly ignoredValues = new Map<string, number>()
+  readonly warnings = new Warnings()
+  readonly #variantCounts = { variantsKept: 0, variantsDeleted: 0, variantsUntaxed: 0, stockUpdated: 0 }
+  readonly #rejected = new BoundedList<RejectedLine>(rejectedLinesMax)
+  readonly #differences = new BoundedList<Difference>(importDiffMax)
+  /** The highest catalog version among the results so far. */
+  #newest = 0
+  readonly #needsPriorPrice: boolean
+
+  /** With `needsPriorPrice`, it warns of compare-at prices that shoppers will not see. */
+  constructor(catalogVersion: number, needsPriorPrice = false) {
+    this.#needsPriorPrice = needsPriorPrice
+    this.catalogVersion = catalogVersion
+  }
+
+  reject(rejected: RejectedLine): void {
+    this.counts.rejectedLines += 1
+    this.#rejected.push(rejected)
+  }
+
+  addDifference(difference: Difference): void {
+    this.#differences.push(difference)
+  }
+
+  /** Records how many values were not kept, by column. */
+  addIgnored(header: Header, counts: ReadonlyMap<number, number>): void {
+    const columns = [...counts].sort(([one], [other]) => one - other)
+    for (const [column, count] of columns.slice(0, ignoredColumnsMax)) {
+      const title = header.describe(column)
+      this.ignoredValues.set(title, (this.ignoredValues.get(title) ?? 0) + count)
+    }
+    if (columns.length > ignoredColumnsMax)
+      this.warnings.add(
+        'unsupported',
+        withValues('{count} more filled columns were not kept.', {
+          count: columns.length - ignoredColumnsMax,
+        }),
+      )
+  }
+
+  /**
+   * Records a batch's result. Call it in file order. Returns the items to retry one by one: items rejected
+   * because the batch was too large, and items with an id conflict if this batch committed ahead of an
+   * earlier batch, because that batch may have freed the variant id.
+   */
+  add(items: readonly LineChange[], { version, outcomes, history = [] }: Result): LineChange[] {
+    const isReordered = version < this.#newest
+    this.#newest = Math.max(this.#newest, version)
+    this.catalogVersion = Math.max(this.catalogVersion, version)
+    const retries = items.filter((item, index) => {
+      const code = outcomes[index]?.code
+      if ((code === 'too-large' && items.length > 1) || (code === 'conflict' && isReordered)) return true
+      this.#count(item, outcomes[index])
+      return false
+    })
+    const lines = new Map(items.map(({ change, line }) => [change.handle, line]))
+    for (const { handle, title, change, fields } of history)
+      if (change !== 'deleted')
+        this.#differences.push({ handle, title, line: lines.get(handle) ?? 0, change, fields })
+    return retries
+  }
+
+  #count({ line, change: { handle } }: LineChange, result: Result['outcomes'][number] | undefined): void {
+    this.counts.done += 1
+    for (const name of ['variantsKept', 'variantsDeleted', 'variantsUntaxed', 'stockUpdated'] as const)
+      this.#variantCounts[name] += result?.[name] ?? 0
+    if (this.#needsPriorPrice && result?.exceedsPriorPrice)
+      this.warnings.add('prior-price', priorPriceWarning, { handle, line })
+    const outcome = result?.outcome === 'unchanged' && result.stockUpdated ? 'updated' : result?.outcome
+    if (outcome === 'rejected') this.reject({ line, reason: result?.reason ?? 'rejected' })
+    else if (outcome === 'created' || outcome === 'updated') this.counts[outcome] += 1
+    else this.counts.unchanged += 1
+  }
+
+  /** Returns the import report, which includes `diff` only for a dry run. */
+  toReport(isDryRun: boolean): ImportReport {
+    const { created, updated, unchanged } = this.counts
+    const rejected = this.#rejected.items.toSorted(ascending(({ line }) => line))
+    const { catalogVersion, ignoredValues } = this
+    const warnings = this.warnings.list()
+    return {
+      created,
+      updated,
+      unchanged,
+      rejected,
+      catalogVersion,
+      ...Object.fromEntries(Object.entries(this.#variantCounts).filter(([, count]) => count > 0)),
+      ...(ignoredValues.size > 0 && {
+        ignoredColumns: [...ignoredValues.keys()],
+        ignoredValues: Object.fromEntries(ignoredValues),
+      }),
+      ...(warnings.length > 0 && { warnings }),
+      ...(isDryRun && { diff: this.#differences.items }),
+    }
+  }
+}
+
+/** Groups lines, each `[line, change, stock?]` as JSON, into batches limited by count and size. */
+async function* splitIntoBatches(lines: AsyncIterable<string>): AsyncGenerator<LineChange[]> {
+  let batch: LineChange[] = []
+  let sizeBytes = 0
+  let stockCount = 0
+  for await (const text of lines) {
+    const [line, change, stock] = JSON.parse(text) as [number, ProductChange, ImportedProduct['stock']]
+    const textSizeBytes = Buffer.byteLength(text)
+    const isFull =
+      batch.length >= importBatchProductsMax ||
+      sizeBytes + textSizeBytes > importBatchSizeBytesMax ||
+      stockCount + (stock?.length ?? 0) > variantsMax
+    if (batch.length > 0 && isFull) {
+      yield batch
+      batch = []
+      sizeBytes = 0
+      stockCount = 0
+    }
+    batch.push({ line, change, stock })
+    stockCount += stock?.length ?? 0
+    sizeBytes += textSizeBytes
+  }
+  if (batch.length > 0) yield batch
+}
+
+/** Sends one batch. `isFirst` means that the import has not changed anything yet. */
+type Send = (batch: readonly LineChange[], isFirst: boolean) => Promise<Result>
+
+/** Who sends the changes, and how. Command ids derive from `keyHash`. */
+export type SendOptions = Readonly<{ by: string; dryRun: boolean; keyHash: string; copiesImages?: boolean }>
+
+/** Errors after which a batch can be retried with the same command id. */
+const retryableCodes = new Set(['no-primary', 'overloaded', 'outcome-unknown', 'behind'])
+
+/**
+ * Commits one batch. It rethrows an error of the first batch. It retries a later batch for `importRetryMs`
+ * and then throws `outcome-unknown`, because earlier batches have already changed the shop.
+ */
+export async function retryBatch<Value>(isFirst: boolean, commit: () => Promise<Value>): Promise<Value> {
+  const deadlineMs = performance.now() + importRetryMs
+  for (;;) {
+    try {
+      return await commit()
+    } catch (error) {
+      if (isFirst || !isSoukError(error)) throw error
+      if (!retryableCodes.has(error.code) || performance.now() > deadlineMs) {
+        const message = withValues(
+          'some changes were applied before an error occurred: {reason}; retry with the same Idempotency-Key',
+          { reason: nested(error.source.message) },
+        )
+        throw new SoukError('outcome-unknown', message, {}, { cause: error })
+      }
+      await setTimeout(importRetryPauseMs)
+    }
+  }
+}
+
+/** Returns a function that commits one batch of products. */
+function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }: SendOptions): Send {
+  // The catalog version of the last committed batch. A new batch waits only for this node to apply that
+  // version.
+  let ownVersion = 0
+  const importId = Number.parseInt(keyHash.slice(0, 12), 16)
+  return async (batch, isFirst) => {
+    const changes = batch.map(({ change }) => change)
+    const products = batch.map(({ change, stock }) => (stock === undefined ? { change } : { change, stock }))
+    // Derive the command id from the batch's product handles, not its index: a retried import may batch
+    // differently.
+    const handles = changes.map(({ handle }) => handle).join(' ')
+    const id = parseCommandId(`batch:${createHash('sha256').update(keyHash).update(handles).digest('hex')}`)
+    const result = await retryBatch(isFirst, () =>
+      batch.some(({ stock }) => stock !== undefined)
+        ? shop.node.stock.import(products, id, { by, importId, ownVersion, copiesImages })
+        : shop.node.catalog.change(changes, by, id, { ownVersion, copiesImages }),
+    )
+    ownVersion = Math.max(ownVersion, result.version)
+    return result
+  }
+}
+
+/**
+ * Commits all changes (each line is `[line, change, stock?]` as JSON) in pipelined batches, and waits until
+ * this node has applied them. A dry run changes nothing. Calls `onProgress` after each batch.
+ */
+export async function sendAll(
+  shop: AppContext,
+  lines: AsyncIterable<string>,
+  options: SendOptions,
+  tally: ImportTally,
+  onProgress: () => void = () => undefined,
+): Promise<void> {
+  const send: Send = options.dryRun ? (batch) => previewBatch(shop, batch) : createLogSender(shop, options)
+  const inFlight: { readonly batch: readonly LineChange[]; readonly result: Promise<Result> }[] = []
+  const finish = async (): Promise<void> => {
+    const oldest = inFlight.shift()
+    if (oldest === undefined) return
+    for (const item of tally.add(oldest.batch, await oldest.result))
+      tally.add([item], await send([item], false))
+    onProgress()
+  }
+  let isFirst = true
+  try {
+    for await (const batch of splitIntoBatches(lines)) {
+      const result = send(batch, isFirst)
+      // Avoids an unhandled rejection; `finish` awaits the result later.
+      result.catch(() => undefined)
+      inFlight.push({ batch, result })
+      if (isFirst || inFlight.length >= importBatchesInFlightMax) await finish()
+      isFirst = false
+    }
+    while (inFlight.length > 0) await finish()
+  } finally {
+    await Promise.allSettled(inFlight.map(({ result }) => result))
+  }
+  if (!options.dryRun) await shop.node.catalog.waitForVersion(tally.catalogVersion)
+}

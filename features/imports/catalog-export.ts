@@ -1,0 +1,84 @@
+import { setImmediate } from 'node:timers/promises'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { staleHeaders } from '#http/core/routes/response-schemas.ts'
+import type { FileFormat } from '#http/core/routes/responses.ts'
+import { toApiJson } from '#http/shop/catalog/serializers.ts'
+import type { NodeApi } from '#node/api.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import type { StockLevel } from '#node/shop/stock/stock.ts'
+import { hasErrorCode } from '#util/errors.ts'
+import type { VariantId } from '#util/ids.ts'
+import { formatCsvHeader, formatCsvProduct } from './csv/export.ts'
+import { optionColumnsMin } from './formats/shopify-columns.ts'
+
+/**
+ * How many products are exported between yields to the event loop. Blocking for seconds would stop Raft
+ * heartbeats.
+ */
+const productsPerTick = 50
+/** How long an export waits for a quorum before it does without stock. It outlasts an election. */
+const stockTimeoutMs = 2_000
+
+/** Whether any variant is tracked. It is `unknown` without a quorum. */
+type Tracking = 'some' | 'none' | 'unknown'
+
+async function readTracking(node: NodeApi): Promise<Tracking> {
+  try {
+    const found = await node.stock.listTracked('tracked', '', 1, { timeoutMs: stockTimeoutMs })
+    return found.length === 0 ? 'none' : 'some'
+  } catch (error) {
+    if (hasErrorCode(error, 'no-primary')) return 'unknown'
+    throw error
+  }
+}
+
+async function* readProducts(node: NodeApi): AsyncGenerator<Product[]> {
+  const products: Product[] = []
+  for (const product of node.catalog.allProducts()) {
+    if (products.push(product) < productsPerTick) continue
+    yield products.splice(0)
+    await setImmediate()
+  }
+  yield products
+}
+
+/** The stock by variant. A variant whose stock is unknown is absent. */
+type Levels = ReadonlyMap<VariantId, StockLevel | null>
+
+async function readLevels({ stock }: NodeApi, products: Product[], tracking: Tracking): Promise<Levels> {
+  const ids = tracking === 'unknown' ? [] : products.flatMap(({ variants }) => variants.map(({ id }) => id))
+  if (tracking !== 'some') return new Map(ids.map((id) => [id, null]))
+  return new Map((await stock.getLevels(ids)).map(({ variant, level }) => [variant, level]))
+}
+
+function formatJsonLine(node: NodeApi, product: Product, levels: Levels): string {
+  const variants = product.variants.map((variant) => ({ ...variant, stock: levels.get(variant.id) }))
+  return `${toApiJson(node, JSON.stringify({ ...product, variants }))}\n`
+}
+
+async function* exportChunks(node: NodeApi, format: FileFormat, tracking: Tracking): AsyncGenerator<string> {
+  const { digits } = node.catalog.currency()
+  let columns = optionColumnsMin
+  if (format === 'csv') {
+    for await (const products of readProducts(node))
+      columns = Math.max(columns, ...products.map(({ options }) => options.length))
+    yield formatCsvHeader(columns)
+  }
+  for await (const products of readProducts(node)) {
+    const levels = await readLevels(node, products, tracking)
+    for (const product of products)
+      yield format === 'csv'
+        ? formatCsvProduct(product, columns, digits, levels)
+        : formatJsonLine(node, product, levels)
+  }
+}
+
+/**
+ * Streams the whole catalog as a CSV or JSON Lines download. Without a quorum it has no stock, and is marked
+ * as stale.
+ */
+export async function exportCatalog({ shop, context }: AdminVisit, format: FileFormat): Promise<Response> {
+  const tracking = await readTracking(shop.node)
+  const headers = staleHeaders({ stale: tracking === 'unknown' })
+  return shop.responses.file(context, 'catalog', format, exportChunks(shop.node, format, tracking), headers)
+}

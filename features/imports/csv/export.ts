@@ -1,0 +1,136 @@
+/** Writes products as Shopify's classic CSV, in a form that is safe to open in a spreadsheet program. */
+
+import { stringify } from 'csv-stringify/sync'
+import {
+  getOptionTitles,
+  shopifyTitles,
+  type ShopifyField,
+} from '#features/imports/formats/shopify-columns.ts'
+import { escapeCode, escapeText } from '#http/core/csv/cells.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
+import type { StockLevel } from '#node/shop/stock/stock.ts'
+import { InvariantError } from '#util/errors.ts'
+import type { VariantId } from '#util/ids.ts'
+import { getCustomTitle } from './patch.ts'
+
+type Cells = { [field in ShopifyField]?: string }
+
+const fields = Object.keys(shopifyTitles) as ShopifyField[]
+/** The position of the option columns. */
+const optionsAt = fields.indexOf('sku')
+
+/**
+ * Returns the header row for `optionColumns` options. Without the byte order mark, Excel would not read
+ * UTF-8.
+ */
+export function formatCsvHeader(optionColumns: number): string {
+  const options = Array.from({ length: optionColumns }, (_, index) => getOptionTitles(index))
+  const titles = fields.map((field): string => shopifyTitles[field][0])
+  return stringify([titles.toSpliced(optionsAt, 0, ...options.flat())], { bom: true })
+}
+
+function formatBoolean(value: boolean): string {
+  return value ? 'TRUE' : 'FALSE'
+}
+
+function formatProduct(product: Product): Cells {
+  return {
+    title: escapeText(product.title),
+    description: escapeText(product.description),
+    vendor: escapeText(product.vendor),
+    type: escapeText(product.category),
+    tags: escapeText(product.tags.join(', ')),
+    published: formatBoolean(product.status === 'active'),
+    seoTitle: escapeText(product.seoTitle),
+    seoDescription: escapeText(product.seoDescription),
+    status: product.status,
+  }
+}
+
+function formatVariant(variant: Variant, digits: number): Cells {
+  const { unitPriceMeasurement: measurement, scheduledSale: sale } = variant
+  return {
+    sku: escapeCode(variant.sku ?? ''),
+    grams: String(variant.weightGrams ?? ''),
+    price: formatPrice(variant.price.amount, digits),
+    compareAtPrice: variant.compareAtPrice === null ? '' : formatPrice(variant.compareAtPrice.amount, digits),
+    requiresShipping: formatBoolean(variant.requiresShipping),
+    taxable: formatBoolean(variant.taxable),
+    barcode: escapeCode(variant.barcode ?? ''),
+    variantImage: escapeText(variant.image ?? ''),
+    variantTitle: escapeText(getCustomTitle(variant)),
+    taxClass: escapeText(variant.taxClass ?? ''),
+    ...(sale && {
+      salePrice: formatPrice(sale.price.amount, digits),
+      saleStart: sale.startsAt,
+      saleEnd: sale.endsAt ?? '',
+    }),
+    ...(measurement && {
+      totalMeasure: String(measurement.quantityValue),
+      totalMeasureUnit: measurement.quantityUnit,
+      baseMeasure: String(measurement.referenceValue),
+      baseMeasureUnit: measurement.referenceUnit,
+    }),
+  }
+}
+
+/**
+ * Writes a variant that is not tracked as Shopify does. Unknown stock gets empty cells, which an import
+ * leaves alone.
+ */
+function formatStock(level: StockLevel | null | undefined): Cells {
+  if (level === undefined) return {}
+  return {
+    tracker: level === null ? '' : 'shopify',
+    quantity: String(level?.quantity ?? 0),
+    policy: level?.allowsOversell === true ? 'continue' : 'deny',
+  }
+}
+
+/**
+ * Returns the option cells of one row. As in Shopify's format, only a product's first row has the option
+ * names.
+ */
+function formatOptions({ options, variants }: Product, row: number, columns: number): string[] {
+  const variant = variants[row]
+  return Array.from({ length: columns }, (_, index) => {
+    const name = options[index]?.name
+    if (variant === undefined || (name === undefined && index > 0)) return ['', '']
+    const value = name === undefined ? singleVariantTitle : (variant.options[name] ?? '')
+    return [row === 0 ? escapeText(name ?? 'Title') : '', escapeText(value)]
+  }).flat()
+}
+
+/** Returns a product's CSV rows: one per variant or image, with the product-level fields in the first. */
+export function formatCsvProduct(
+  product: Product,
+  optionColumns: number,
+  digits: number,
+  levels?: ReadonlyMap<VariantId, StockLevel | null>,
+): string {
+  if (product.options.length > optionColumns)
+    throw new InvariantError(`${product.handle} gained options during the export`)
+  const lines = Array.from({ length: Math.max(product.variants.length, product.images.length) }, (_, row) => {
+    const variant = product.variants[row]
+    const image = product.images[row]
+    const cells: Cells = {
+      handle: escapeText(product.handle),
+      ...(row === 0 && formatProduct(product)),
+      ...(variant && formatVariant(variant, digits)),
+      ...(variant && formatStock(levels?.get(variant.id))),
+      ...(image && {
+        imageSrc: escapeText(image.src),
+        imagePosition: String(row + 1),
+        imageAlt: escapeText(image.alt),
+      }),
+    }
+    return fields
+      .map((field) => cells[field] ?? '')
+      .toSpliced(optionsAt, 0, ...formatOptions(product, row, optionColumns))
+  })
+  // An unquoted carriage return would end the record, and in some locales a semicolon or tab would start a
+  // cell.
+  return stringify(lines, { quoted_match: /[\r\n;\t]/ })
+}

@@ -1,0 +1,225 @@
+/**
+ * Turns a product from a file into the patch that changes the catalog's product, and nothing that the file
+ * leaves out.
+ */
+
+import type { FileProduct, FileVariant } from '#features/imports/formats/format.ts'
+import type { Warn } from '#features/imports/warnings.ts'
+import { quote, looksConverted } from '#http/core/csv/cells.ts'
+import { LineError } from '#http/core/csv/table.ts'
+import { deriveOptions } from '#node/shop/catalog/merge.ts'
+import { descriptionLengthMax, type ProductFields, type ProductPatch } from '#node/shop/catalog/product.ts'
+import { matchVariants } from '#node/shop/catalog/variant-matching.ts'
+import { variantTitle, variantsMax, type Variant, type VariantPatch } from '#node/shop/catalog/variant.ts'
+import { ascending, indexBy } from '#util/lists.ts'
+import { nested, withValues } from '#util/message.ts'
+
+/**
+ * The limits of `productFieldsSchema`. What exceeds them is shortened, so that it does not cost the whole
+ * product.
+ */
+const textLimits = [
+  ['title', 'Titles', 500],
+  ['description', 'Descriptions', descriptionLengthMax],
+  ['vendor', 'Vendors', 255],
+  ['category', 'Categories', 255],
+  ['seoTitle', 'SEO titles', 500],
+  ['seoDescription', 'SEO descriptions', 2_000],
+] as const
+const listLengthMax = 250
+const urlLengthMax = 2_000
+
+function shorten(text: string, lengthMax: number, name: string, warn: Warn): string {
+  if (text.length <= lengthMax) return text
+  warn(
+    'shortened',
+    withValues('{what} were cut to {count} characters.', { what: nested(name), count: lengthMax }),
+  )
+  return text.slice(0, lengthMax).replace(/\p{Cs}$/u, '')
+}
+
+function fitList<Item>(items: Item[], name: string, warn: Warn): Item[] {
+  if (items.length > listLengthMax)
+    warn(
+      'shortened',
+      withValues('Only the first {count} {what} were kept.', { count: listLengthMax, what: nested(name) }),
+    )
+  return items.slice(0, listLengthMax)
+}
+
+function isUrlKept(url: string, warn: Warn): boolean {
+  if (url.length > urlLengthMax)
+    warn(
+      'shortened',
+      withValues('Image URLs of more than {count} characters were not kept.', { count: urlLengthMax }),
+    )
+  return url.length <= urlLengthMax
+}
+
+function fitFields(given: FileProduct['fields'], warn: Warn): ProductPatch {
+  const fields = { ...given }
+  const { description = '', tags } = fields
+  if (description.length > descriptionLengthMax && description.includes(';base64,')) {
+    warn('shortened', 'Images that were embedded in very long descriptions were not kept.')
+    fields.description = description.replace(/<img\b[^<>]{0,500};base64,[^<>]*>/gi, '')
+  }
+  for (const [field, name, lengthMax] of textLimits) {
+    const text = fields[field]
+    if (text !== undefined) fields[field] = shorten(text, lengthMax, name, warn)
+  }
+  if (/[ÃÂ][\u0080-\u00bf]|â€/.test(`${fields.title} ${fields.description}`))
+    warn(
+      'assumption',
+      'Texts have characters such as "Ã©", which were kept. A program has probably misread the file as it opened it.',
+    )
+  if (tags !== undefined)
+    fields.tags = fitList([...new Set(tags)], 'tags', warn).map((tag) => shorten(tag, 255, 'Tags', warn))
+  return fields
+}
+
+function warnOfConversions({ fields, variants }: FileProduct, warn: Warn): void {
+  const values = variants.flatMap(({ patch }) => [patch.sku, ...Object.values(patch.options ?? {})])
+  if ([fields.title, fields.description, fields.seoDescription, ...values].some(looksConverted))
+    warn(
+      'assumption',
+      'Values such as "#NAME?" or "4-Mar" were kept. A spreadsheet program has probably taken text for a formula or a date.',
+    )
+}
+
+/** Returns a variant's title if it is more than its option values, and otherwise an empty string. */
+export function getCustomTitle({ title, options }: Pick<Variant, 'title' | 'options'>): string {
+  return title === variantTitle(options) ? '' : title
+}
+
+/**
+ * Finds the variant that each patch changes. A file has no ids, and its titles count only if it has a column
+ * for them.
+ */
+function findMatches({ variants }: FileProduct, known: readonly Variant[]): (Variant | undefined)[] {
+  if (known.length === 0) return []
+  const patches = variants.map(({ patch }) => patch)
+  const hasTitles = patches.some(({ title }) => title !== undefined)
+  const byId = indexBy(known, 'id')
+  const comparable = known.map((variant) => ({ ...variant, title: hasTitles ? getCustomTitle(variant) : '' }))
+  return matchVariants(patches, comparable).map((match) => match && byId.get(match.id))
+}
+
+/** @throws LineError if two rows name a variant by nothing but the same SKU, as a list by warehouse does */
+function checkRepeatedSkus(variants: readonly FileVariant[]): void {
+  const lines = new Map<string, number>()
+  for (const { line, patch } of variants) {
+    if (!patch.sku || patch.options !== undefined || patch.title !== undefined) continue
+    const first = lines.getOrInsert(patch.sku, line)
+    if (first !== line)
+      throw new LineError(
+        line,
+        withValues('the SKU {sku} is also in line {line}', { sku: quote(patch.sku), line: first }),
+      )
+  }
+}
+
+/**
+ * Puts the variants of a price or stock list, which has no product title, into the order that the product
+ * already has.
+ */
+export function keepVariantOrder(product: FileProduct, before: ProductFields | null): FileProduct {
+  if (before === null || product.fields.title !== undefined) return product
+  const positions = new Map(before.variants.map(({ id }, position) => [id, position]))
+  const matches = findMatches(product, before.variants)
+  const positioned = product.variants.map((variant, index) => {
+    const match = matches[index]
+    return { variant, position: (match && positions.get(match.id)) ?? positions.size }
+  })
+  positioned.sort(ascending(({ position }) => position))
+  return { ...product, variants: positioned.map(({ variant }) => variant) }
+}
+
+function chooseTitle({ title, options }: VariantPatch, match: Variant | undefined): string | undefined {
+  if (title) return title
+  if (match === undefined) return variantTitle(options ?? {})
+  const derived = variantTitle(options ?? match.options)
+  if (getCustomTitle(match) !== '') return title === undefined ? undefined : derived
+  return derived === variantTitle(match.options) ? undefined : derived
+}
+
+/**
+ * Returns the product's options in the order of the file's columns, or undefined if no variant's options
+ * change.
+ */
+function chooseOptions(
+  { optionNames, variants }: FileProduct,
+  matches: readonly (Variant | undefined)[],
+  known: readonly Variant[],
+): ProductPatch['options'] {
+  const all = variants.map(({ patch }, index) => ({ options: patch.options ?? matches[index]?.options }))
+  const isSame = all.every(
+    ({ options }, index) =>
+      known[index] !== undefined && JSON.stringify(options) === JSON.stringify(known[index].options),
+  )
+  if (isSame || variants.every(({ patch }) => patch.options === undefined)) return undefined
+  return deriveOptions(all).sort(ascending(({ name }) => optionNames.indexOf(name)))
+}
+
+/** No file has a column for focal points, so an image keeps the one that staff have set. */
+function keepFocalPoints(images: ProductFields['images'] | undefined, stored: ProductFields['images'] = []) {
+  return images?.map((image) => ({ ...stored.find(({ src }) => src === image.src), ...image }))
+}
+
+/**
+ * A file that has only some of a product's rows adds its images to the product's. Any other replaces them.
+ */
+function chooseImages(product: FileProduct, kept: ProductFields['images'], warn: Warn) {
+  const known = new Set(kept.map(({ src }) => src))
+  const added = product.images.filter(({ src }) => !known.has(src) && isUrlKept(src, warn))
+  if (added.length === 0) return undefined
+  const images = added.map(({ src, alt }) => ({ src, alt: shorten(alt, 500, 'Alt texts', warn) }))
+  return fitList([...kept, ...images], 'images', warn)
+}
+
+/**
+ * Returns the patch for a product that begins on `line`.
+ * @throws LineError
+ */
+export function toPatch(
+  product: FileProduct,
+  before: ProductFields | null,
+  { line, warn, deletesVariants }: { line: number; warn: Warn; deletesVariants: boolean },
+): ProductPatch {
+  const { fields, variants } = product
+  if (before === null) {
+    if (fields.title === undefined)
+      throw new LineError(line, 'there is no such product, and a new one needs a title')
+    const unpriced =
+      variants.length === 0 ? { line } : variants.find(({ patch }) => patch.price === undefined)
+    if (unpriced !== undefined) throw new LineError(unpriced.line, 'the price is missing')
+  }
+  if (variants.length > variantsMax)
+    throw new LineError(
+      line,
+      withValues('the product has {count} variants, and Souk allows {max}; split it', {
+        count: variants.length,
+        max: variantsMax,
+      }),
+    )
+  if (fields.title === undefined) checkRepeatedSkus(variants)
+  const known = before?.variants ?? []
+  const matches = findMatches(product, known)
+  warnOfConversions(product, warn)
+  const patch = fitFields(fields, warn)
+  const keepsVariants =
+    variants.length > 0 && !deletesVariants && matches.filter(Boolean).length < known.length
+  const isPartial = keepsVariants || product.isContinuation === true
+  patch.images = keepFocalPoints(
+    chooseImages(product, isPartial ? (before?.images ?? []) : [], warn),
+    before?.images,
+  )
+  if (variants.length === 0) return patch
+  patch.options = chooseOptions(product, matches, known)
+  patch.variants = variants.map(({ patch: variant }, index) => ({
+    ...variant,
+    id: matches[index]?.id,
+    title: chooseTitle(variant, matches[index]),
+    image: variant.image && !isUrlKept(variant.image, warn) ? undefined : variant.image,
+  }))
+  return patch
+}

@@ -1,0 +1,239 @@
+/** Converts a CSV file of any supported format to catalog changes, in two passes. */
+
+import { setImmediate } from 'node:timers/promises'
+import type { ImportTally, LineChange } from '#features/imports/batches.ts'
+import { checkFileType, openFormat } from '#features/imports/formats/detect.ts'
+import type {
+  FormatContext,
+  FormatReader,
+  ParentReference,
+  RowOwner,
+  Rows,
+} from '#features/imports/formats/format.ts'
+import { OldUrlReader } from '#features/imports/formats/old-urls.ts'
+import { importProductsMax } from '#features/imports/limits.ts'
+import type { Spool } from '#features/imports/spool.ts'
+import type { Warn } from '#features/imports/warnings.ts'
+import { quote } from '#http/core/csv/cells.ts'
+import { readHead, type ByteSource } from '#http/core/csv/encoding.ts'
+import { readCsv, type CsvFile } from '#http/core/csv/records.ts'
+import { checkRow, LineError, Row, type Column } from '#http/core/csv/table.ts'
+import type { Currency } from '#util/currencies.ts'
+import { SoukError } from '#util/errors.ts'
+import type { Handle } from '#util/ids.ts'
+import { nested, withValues } from '#util/message.ts'
+import { NumberReader } from './numbers.ts'
+import { keepVariantOrder, toPatch } from './patch.ts'
+import { ValueReader } from './values.ts'
+
+/**
+ * A temporary file for CSV rows. The import writes and counts the rows, then rereads and groups them by
+ * product.
+ */
+export type RowSpool = Pick<Spool, 'appendLine' | 'lines'>
+
+/** What a CSV import needs to know about the shop and the request. */
+export type CsvOptions = FormatContext & { readonly currency: Currency; readonly deletesVariants: boolean }
+
+/** The most characters that a CSV import buffers for products whose rows have not all been read yet. */
+const bufferedLengthMax = 64 * 1024 * 1024
+/** How many references to parents are resolved between yields to the event loop. */
+const referencesPerTick = 10_000
+
+class CsvImport {
+  readonly #file: CsvFile
+  readonly #options: CsvOptions
+  readonly #tally: ImportTally
+  readonly #reader: FormatReader
+  readonly #numbers: NumberReader
+  readonly #oldUrls: OldUrlReader
+  /** The number of values that were not kept, by column. */
+  readonly #ignored = new Map<number, number>()
+
+  constructor(file: CsvFile, options: CsvOptions, tally: ImportTally) {
+    this.#file = file
+    this.#options = options
+    this.#tally = tally
+    this.#reader = openFormat(file.header, options)
+    this.#oldUrls = new OldUrlReader(file.header, options.kind, this.#ignore)
+    this.#numbers = new NumberReader(options.currency, file.delimiter)
+  }
+
+  readonly #ignore = (column: Column): void => {
+    if (column !== undefined) this.#ignored.set(column, (this.#ignored.get(column) ?? 0) + 1)
+  }
+
+  /** Runs `read`. On a LineError it rejects the line and returns null. */
+  #orReject<T>(read: () => T): T | null {
+    try {
+      return read()
+    } catch (error) {
+      if (!(error instanceof LineError)) throw error
+      this.#tally.reject({ line: error.line, reason: error.reason })
+      return null
+    }
+  }
+
+  /** Pass 1: spools all rows, learns the number notation, and returns the number of rows per product. */
+  async countRows(spool: RowSpool): Promise<Map<Handle, number>> {
+    const { header } = this.#file
+    const { priceColumns, identify } = this.#reader
+    const unread = [...header.titles.keys()].filter((column) => !header.isKept(column))
+    const counts = new Map<Handle, number>()
+    const references = new Map<string, number>()
+    for await (const row of this.#file.rows) {
+      for (const column of unread) if (row.isFilled(column)) this.#ignore(column)
+      for (const column of priceColumns) this.#numbers.observe(row.text(column))
+      const owner = this.#orReject(() => identify(row))
+      if (owner === null) continue
+      if (typeof owner === 'string') counts.set(owner, (counts.get(owner) ?? 0) + 1)
+      else {
+        const key = JSON.stringify(owner)
+        references.set(key, (references.get(key) ?? 0) + 1)
+      }
+      if (Math.max(counts.size, references.size) > importProductsMax)
+        throw new SoukError(
+          'too-large',
+          withValues('an import can have at most {count} products', { count: importProductsMax }),
+        )
+      await spool.appendLine(JSON.stringify([owner, row.line, row.cells]))
+    }
+    let resolved = 0
+    for (const [reference, count] of references) {
+      const handle = this.#resolve(JSON.parse(reference) as ParentReference)
+      if (handle !== undefined) counts.set(handle, (counts.get(handle) ?? 0) + count)
+      resolved += 1
+      if (resolved % referencesPerTick === 0) await setImmediate()
+    }
+    return counts
+  }
+
+  /** Pass 2: yields each product's change once all of its rows are read. */
+  async *readProducts(spool: RowSpool, counts: ReadonlyMap<Handle, number>): AsyncGenerator<LineChange> {
+    const buffered = new Map<Handle, { rows: Row[]; length: number }>()
+    let bufferedLength = 0
+    for await (const text of spool.lines()) {
+      const [owner, line, cells] = JSON.parse(text) as [RowOwner, number, string[]]
+      const handle =
+        typeof owner === 'string' ? owner : this.#orReject(() => this.#requireParent(owner, line))
+      if (handle === null) continue
+      const group = buffered.getOrInsert(handle, { rows: [], length: 0 })
+      group.rows.push(new Row(line, cells))
+      group.length += text.length
+      bufferedLength += text.length
+      if (bufferedLength > bufferedLengthMax)
+        throw new SoukError('too-large', 'the rows of a product are too far apart: sort the file by product')
+      if (group.rows.length < (counts.get(handle) ?? 1)) continue
+      buffered.delete(handle)
+      bufferedLength -= group.length
+      const found = this.#readProduct(handle, group.rows as [Row, ...Row[]], counts)
+      if (found !== null) yield found
+    }
+  }
+
+  #resolve({ parent, fallback }: ParentReference): Handle | undefined {
+    return this.#reader.findParent?.(parent) ?? fallback
+  }
+
+  #requireParent(reference: ParentReference, line: number): Handle {
+    const handle = this.#resolve(reference)
+    if (handle !== undefined) return handle
+    throw new LineError(
+      line,
+      withValues("the variation's parent {parent} is not in the file", { parent: quote(reference.parent) }),
+    )
+  }
+
+  /** Returns the product's change, or rejects its faulty lines and returns null. */
+  #readProduct(handle: Handle, rows: Rows, inFile: ReadonlyMap<Handle, number>): LineChange | null {
+    let isMalformed = false
+    for (const row of rows) {
+      const reason = checkRow(this.#file, row)
+      if (reason !== null) this.#tally.reject({ line: row.line, reason })
+      isMalformed ||= reason !== null
+    }
+    if (isMalformed) return null
+    const { current, deletesVariants } = this.#options
+    const { header } = this.#file
+    const { read } = this.#reader
+    const { line } = rows[0]
+    const warnings: Parameters<Warn>[] = []
+    const warn: Warn = (code, message) => void warnings.push([code, message])
+    if (rows.some(({ cells }) => header.titles[cells.length]))
+      warn(
+        'assumption',
+        'Lines have fewer cells than the header. The missing ones were taken to be the last.',
+      )
+    const before = current(handle)
+    return this.#orReject((): LineChange => {
+      const values = new ValueReader(header, this.#numbers, warn, this.#ignore)
+      const product = keepVariantOrder(read(rows, values, before), before)
+      const fields = toPatch(product, before, { line, warn, deletesVariants })
+      for (const [code, message] of warnings) this.#tally.warnings.add(code, message, { handle, line })
+      const stock = product.variants.map((variant) => variant.stock)
+      const { mainRow = rows[0], oldPaths: guesses = [] } = product
+      const isTaken = (one: Handle): boolean => inFile.has(one) || current(one) !== null
+      const oldPaths = this.#oldUrls.read(mainRow, handle, guesses, isTaken)
+      return { line, change: { op: 'merge', handle, fields }, stock, oldPaths }
+    })
+  }
+
+  reportIgnored(): void {
+    this.#tally.addIgnored(this.#file.header, this.#ignored)
+  }
+}
+
+/**
+ * Reads a file's header.
+ * @throws `invalid-request` if the file is not CSV
+ */
+export async function openCsv(source: ByteSource): Promise<CsvFile> {
+  checkFileType(await readHead(source))
+  return await readCsv(source)
+}
+
+/** Reports what was assumed about a file as a whole. Without `mayQuote`, it gives no example of its text. */
+export function warnOfDialect(
+  { guess, wasWrapped }: CsvFile,
+  { warnings }: ImportTally,
+  mayQuote: boolean,
+): void {
+  if (guess !== null) {
+    const { encoding, example } = guess
+    const advice = 'If that is wrong, save it as CSV UTF-8 and import it again.'
+    warnings.add(
+      'assumption',
+      mayQuote
+        ? withValues('The file is not UTF-8, and was read as {encoding}, as in {example}. {advice}', {
+            encoding,
+            example: quote(example),
+            advice: nested(advice),
+          })
+        : withValues('The file is not UTF-8, and was read as {encoding}. {advice}', {
+            encoding,
+            advice: nested(advice),
+          }),
+    )
+  }
+  if (wasWrapped)
+    warnings.add(
+      'assumption',
+      'A spreadsheet program had put each line into its first column. The columns were restored, but texts may have lost quotes and semicolons.',
+    )
+}
+
+/**
+ * Yields one change per product, and reports to `tally` what it does not keep. A product is accepted or
+ * rejected as a whole.
+ * @throws `invalid-request` before the first change if the file can't be read, or `too-large`
+ */
+export async function* readCsvProducts(
+  file: CsvFile,
+  spool: RowSpool,
+  options: CsvOptions,
+  tally: ImportTally,
+): AsyncGenerator<LineChange> {
+  const csv = new CsvImport(file, options, tally)
+  yield* csv.readProducts(spool, await csv.countRows(spool))
+  csv.reportIgnored()
+}

@@ -1,0 +1,156 @@
+import type { Warn } from '#features/imports/warnings.ts'
+import { quote, parseBoolean, parseCode } from '#http/core/csv/cells.ts'
+import { LineError, normalizeTitle, type Column, type Header, type Row } from '#http/core/csv/table.ts'
+import { parseUnit } from '#http/shop/catalog/unit-price.ts'
+import type { Measure } from '#node/shop/catalog/unit-price.ts'
+import { taxClassSchema, weightGramsMax } from '#node/shop/catalog/variant.ts'
+import { stockQuantityMax } from '#node/shop/stock/stock.ts'
+import { parseSku, type Sku } from '#util/ids.ts'
+import { isMessage, nested, withValues } from '#util/message.ts'
+import type { Money } from '#util/money.ts'
+import type { NumberReader } from './numbers.ts'
+
+const gramsByUnit = new Map(
+  Object.entries({ 'g gr г': 1, 'kg кг': 1_000, 'lb lbs': 453.59237, oz: 28.349523125 }).flatMap(
+    ([units, grams]) => units.split(' ').map((unit) => [unit, grams] as const),
+  ),
+)
+
+/** Returns the grams in one of a weight unit, or undefined if the unit is unknown. */
+export function findGramsPerUnit(unit: string): number | undefined {
+  return gramsByUnit.get(normalizeTitle(unit))
+}
+
+/**
+ * Reads the typed values of one product. A method returns undefined to leave a field as it is, and null to
+ * clear it. An optional value that can't be read is reported and left as it is.
+ */
+export class ValueReader {
+  readonly warn: Warn
+  /** Counts a value that is not kept, although others of its column are. */
+  readonly ignore: (column: Column) => void
+  readonly #header: Header
+  readonly #numbers: NumberReader
+
+  constructor(header: Header, numbers: NumberReader, warn: Warn, ignore: (column: Column) => void) {
+    this.#header = header
+    this.#numbers = numbers
+    this.warn = warn
+    this.ignore = ignore
+  }
+
+  /** Reports that the product's value in a column is not kept, because it is not what `expected` names. */
+  skip(column: Column, expected: string): undefined {
+    this.warn(
+      'unreadable-value',
+      withValues('Values in {column} that are not {expected} were not kept.', {
+        column: this.#name(column),
+        expected: nested(expected),
+      }),
+    )
+  }
+
+  #name(column: Column): string {
+    return quote(this.#header.describe(column))
+  }
+
+  /**
+   * Returns undefined for an empty cell.
+   * @throws LineError
+   */
+  price(row: Row, column: Column, rounds = false): Money | undefined {
+    const text = row.text(column)
+    if (!text) return undefined
+    const price = this.#numbers.readPrice(text, this.warn, rounds)
+    if (isMessage(price)) throw new LineError(row.line, price)
+    return price
+  }
+
+  zeroPrice(): Money {
+    return { amount: 0, currency: this.#numbers.currency.code }
+  }
+
+  optionalPrice(row: Row, column: Column): Money | null | undefined {
+    const text = row.text(column)
+    if (!text) return text === '' ? null : undefined
+    const price = this.#numbers.readPrice(text, this.warn)
+    return isMessage(price) ? this.skip(column, 'clearly a price') : price
+  }
+
+  grams(row: Row, column: Column, gramsPerUnit: number | undefined): number | null | undefined {
+    const text = row.text(column)
+    if (!text) return text === '' ? null : undefined
+    const grams = gramsPerUnit === undefined ? null : this.#numbers.readGrams(text, gramsPerUnit)
+    return grams === null || grams > weightGramsMax ? this.skip(column, 'a weight in a known unit') : grams
+  }
+
+  /**
+   * Reads a number and its unit from two cells. `implied` is the number beside a unit alone. 0 clears the
+   * measure.
+   */
+  measure(row: Row, column: Column, unitColumn: Column, implied?: number): Measure | null | undefined {
+    const text = row.text(column)
+    const unitText = row.text(unitColumn) ?? ''
+    if (!text && unitText === '') return text === '' ? null : undefined
+    const value = text ? this.#numbers.readDecimal(text) : implied
+    if (value === undefined && text === '') return null
+    if (value === undefined || value === null)
+      return text ? this.skip(column, 'a number') : this.skip(unitColumn, 'beside a number')
+    if (value === 0) return null
+    const unit = parseUnit(unitText)
+    return unit === undefined ? this.skip(column, 'in a known unit, such as g or ml') : { value, unit }
+  }
+
+  /** Reads a stock quantity. Returns undefined for an empty cell. */
+  quantity(row: Row, column: Column): number | undefined {
+    const text = row.text(column)
+    if (!text) return undefined
+    const quantity = this.#numbers.readInteger(text)
+    return quantity === null || Math.abs(quantity) > stockQuantityMax
+      ? this.skip(column, 'a whole number of units')
+      : quantity
+  }
+
+  /**
+   * Reads a truth value, for which the format may have its own `words`, in lowercase. Returns undefined for
+   * an empty cell.
+   */
+  boolean(row: Row, column: Column, words: { readonly [word: string]: boolean } = {}): boolean | undefined {
+    const text = row.text(column)?.toLowerCase()
+    if (!text) return undefined
+    if (Object.hasOwn(words, text)) return words[text]
+    return parseBoolean(text) ?? this.skip(column, [...Object.keys(words), 'TRUE or FALSE'].join(', '))
+  }
+
+  taxClass(row: Row, column: Column): string | null | undefined {
+    const text = row.text(column)
+    if (!text) return text === '' ? null : undefined
+    return taxClassSchema.safeParse(text).data ?? this.skip(column, 'at most 60 characters long')
+  }
+
+  /** Reads a SKU or a barcode. */
+  code(row: Row, column: Column): string | null | undefined {
+    const cell = row.cell(column)
+    if (!cell) return cell === '' ? null : undefined
+    const code = parseCode(cell)
+    if (code !== null)
+      return code.length > 255 ? this.skip(column, 'at most 255 characters long') : code || null
+    const problem = withValues(
+      'A spreadsheet program has rounded values in {column} to a form such as 4.00638E+12',
+      { column: this.#name(column) },
+    )
+    this.warn(
+      'unreadable-value',
+      withValues('{problem}, so they were not kept. Import the original export to add them.', {
+        problem: nested(problem),
+      }),
+    )
+    return undefined
+  }
+
+  sku(row: Row, column: Column): Sku | null | undefined {
+    const code = this.code(row, column)
+    if (typeof code !== 'string') return code
+    return /\p{Cc}/u.test(code) ? this.skip(column, 'one line of text') : parseSku(code)
+  }
+}

@@ -1,0 +1,38 @@
+import { redirectsFeature } from '#features/redirects/feature.ts'
+import { remoteImagesFeature } from '#features/remote-images/feature.ts'
+import { subscribersFeature } from '#features/subscribers/feature.ts'
+import { defineFeature } from '#http/core/feature.ts'
+import { appendTo } from '#http/core/ui/assets/sources.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { addressesFeature } from '#http/shop/addresses/feature.ts'
+import { catalogFeature } from '#http/shop/catalog/feature.ts'
+import { dashboardFeature } from '#http/shop/dashboard/feature.ts'
+import { importPages, importScript } from './admin/pages.ts'
+import { importProblems } from './admin/problems.ts'
+import { importRoutes } from './api.ts'
+import { getImportJobs } from './jobs.ts'
+
+/** The import of products, stock, customers, redirects and subscribers, and the export of products. */
+export const importsFeature = defineFeature({
+  needs: [
+    addressesFeature,
+    catalogFeature,
+    dashboardFeature,
+    redirectsFeature,
+    remoteImagesFeature,
+    subscribersFeature,
+  ],
+  routes: [importRoutes, importPages],
+  menu: [
+    {
+      section: 'products',
+      position: 50,
+      href: '/admin/import',
+      label: msg('Import'),
+      otherPaths: ['/admin/export'],
+    },
+  ],
+  assets: [importScript, appendTo('admin.css', new URL('./admin/import.css', import.meta.url))],
+  stop: (shop) => getImportJobs(shop).stop(),
+  fills: [importProblems],
+})

@@ -1,0 +1,121 @@
+/** Chooses the reader for a file, or names the format that it has instead. */
+
+import { quote } from '#http/core/csv/cells.ts'
+import { unreadable, type Header } from '#http/core/csv/table.ts'
+import type { SoukError } from '#util/errors.ts'
+import { nested, withValues, type Message } from '#util/message.ts'
+import type { CsvFormat, FormatContext, FormatReader } from './format.ts'
+import { shopifyInventory } from './shopify-inventory.ts'
+import { shopify } from './shopify.ts'
+import { openWooCommerce } from './woocommerce.ts'
+
+const formats: readonly CsvFormat[] = [shopifyInventory, shopify]
+const supported =
+  'Souk reads the products, stock, customers and redirects of Shopify and of WooCommerce as CSV, and its own exports'
+
+const chooseAdvice = withValues('Choose its kind and its columns. {advice}', { advice: nested(supported) })
+
+const saveAsCsv = 'open it in a spreadsheet program and save it as CSV UTF-8'
+const unpack = 'unpack it and import the CSV file inside'
+/** Files that are not CSV, by their first bytes read as Latin-1. */
+const fileTypes: readonly (readonly [start: RegExp, description: Message])[] = [
+  [
+    /^PK[^]*(?:\[Content_Types\]\.xml|xl\/work)/,
+    withValues('an Excel workbook (XLSX); {advice}', { advice: nested(saveAsCsv) }),
+  ],
+  [
+    /^PK[^]{0,100}opendocument/,
+    withValues('an OpenDocument spreadsheet (ODS); {advice}', { advice: nested(saveAsCsv) }),
+  ],
+  [
+    /^PK[^]*Index\/Document\.iwa/,
+    withValues('a Numbers spreadsheet; {advice}', { advice: nested(saveAsCsv) }),
+  ],
+  [/^PK\p{Cc}{2}/u, withValues('a ZIP archive; {advice}', { advice: nested(unpack) })],
+  [/^\p{Cc}\x8b/u, withValues('a gzip archive; {advice}', { advice: nested(unpack) })],
+  [/^\xd0\xcf.\xe0/, withValues('an Excel workbook (XLS); {advice}', { advice: nested(saveAsCsv) })],
+  [/^%PDF-/, 'a PDF document'],
+  [/^(?:\x89PNG|\xff\xd8\xff|GIF8)/, 'an image'],
+  [/^\s*<[^]*wordpress\.org\/export/, 'a WordPress export (WXR); use Products > Export in WooCommerce'],
+  [/^\s*<[^]*base\.google\.com\/ns/, 'a Google Merchant Center feed'],
+  [/^\s*<[?!a-z]/i, 'XML or HTML'],
+  [/^\s*(?:\[\s*)?\{/, 'JSON; JSON Lines needs the extension .jsonl or the type application/jsonl'],
+]
+
+/**
+ * CSV formats that Souk does not read, each with columns that it has together, and that no product CSV has.
+ */
+const otherFormats: { readonly [description: string]: readonly string[] } = {
+  'Shopify’s order export': ['Financial Status|Lineitem name'],
+  'Shopify’s translation export': ['Identification|Locale|Translated content'],
+  'a table of tax rates, which belongs under Settings → Tax': ['Country code|Rate %'],
+  'a Magento export': ['sku|attribute_set_code', 'sku|_attribute_set', 'sku|store_view_code'],
+  'a BigCommerce export': ['Item Type|Product Name', 'Product Code/SKU', 'Item|Type|Inventory Tracking'],
+  'a PrestaShop export': ['Active (0/1)', 'Price tax excluded', 'Price (tax excl.)', 'Reference #'],
+  'an Etsy export': ['TITLE|CURRENCY_CODE|IMAGE1'],
+  'a Wix export': ['handleId|fieldType', 'handle|fieldType'],
+  'a Squarespace export': ['Product ID [Non Editable]', 'Product URL|Product Page', 'Hosted Image URLs'],
+  'a Square export': ['Item Name|Variation Name'],
+  'a Google Merchant Center or Meta feed': ['id|title|image_link', 'id|title|link|availability'],
+  'an Amazon listing report': ['item-name|seller-sku', 'item_sku|item_name'],
+  'an eBay listing report': ['Item number|Title|Start price', 'Title|StartPrice'],
+  'a Shopware export': ['product_number|price_gross', 'ordernumber|mainnumber'],
+  'a Medusa export': [
+    'Product Handle|Product Title',
+    'Product Handle|Variant Price EUR',
+    'Product Handle|Variant Price USD',
+    'Product Id|Variant Id|Variant Manage Inventory',
+  ],
+  'a Saleor export': ['id|name|variant sku'],
+  'a Vendure import file': ['slug|optionGroups|optionValues'],
+  'an OpenCart export': ['product_id|model'],
+  'an Odoo export': ['list_price|default_code', 'Internal Reference|Sales Price'],
+  'Souk’s order export': ['Number|Line SKU|Line total'],
+  'an Ecwid export': ['product_internal_id|product_name'],
+  'a Lightspeed export': ['handle|supply_price|retail_price'],
+  'a WordPress plugin’s export; use Products > Export in WooCommerce': [
+    'post_title',
+    'ID|Title|Content',
+    'ID|Title|Post Type',
+    'ID|Title|Permalink',
+  ],
+}
+
+function refuse(description: Message): SoukError {
+  return unreadable(
+    withValues('it is {format}. {advice}', { format: nested(description), advice: nested(supported) }),
+  )
+}
+
+/** @throws `invalid-request` if a file that begins with these bytes is not CSV */
+export function checkFileType(head: Buffer): void {
+  const text = head.toString('latin1').replace(/^\xef\xbb\xbf/, '')
+  const type = fileTypes.find(([start]) => start.test(text))
+  if (type !== undefined) throw refuse(type[1])
+}
+
+/**
+ * Returns the reader for a file with this header.
+ * @throws `invalid-request` if there is none
+ */
+export function openFormat(header: Header, context: FormatContext): FormatReader {
+  // A product CSV may have any further columns, so its own unmistakable ones come first.
+  const isProductCsv =
+    context.isChosen ||
+    header.has('Variant Price', 'Body (HTML)', 'URL handle') ||
+    (header.has('Regular price') && header.has('Name'))
+  const hasAll = (titles: string): boolean => titles.split('|').every((title) => header.has(title))
+  const other = Object.entries(otherFormats).find(([, signatures]) => signatures.some(hasAll))
+  if (other !== undefined && !isProductCsv) throw refuse(other[0])
+  if (context.kind === 'woocommerce') return openWooCommerce(header, context)
+  for (const open of formats) {
+    const reader = open(header, context)
+    if (reader !== null) return reader
+  }
+  if (context.isChosen) throw unreadable('choose the columns of the title and the price, or that of the SKU')
+  const why = withValues(
+    'the header has no Handle column, and is not that of a known format: it begins with {titles}. {advice}',
+    { titles: header.titles.slice(0, 3).map(quote), advice: nested(chooseAdvice) },
+  )
+  throw unreadable(why, { line: header.line, column: 1 })
+}

@@ -1,0 +1,92 @@
+/** Handles, option names and categories, which all formats derive in the same way. */
+
+import type { Warn } from '#features/imports/warnings.ts'
+import { parseCode, quote } from '#http/core/csv/cells.ts'
+import { LineError, type Column, type Row } from '#http/core/csv/table.ts'
+import type { Handle, Sku } from '#util/ids.ts'
+import { withValues } from '#util/message.ts'
+import type { FormatContext } from './format.ts'
+
+/**
+ * Derives a handle from a title as Shopify and WordPress do, so that most products keep their old URL's last
+ * part.
+ */
+export function deriveHandle(title: string): Handle {
+  const handle = title
+    .slice(0, 200)
+    .normalize('NFKD')
+    .toLowerCase()
+    .replace(/(?<=[a-z])\p{M}+|['’]/gu, '')
+    .replaceAll('ß', 'ss')
+    .normalize('NFC')
+    .slice(0, 200)
+    .replace(/[^\p{L}\p{M}\p{N}]+/gu, '-')
+    .replace(/^-|-$/g, '')
+  return (handle || 'product') as Handle
+}
+
+/** Gives the products of a file without handles distinct ones. */
+export class UniqueHandles {
+  /** The handles that are taken, each with the last number that was appended to it. */
+  readonly #taken = new Map<Handle, number>()
+
+  has(handle: Handle): boolean {
+    return this.#taken.has(handle)
+  }
+
+  /** Returns `wanted`, or else the first free one of `wanted-2`, `wanted-3` and so on. */
+  claim(wanted: Handle): Handle {
+    let handle = wanted
+    while (this.#taken.has(handle)) {
+      const number = (this.#taken.get(wanted) ?? 1) + 1
+      this.#taken.set(wanted, number)
+      handle = `${wanted}-${number}` as Handle
+    }
+    this.#taken.set(handle, 1)
+    return handle
+  }
+}
+
+/** Returns the products of up to two variants that have the row's SKU. */
+export function listSkuOwners(context: FormatContext, row: Row, column: Column): readonly Handle[] {
+  const sku = parseCode(row.cell(column) ?? '')
+  return sku ? context.findBySku(sku as Sku) : []
+}
+
+/**
+ * Returns the product of a row that has only a SKU to go by.
+ * @throws LineError unless exactly one variant has it
+ */
+export function identifyBySku(context: FormatContext, row: Row, column: Column): Handle {
+  const [handle, other] = listSkuOwners(context, row, column)
+  const sku = quote(row.text(column) ?? '')
+  if (handle === undefined) throw new LineError(row.line, withValues('no variant has the SKU {sku}', { sku }))
+  if (other === undefined) return handle
+  throw new LineError(
+    row.line,
+    withValues('several variants have the SKU {sku}; change them in an export instead', { sku }),
+  )
+}
+
+/** @throws LineError if an option name is repeated, or can't be a key of an object */
+export function checkOptionNames({ line }: Row, names: readonly string[]): void {
+  const reserved = ['__proto__', 'constructor', 'prototype']
+  for (const [index, name] of names.entries())
+    if (reserved.includes(name) || (name !== '' && names.indexOf(name) < index))
+      throw new LineError(
+        line,
+        withValues("{name} can't be the name of option {number}", { name: quote(name), number: index + 1 }),
+      )
+}
+
+/** Returns the last level of a category such as "Kitchen > Kettles". */
+export function readCategoryPath(path: string, warn: Warn): string {
+  const levels = path.split('>')
+  if (levels.length > 1)
+    warn(
+      'shortened',
+      'Categories have no levels in Souk. Of a path such as "Kitchen > Kettles", the last level was kept.',
+    )
+  const name = levels.at(-1)?.trim() ?? ''
+  return /^uncategori[sz]ed$/i.test(name) ? '' : name
+}

@@ -1,0 +1,160 @@
+/**
+ * Reads Shopify's inventory export: a row for each variant and location, or a column for each location. It
+ * changes only stock.
+ */
+
+import type { ValueReader } from '#features/imports/csv/values.ts'
+import { parseCode, quote } from '#http/core/csv/cells.ts'
+import { LineError, normalizeTitle, unreadable, type Header, type Row } from '#http/core/csv/table.ts'
+import type { ProductFields } from '#node/shop/catalog/product.ts'
+import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
+import { stockQuantityMax } from '#node/shop/stock/stock.ts'
+import { handleSchema } from '#util/id-schemas.ts'
+import { sum } from '#util/lists.ts'
+import { withValues } from '#util/message.ts'
+import type { CsvFormat, FileProduct, Rows } from './format.ts'
+import { deriveHandle, identifyBySku } from './names.ts'
+import { getOptionTitles } from './shopify-columns.ts'
+
+/** The columns of the form with a column for each location that are no location. */
+const otherTitles = /^(?:hscode|coo|binname|incoming.*|variant.*|option\d.*|barcode|)$/
+
+function findColumns(header: Header) {
+  const state = (title: string) => header.keep(`${title} (not editable)`, title)
+  header.keep('Title')
+  const columns = {
+    handle: header.keep('Handle'),
+    sku: header.keep('SKU'),
+    optionValues: [0, 1, 2].map((index) => getOptionTitles(index).map((title) => header.keep(title))[1]),
+    location: header.keep('Location'),
+    available: state('Available'),
+    committed: state('Committed'),
+    unavailable: state('Unavailable'),
+    onHand: header.keep('On hand (current)', 'On hand'),
+    newOnHand: header.keep('On hand (new)'),
+  }
+  const hasStates =
+    (columns.available ?? columns.onHand ?? columns.newOnHand ?? columns.location) !== undefined
+  const locations = header.titles
+    .filter(
+      (title, column) => !hasStates && !header.isKept(column) && !otherTitles.test(normalizeTitle(title)),
+    )
+    .map((title) => header.keep(title))
+  if ((columns.available ?? columns.onHand ?? columns.newOnHand ?? locations[0]) === undefined)
+    throw unreadable('it is Shopify’s inventory export without quantities; export all inventory states')
+  return { ...columns, locations }
+}
+
+type Reading = { readonly columns: ReturnType<typeof findColumns>; readonly values: ValueReader }
+
+/**
+ * Returns the units for sale in each location of a row. An invalid one is NaN, and an empty one undefined.
+ */
+function readUnits({ columns, values }: Reading, row: Row): (number | undefined)[] {
+  const read = (column: number | undefined): number | undefined => {
+    if (!row.isFilled(column)) return undefined
+    return row.text(column)?.toLowerCase() === 'not stocked'
+      ? 0
+      : (values.quantity(row, column) ?? Number.NaN)
+  }
+  if (columns.locations.length > 0) return columns.locations.map(read)
+  const available = read(columns.available)
+  const counted = read(columns.newOnHand)
+  if (counted === undefined && available !== undefined) return [available]
+  // The units on hand include those that are sold or damaged.
+  const onHand = counted ?? read(columns.onHand)
+  const current = read(columns.onHand)
+  const reserved =
+    available === undefined || current === undefined
+      ? (read(columns.committed) ?? 0) + (read(columns.unavailable) ?? 0)
+      : current - available
+  return [onHand === undefined ? undefined : onHand - reserved]
+}
+
+/** Returns a function that finds a row's variant by its option values, or else by a SKU that only it has. */
+function createMatcher(
+  { columns }: Reading,
+  { options, variants }: ProductFields,
+): (row: Row) => Variant | undefined {
+  const toKey = (values: readonly (string | undefined)[]): string =>
+    JSON.stringify(values.filter((value) => value && value !== singleVariantTitle))
+  const byOptions = Map.groupBy(variants, ({ options }) => toKey(Object.values(options)))
+  const bySku = Map.groupBy<string | null, Variant>(variants, ({ sku }) => sku)
+  return (row) => {
+    const values = columns.optionValues.map((column) => row.text(column))
+    // For an option that is linked to a metafield, the product export has `sky-blue` for "Sky Blue".
+    const toLinked = (value: string | undefined, at: number) =>
+      !value || options[at]?.values.includes(value) ? value : deriveHandle(value)
+    const candidates = [
+      byOptions.get(toKey(values)),
+      bySku.get(parseCode(row.cell(columns.sku) ?? '') ?? ''),
+      byOptions.get(toKey(values.map(toLinked))),
+    ]
+    return candidates.find((group) => group?.length === 1)?.[0]
+  }
+}
+
+function readProduct(reading: Reading, rows: Rows, before: ProductFields | null): FileProduct {
+  const { columns, values } = reading
+  if (before === null)
+    throw new LineError(rows[0].line, 'there is no such product; import the products first')
+  const groups = Map.groupBy(rows, createMatcher(reading, before))
+  const unknown = groups.get(undefined)
+  if (unknown?.length === rows.length) throw new LineError(rows[0].line, 'the product has no such variant')
+  if (unknown !== undefined)
+    values.warn(
+      'unsupported',
+      'Lines name variants that their products lack. Their quantities were not kept.',
+    )
+  // Naming all variants keeps `deleteVariants` from deleting any.
+  const variants = before.variants.map((variant) => {
+    const own = groups.get(variant) ?? []
+    const repeated = Map.groupBy(own, (row) => row.text(columns.location))
+      .values()
+      .find(({ length }) => length > 1)
+    if (repeated !== undefined)
+      throw new LineError(
+        repeated[1]!.line,
+        withValues('this variant and location are also in line {line}', { line: repeated[0]!.line }),
+      )
+    const units = own.flatMap((row) => readUnits(reading, row)).filter((count) => count !== undefined)
+    if (units.length > 1)
+      values.warn(
+        'assumption',
+        'Souk has one stock for each variant, so the available units of all locations were added up.',
+      )
+    const quantity = sum(units)
+    if (Math.abs(quantity) > stockQuantityMax) throw new LineError(own[0]!.line, 'the quantity is too large')
+    const stock = units.length === 0 || Number.isNaN(quantity) ? null : { quantity }
+    return { line: (own[0] ?? rows[0]).line, patch: { id: variant.id }, stock }
+  })
+  return { fields: {}, images: [], optionNames: [], variants, isContinuation: true }
+}
+
+/** Shopify's inventory export, in its three forms. */
+export const shopifyInventory: CsvFormat = (header, context) => {
+  const hasStates = header.has(
+    'Available',
+    'Available (not editable)',
+    'On hand',
+    'On hand (current)',
+    'On hand (new)',
+  )
+  const isInventory = (header.has('HS Code') && header.has('COO')) || (header.has('Location') && hasStates)
+  if (!isInventory || !header.has('Handle') || header.has('Variant Price', 'Price', 'Body (HTML)'))
+    return null
+  const columns = findColumns(header)
+  const identify = (row: Row) => {
+    const text = row.text(columns.handle)
+    if (!text) return identifyBySku(context, row, columns.sku)
+    const { data: handle } = handleSchema.safeParse(text)
+    if (handle === undefined)
+      throw new LineError(row.line, withValues('{value} is not a valid handle', { value: quote(text) }))
+    return handle
+  }
+  return {
+    priceColumns: [],
+    identify,
+    read: (rows, values, before) => readProduct({ columns, values }, rows, before),
+  }
+}

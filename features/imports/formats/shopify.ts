@@ -1,0 +1,358 @@
+/**
+ * Reads Shopify's product CSV: one row per variant or image, with the product's own fields in the row that
+ * has its title.
+ */
+
+import { z } from 'zod'
+import { findGramsPerUnit, type ValueReader } from '#features/imports/csv/values.ts'
+import { parseBoolean, quote } from '#http/core/csv/cells.ts'
+import { LineError, type Header, type Row } from '#http/core/csv/table.ts'
+import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import { saleTimeField } from '#http/shop/catalog/schemas.ts'
+import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
+import { measurementSchema, toMeasurement } from '#node/shop/catalog/unit-price.ts'
+import { singleVariantTitle, type VariantPatch } from '#node/shop/catalog/variant.ts'
+import type { ImportedStock } from '#node/shop/stock/stock.ts'
+import { handleSchema } from '#util/id-schemas.ts'
+import type { Handle } from '#util/ids.ts'
+import { ascending } from '#util/lists.ts'
+import { nested, withValues } from '#util/message.ts'
+import type { CsvFormat, FileProduct, Rows } from './format.ts'
+import { UniqueHandles, checkOptionNames, deriveHandle, identifyBySku, readCategoryPath } from './names.ts'
+import { findShopifyColumns, shopifyTitles, type ShopifyColumns } from './shopify-columns.ts'
+
+type Reading = { readonly columns: ShopifyColumns; readonly values: ValueReader; readonly timeZone: string }
+
+const productColumns = [
+  'title',
+  'description',
+  'vendor',
+  'type',
+  'category',
+  'tags',
+  'published',
+  'status',
+  'seoTitle',
+  'seoDescription',
+] as const
+const attributeColumns = [
+  'tracker',
+  'quantity',
+  'policy',
+  'compareAtPrice',
+  'salePrice',
+  'barcode',
+  'grams',
+  'weight',
+  'taxable',
+  'requiresShipping',
+  'variantImage',
+  'variantTitle',
+  'taxClass',
+  'totalMeasure',
+  'totalMeasureUnit',
+  'baseMeasure',
+  'baseMeasureUnit',
+] as const
+
+function readHandle(row: Row, text: string): Handle {
+  const handle = handleSchema.safeParse(text).data
+  if (handle !== undefined) return handle
+  throw new LineError(
+    row.line,
+    text === '' ? 'the handle is empty' : withValues('{value} is not a valid handle', { value: quote(text) }),
+  )
+}
+
+/**
+ * Returns a function that finds each row's handle. If the first row has none, the titles stand in for missing
+ * handles.
+ */
+function createIdentifier(columns: ShopifyColumns): (row: Row) => Handle {
+  const handles = new UniqueHandles()
+  const byTitle = new Map<string, Handle>()
+  let usesTitles: boolean | undefined
+  let last: Handle | undefined
+  return (row) => {
+    const text = row.text(columns.handle) ?? ''
+    usesTitles ??= text === ''
+    if (!usesTitles || text !== '') return (last = readHandle(row, text))
+    const title = row.text(columns.title)?.slice(0, 500)
+    if (!title) return last ?? readHandle(row, '')
+    // A repeated title is another variant if it has an option value, and otherwise another product.
+    const value = row.text(columns.options[0]?.value)
+    const earlier = value && value !== singleVariantTitle ? byTitle.get(title) : undefined
+    last = earlier ?? handles.claim(deriveHandle(title))
+    byTitle.set(title, last)
+    return last
+  }
+}
+
+function readStatus({ columns, values }: Reading, row: Row): ProductStatus | undefined {
+  const status = row.text(columns.status)?.toLowerCase() ?? ''
+  const published = row.text(columns.published) ?? ''
+  if (status === '' && published === '') return undefined
+  if (!['active', 'draft', 'archived', 'unlisted', ''].includes(status))
+    throw new LineError(
+      row.line,
+      withValues('{value} is not a valid status; use active, draft or archived', { value: quote(status) }),
+    )
+  const isPublished = published === '' || parseBoolean(published)
+  if (isPublished === undefined)
+    throw new LineError(
+      row.line,
+      withValues('Published must be TRUE or FALSE, not {value}', { value: quote(published) }),
+    )
+  if (status === 'unlisted') values.warn('unsupported', 'Souk has no unlisted products, so they are drafts.')
+  if (status === 'archived') return 'archived'
+  return isPublished && (status === 'active' || status === '') ? 'active' : 'draft'
+}
+
+/** The merchant's own product type wins over the category in Shopify's taxonomy. */
+function readCategory({ columns, values }: Reading, row: Row): string | undefined {
+  const type = row.text(columns.type)
+  const path = row.text(columns.category)
+  if (!path) return type ?? path
+  const isId = /^(?:\d+|gid:.*|[a-z]{2}(?:-\d+)+)$/.test(path)
+  if (!type && !isId) return readCategoryPath(path.replace(/^\d+ - /, ''), values.warn)
+  values.ignore(columns.category)
+  return type
+}
+
+function readFields(reading: Reading, head: Row): FileProduct['fields'] {
+  const { columns, values } = reading
+  if (parseBoolean(head.text(columns.giftCard) ?? '') === true)
+    values.warn('unsupported', 'Gift cards are ordinary products in Souk: an order issues no code.')
+  const tags = head.text(columns.tags)?.split(',')
+  return {
+    title: head.text(columns.title),
+    description: head.verbatim(columns.description),
+    vendor: head.text(columns.vendor),
+    category: readCategory(reading, head),
+    tags: tags?.map((tag) => tag.trim()).filter(Boolean),
+    status: readStatus(reading, head),
+    seoTitle: head.verbatim(columns.seoTitle),
+    seoDescription: head.verbatim(columns.seoDescription),
+  }
+}
+
+/** Counts the product fields in a row other than `head`, unless they only repeat it. */
+function ignoreProductFields({ columns, values }: Reading, row: Row, head: Row | undefined): void {
+  for (const field of productColumns) {
+    const column = columns[field]
+    if (row.isFilled(column) && row.text(column) !== head?.text(column)) values.ignore(column)
+  }
+}
+
+function readImages({ columns, values }: Reading, rows: Rows): ProductFields['images'] {
+  const found = new Map<string, { src: string; alt: string; position: number }>()
+  for (const row of rows) {
+    const src = row.text(columns.imageSrc)
+    const alt = row.verbatim(columns.imageAlt) ?? ''
+    const position = Number(row.text(columns.imagePosition)) || Number.MAX_SAFE_INTEGER
+    // Handmade files repeat an image in each variant's row.
+    if (src) found.getOrInsert(`${position} ${src}`, { src, alt, position })
+    else if (alt.trim() !== '') values.ignore(columns.imageAlt)
+  }
+  return [...found.values()].sort(ascending(({ position }) => position)).map(({ src, alt }) => ({ src, alt }))
+}
+
+/** A row without a SKU, price or option value only adds an image, unless the product has no other rows. */
+function selectVariantRows({ columns, values }: Reading, rows: Rows): Row[] {
+  const isNamed = (row: Row): boolean =>
+    row.isFilled(columns.price) ||
+    row.isFilled(columns.sku) ||
+    columns.options.some(({ value }) => row.isFilled(value))
+  const listAttributes = (row: Row) => attributeColumns.filter((field) => row.isFilled(columns[field]))
+  if (!rows.some(isNamed)) return rows.filter((row) => listAttributes(row).length > 0)
+  return rows.filter((row) => {
+    if (isNamed(row)) return true
+    for (const field of listAttributes(row)) values.ignore(columns[field])
+    return false
+  })
+}
+
+/** Returns undefined if the row has no option values. `names` is in the order of `columns.options`. */
+function readOptions(columns: ShopifyColumns, names: readonly string[], row: Row): VariantPatch['options'] {
+  let options: VariantPatch['options']
+  for (const [at, { index, value: column }] of columns.options.entries()) {
+    const name = names[at]
+    const value = row.text(column)
+    if (!value) continue
+    if (!name)
+      throw new LineError(
+        row.line,
+        withValues('option {number} has a value but no name', { number: index + 1 }),
+      )
+    options ??= {}
+    options[name] = value
+  }
+  return options
+}
+
+/** Returns whether the rows have only Shopify's placeholder for a product without options. */
+function isPlain({ options }: ShopifyColumns, rows: readonly Row[]): boolean {
+  return rows.every((row) =>
+    options.every(
+      ({ index, value }) => !row.isFilled(value) || (index === 0 && row.text(value) === singleVariantTitle),
+    ),
+  )
+}
+
+function readBarcode({ columns, values }: Reading, row: Row): VariantPatch['barcode'] {
+  const code = values.code(row, columns.barcode)
+  if (!code || !columns.hasSeveralBarcodes) return code
+  const [first = null, second] = code
+    .split(/[;,]/)
+    .map((one) => one.trim())
+    .filter(Boolean)
+  if (second !== undefined) values.warn('shortened', 'A variant has one barcode in Souk. The first was kept.')
+  return first
+}
+
+function readMeasurement({ columns, values }: Reading, row: Row): VariantPatch['unitPriceMeasurement'] {
+  const quantity = values.measure(row, columns.totalMeasure, columns.totalMeasureUnit)
+  const reference = values.measure(row, columns.baseMeasure, columns.baseMeasureUnit, 1)
+  if (!quantity) {
+    if (reference) values.ignore(columns.baseMeasureUnit)
+    return quantity
+  }
+  if (reference === undefined && (row.isFilled(columns.baseMeasure) || row.isFilled(columns.baseMeasureUnit)))
+    return undefined
+  return (
+    measurementSchema.safeParse(toMeasurement(quantity, reference ?? undefined)).data ??
+    values.skip(
+      columns.totalMeasure,
+      'a quantity with up to three decimals and a whole base measure of the same kind',
+    )
+  )
+}
+
+const daySchema = z.iso.date().startsWith('2')
+
+/** Reads a scheduled sale. Its start and end are times, or its first and last day. */
+function readScheduledSale({ columns, values, timeZone }: Reading, row: Row): VariantPatch['scheduledSale'] {
+  const price = values.optionalPrice(row, columns.salePrice)
+  if (!price) return price
+  const readTime = (column: number | undefined, daysLater: number): string | undefined => {
+    const text = row.text(column) ?? ''
+    if (daySchema.safeParse(text).success) return toStartOfDay(text, timeZone, daysLater)
+    return (
+      saleTimeField.safeParse(text).data ??
+      values.skip(column ?? columns.salePrice, 'a date such as 2027-01-31')
+    )
+  }
+  const startsAt = readTime(columns.saleStart, 0)
+  const endsAt = row.isFilled(columns.saleEnd) ? readTime(columns.saleEnd, 1) : null
+  return startsAt === undefined || endsAt === undefined ? undefined : { price, startsAt, endsAt }
+}
+
+function readVariant(reading: Reading, row: Row): VariantPatch {
+  const { columns, values } = reading
+  const image = row.text(columns.variantImage)
+  return {
+    sku: values.sku(row, columns.sku),
+    title: row.verbatim(columns.variantTitle),
+    price: values.price(row, columns.price),
+    compareAtPrice: values.optionalPrice(row, columns.compareAtPrice),
+    scheduledSale: readScheduledSale(reading, row),
+    image: image === '' ? null : image,
+    barcode: readBarcode(reading, row),
+    weightGrams:
+      columns.weight === undefined
+        ? values.grams(row, columns.grams, 1)
+        : values.grams(row, columns.weight, findGramsPerUnit(row.text(columns.weightUnit) ?? '')),
+    taxable: values.boolean(row, columns.taxable),
+    requiresShipping: values.boolean(row, columns.requiresShipping),
+    taxClass: values.taxClass(row, columns.taxClass),
+    unitPriceMeasurement: readMeasurement(reading, row),
+  }
+}
+
+/**
+ * As at Shopify, a quantity beside an empty tracker is not tracked. Without a quantity, no tracking starts or
+ * stops.
+ */
+function readStock({ columns, values }: Reading, row: Row): ImportedStock | null {
+  const tracker = row.text(columns.tracker)
+  const quantity = values.quantity(row, columns.quantity)
+  const allowsOversell = values.boolean(row, columns.policy, { deny: false, continue: true })
+  if (tracker === '' || parseBoolean(tracker ?? '') === false || tracker?.toLowerCase() === 'not tracked') {
+    if (quantity)
+      values.warn(
+        'assumption',
+        'Variants without an inventory tracker always sell, so their quantities were not kept. Enter "shopify" as the tracker to keep them.',
+      )
+    return quantity === undefined && tracker === '' ? null : 'untracked'
+  }
+  if (tracker !== undefined && !row.isFilled(columns.quantity))
+    values.warn(
+      'assumption',
+      'Tracked variants have no quantity, as in the export of a shop with several locations. Their quantity stays as it is, and new ones are not tracked. Import the inventory export next, and then this file again if any of them sell when out of stock.',
+    )
+  return (quantity ?? allowsOversell) === undefined ? null : { quantity, allowsOversell }
+}
+
+function readProduct(reading: Reading, rows: Rows, before: ProductFields | null): FileProduct {
+  const { columns, values } = reading
+  // Without a title, these are further rows of an existing product, whose empty cells say nothing about it.
+  const head = rows.find((row) => columns.title === undefined || row.isFilled(columns.title))
+  if (head === undefined && before === null) throw new LineError(rows[0].line, 'the title is empty')
+  for (const row of rows) if (row !== head) ignoreProductFields(reading, row, head)
+  const variantRows = selectVariantRows(reading, rows)
+  const optionNames = columns.options.map(({ index, name, value }) => {
+    const given = rows.find((row) => row.isFilled(name))?.text(name)
+    if (given !== undefined || !rows.some((row) => row.isFilled(value))) return given ?? ''
+    return before?.options[index]?.name ?? ''
+  })
+  checkOptionNames(rows[0], optionNames)
+  if (columns.options.some(({ linkedTo }) => rows.some((row) => row.isFilled(linkedTo)))) {
+    const problem =
+      'Options are linked to Shopify metafields, so the file has only internal names such as "sky-blue"'
+    values.warn(
+      'linked-options',
+      withValues('{problem}. Give their values the names that shoppers should see.', {
+        problem: nested(problem),
+      }),
+    )
+  }
+  const hasNoOptions = isPlain(columns, variantRows)
+  const variants = variantRows.map((row) => {
+    const patch = readVariant(reading, row)
+    if (!hasNoOptions) patch.options = readOptions(columns, optionNames, row)
+    else if (row.isFilled(columns.options[0]?.value)) patch.options = {}
+    return { line: row.line, patch, stock: readStock(reading, row) }
+  })
+  const fields = head === undefined ? {} : readFields(reading, head)
+  const images = readImages(reading, rows)
+  return { fields, images, optionNames, variants, isContinuation: head === undefined }
+}
+
+/**
+ * Many formats have `SKU` and `Price`, so beside `SKU` only the columns of a price or stock list are
+ * accepted.
+ */
+function namesVariantsBySku(header: Header, isChosen: boolean): boolean {
+  const { sku, price, compareAtPrice, barcode, tracker, quantity, policy } = shopifyTitles
+  const { totalMeasure, totalMeasureUnit, baseMeasure, baseMeasureUnit } = shopifyTitles
+  const measures = [totalMeasure, totalMeasureUnit, baseMeasure, baseMeasureUnit]
+  const count = [sku, price, compareAtPrice, barcode, tracker, quantity, policy, ...measures].filter(
+    (titles) => header.has(...titles),
+  ).length
+  const isOnlyList = count === header.titles.filter(Boolean).length
+  return header.has('Variant SKU') || (header.has(...sku) && (isChosen || isOnlyList))
+}
+
+/** Shopify's product CSV, in its classic and current editions. It is also the format of Souk's export. */
+export const shopify: CsvFormat = (header, context) => {
+  const { handle, title, price } = shopifyTitles
+  const isPriceList = !header.has(...handle, ...title) && namesVariantsBySku(header, context.isChosen)
+  if (!isPriceList && !header.has(...handle) && !(header.has(...title) && header.has(...price))) return null
+  const columns = findShopifyColumns(header)
+  return {
+    priceColumns: [columns.price, columns.compareAtPrice, columns.salePrice],
+    identify: isPriceList ? (row) => identifyBySku(context, row, columns.sku) : createIdentifier(columns),
+    read: (rows, values, before) =>
+      readProduct({ columns, values, timeZone: context.timeZone }, rows, before),
+  }
+}

@@ -1,0 +1,232 @@
+/**
+ * The columns of WooCommerce's product export. Their titles are in the language of the shop's admin; their
+ * values are not.
+ */
+
+import { findGramsPerUnit } from '#features/imports/csv/values.ts'
+import type { ColumnFields } from '#http/core/csv/columns.ts'
+import { Header, type Column } from '#http/core/csv/table.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { listOptionFields } from './shopify-columns.ts'
+
+/**
+ * Titles in English, German, French, Spanish, Italian, Portuguese, Dutch and Russian, and the importer's
+ * field names, separated by `|`.
+ */
+const translations = {
+  id: 'ID',
+  type: 'Type|Typ|Tipo|Тип',
+  sku: 'SKU|Artikelnummer|UGS|COD|REF|Артикул',
+  barcode: 'GTIN, UPC, EAN, or ISBN|GTIN|EAN',
+  name: 'Name|Nom|Nombre|Nome|Naam|Имя',
+  published: 'Published|Veröffentlicht|Publié|Publicado|Pubblicato|Gepubliceerd|Опубликован|status',
+  visibility:
+    'Visibility in catalog|Visibility in catalogue|Sichtbarkeit im Katalog|Visibilité dans le catalogue|' +
+    'Visibilidad en el catálogo|Visibilità nel catalogo|Visibilidade no catálogo|' +
+    'Zichtbaarheid in catalogus|Видимость в каталоге|catalog_visibility',
+  shortDescription:
+    'Short description|Kurzbeschreibung|Description courte|Descripción corta|Breve descrizione|' +
+    'Descrição curta|Korte beschrijving|Короткое описание|Краткое описание',
+  description: 'Description|Beschreibung|Descripción|Descrizione|Descrição|Beschrijving|Описание',
+  saleStart:
+    'Date sale price starts|Datum, an dem Angebotspreis beginnt|Date de début de promo|' +
+    'Día en que empieza el precio rebajado|Data di partenza del prezzo in saldo|date_on_sale_from',
+  saleEnd:
+    'Date sale price ends|Datum, an dem Angebotspreis endet|Date de fin de promo|' +
+    'Día en que termina el precio rebajado|Data in cui termina l’offerta|date_on_sale_to',
+  taxStatus:
+    'Tax status|Steuerstatus|État de la TVA|Estado del impuesto|Stato delle imposte|' +
+    'Status do imposto|Btw status',
+  taxClass:
+    'Tax class|Steuerklasse|Classe de TVA|Clase de impuesto|Aliquota di imposta|Classe de imposto|' +
+    'Belastingklasse|Налоговый класс',
+  inStock:
+    'In stock?|Vorrätig?|En stock ?|¿En inventario?|¿Existencias?|Em estoque?|Op voorraad?|' +
+    'В наличии?|stock_status',
+  stock: 'Stock|Lager|Lagerbestand|Bestand|Inventario|Magazzino|Estoque|Voorraad|Запасы|stock_quantity',
+  backorders:
+    'Backorders allowed?|Lieferrückstände erlaubt?|Autoriser les commandes de produits en rupture ?|' +
+    '¿Permitir reservas de productos agotados?|Abilita gli ordini arretrati?|São permitidas encomendas?|' +
+    'Nabestellingen toestaan?|Возможен ли предзаказ?|backorders',
+  salePrice:
+    'Sale price|Angebotspreis|Tarif promo|Precio rebajado|Prezzo in offerta|Preço promocional|Actieprijs|' +
+    'Акционная цена',
+  regularPrice:
+    'Regular price|Regulärer Preis|Tarif régulier|Precio normal|Prezzo di listino|Preço|' +
+    'Reguliere prijs|Базовая цена',
+  categories: 'Categories|Kategorien|Categorías|Categorie|Categorieën|Категории|category_ids',
+  tags: 'Tags|Schlagwörter|Étiquettes|Etiquetas|Tag|Etichette|Метки|tag_ids',
+  images: 'Images|Bilder|Imágenes|Immagini|Immagine|Imagens|Afbeeldingen|Изображения',
+  parent: 'Parent|Übergeordnetes Produkt|Superior|Genitore|Ascendente|Hoofd|Родительский|parent_id',
+  position: 'Position|Posición|Posizione|Posição|Positie|Позиция',
+  brands: 'Brands|Brand|Marken|Marques|Marcas|Marchi|Merken|Бренды',
+  seoTitle: 'Meta: _yoast_wpseo_title|Meta: rank_math_title',
+  seoDescription: 'Meta: _yoast_wpseo_metadesc|Meta: rank_math_description',
+} as const
+type Field = keyof typeof translations
+/** The columns that guide the import, but whose values the catalog does not keep. */
+const guiding: readonly string[] = ['id', 'visibility', 'saleStart', 'saleEnd', 'position'] satisfies Field[]
+
+const attributeTranslations = {
+  name:
+    'Attribute # name|Attribut # Name|Nom de l’attribut #|Nombre del atributo #|Nome dell’attributo #|' +
+    'Attributo # nome|Nome do atributo #|Attribuut # naam|Имя атрибута #|Название атрибута #',
+  value:
+    'Attribute # value(s)|Attribut # Wert(e)|Valeur(s) de l’attribut #|Valor(es) del atributo #|' +
+    'Valore dell’attributo #|Attributo # valuta(e)|Valores do atributo #|Attribuut # waarde(n)|' +
+    'Значение(-я) аттрибута(-ов) #|Значения атрибутов #',
+  visible:
+    'Attribute # visible|Attribut # sichtbar|Attribut # visible|Atributo visible #|Attributo # visibile|' +
+    'Visibilidade do atributo #',
+}
+/** The most attributes that are read. The columns of further ones are reported as ignored. */
+const attributesMax = 100
+
+/** The fields of a complete export by their distance from the name column, and from the weight column. */
+const afterName = {
+  name: 0,
+  published: 1,
+  visibility: 3,
+  shortDescription: 4,
+  description: 5,
+  saleStart: 6,
+  saleEnd: 7,
+  inStock: 10,
+  stock: 11,
+  taxStatus: 8,
+  taxClass: 9,
+}
+const afterWeight = {
+  backorders: -2,
+  salePrice: 6,
+  regularPrice: 7,
+  categories: 8,
+  tags: 9,
+  images: 11,
+  parent: 14,
+  position: 20,
+}
+
+function readUnit(title = ''): string | undefined {
+  return /[(（]([^()（）]{1,10})[)）]$/.exec(title.slice(-12))?.[1]
+}
+
+/**
+ * Returns the English titles of a complete export in any language, which always has the same order of
+ * columns.
+ */
+function translateByOrder(header: Header): string[] {
+  const { titles } = header
+  const names = [...titles]
+  const name = titles[3]?.includes('GTIN') === true ? 4 : 3
+  // Releases before 3.5 lack one column between the name and the weight, which three dimensions follow.
+  const weight = [name + 14, name + 15].find((at) =>
+    [0, 1, 2, 3].every((step) => readUnit(titles[at + step])),
+  )
+  if (weight === undefined) return names
+  // Any title may be translated, even "ID" and "URL". Those that are not must be in their places.
+  const own = titles.slice(0, weight + afterWeight.position + 1)
+  const isComplete = own.length > weight + afterWeight.position && !/[\d:]/.test(own.at(-1) ?? '')
+  const url = own.findIndex((title) => /URL/i.test(title))
+  const isAt = (field: Field, at: number): boolean =>
+    (header.find(...translations[field].split('|')) ?? at) === at
+  const isInOrder =
+    url === -1
+      ? isAt('regularPrice', weight + afterWeight.regularPrice) && isAt('position', own.length - 1)
+      : /URL/i.test(titles[weight + 18] ?? '')
+  if (!isComplete || !isInOrder || !isAt('id', 0) || !isAt('name', name)) return names
+  const place = (start: number, distances: { readonly [field in Field]?: number }): void => {
+    for (const [field, distance] of Object.entries(distances))
+      names[start + distance] = translations[field as Field].split('|')[0] ?? ''
+  }
+  place(0, { id: 0, type: 1, sku: 2 })
+  place(name, afterName)
+  place(weight, afterWeight)
+  names[weight] = `Weight (${readUnit(titles[weight])})`
+  // An attribute has four columns with its number. A download has at most three, and one of them is a URL.
+  for (let at = weight + afterWeight.position + 1, number = 1; at + 4 <= titles.length; at += 1) {
+    const run = titles.slice(at, at + 4)
+    if (!run.every((title) => /\d+/.exec(title)?.[0] === String(number) && !/URL|ID|:/.test(title))) continue
+    names.splice(at, 3, ...['name', 'value(s)', 'visible'].map((part) => `Attribute ${number} ${part}`))
+    number += 1
+  }
+  return names
+}
+
+function listAttributeTitles(index: number, part: keyof typeof attributeTranslations): string[] {
+  return attributeTranslations[part].replaceAll('#', String(index + 1)).split('|')
+}
+
+const labels = {
+  id: msg('ID'),
+  type: msg('Type'),
+  parent: msg('Parent product'),
+  title: msg('Title'),
+  shortDescription: msg('Short description'),
+  description: msg('Description'),
+  published: msg('Status'),
+  sku: msg('SKU'),
+  barcode: msg('Barcode'),
+  price: msg('Price'),
+  salePrice: msg('Sale price'),
+  stock: msg('Stock'),
+  taxClass: msg('Tax class'),
+  categories: msg('Category'),
+  tags: msg('Tags'),
+  brands: msg('Vendor'),
+  images: msg('Images'),
+}
+const titlesByField = { ...translations, title: translations.name, price: translations.regularPrice }
+
+/** The fields for which staff can choose a column. */
+export const wooFields: ColumnFields = {
+  ...Object.fromEntries(
+    Object.entries(labels).map(([name, label]) => [
+      name,
+      { label, titles: titlesByField[name as keyof typeof labels].split('|') },
+    ]),
+  ),
+  ...listOptionFields(listAttributeTitles),
+}
+
+/** Returns the header in which the columns of a complete export have their English names. */
+export function translateWooHeader(given: Header): Header {
+  const names = translateByOrder(given).map((title) => (/^GTIN\W+UPC/i.test(title) ? 'GTIN' : title))
+  return new Header(given.titles, given.line, names)
+}
+
+/** Returns whether a translated header is WooCommerce's, whatever columns have been added to it. */
+export function isWooCommerce(header: Header): boolean {
+  const has = (field: Field): boolean => header.has(...translations[field].split('|'))
+  const hasPrice = has('regularPrice') || has('salePrice')
+  if (!hasPrice && !(has('type') && has('name') && has('published'))) return false
+  if (header.has('Title') && !has('name')) return false
+  const hasOwnKey = has('name') || (has('sku') && has('regularPrice'))
+  const hasShopifyValues = header.has('Variant Price', 'Price', 'Option1 Value')
+  return !header.has('Handle', 'URL handle') || (hasOwnKey && !hasShopifyValues)
+}
+
+/** Where a file has each column. */
+export type WooColumns = ReturnType<typeof findWooColumns>
+
+/** Finds the columns of a translated header, and marks those that are kept. */
+export function findWooColumns(header: Header) {
+  // Plugins add columns with the same titles as WooCommerce's own, which come first.
+  const entries = Object.entries(translations).map(([field, all]) => {
+    const known = all.split('|')
+    return [field, guiding.includes(field) ? header.find(...known) : header.keepFirst(...known)]
+  })
+  const attributes = Array.from({ length: attributesMax }, (_, index) => {
+    const list = (part: keyof typeof attributeTranslations): string[] => listAttributeTitles(index, part)
+    if (!header.has(...list('name')) || !header.has(...list('value'))) return []
+    const visible = header.find(...list('visible'))
+    return [{ name: header.keep(...list('name')), value: header.keep(...list('value')), visible }]
+  })
+  const weightTitle = header.names.find((title) => /^(weight|gewicht|poids|peso|вес)\s?\(/i.test(title))
+  return {
+    ...(Object.fromEntries(entries) as { readonly [field in Field]: Column }),
+    attributes: attributes.flat(),
+    weight: weightTitle === undefined ? undefined : header.keepFirst(weightTitle),
+    gramsPerUnit: findGramsPerUnit(readUnit(weightTitle) ?? ''),
+  }
+}

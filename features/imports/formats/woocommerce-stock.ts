@@ -1,0 +1,70 @@
+/** Reads the stock in a WooCommerce export. */
+
+import type { ValueReader } from '#features/imports/csv/values.ts'
+import type { Row } from '#http/core/csv/table.ts'
+import type { VariantPatch } from '#node/shop/catalog/variant.ts'
+import type { ImportedStock } from '#node/shop/stock/stock.ts'
+import type { FileVariant } from './format.ts'
+import type { WooColumns } from './woocommerce-columns.ts'
+
+type Reading = { readonly columns: WooColumns; readonly values: ValueReader }
+
+const statuses = { instock: true, outofstock: false, backorder: true, onbackorder: true }
+const soldOut = { quantity: 0, allowsOversell: false }
+
+/** Reads `In stock?`, which is all that WooCommerce knows about a product whose stock it does not manage. */
+function readStatus({ columns, values }: Reading, row: Row): ImportedStock | null {
+  const isInStock = values.boolean(row, columns.inStock, statuses)
+  if (isInStock === undefined) return null
+  return isInStock ? 'available' : soldOut
+}
+
+function usesParent({ columns }: Reading, row: Row): boolean {
+  return row.text(columns.stock)?.toLowerCase() === 'parent'
+}
+
+function warnOfSharing({ values }: Reading): void {
+  values.warn(
+    'unsupported',
+    'Souk counts stock for each variant, so a quantity that several variants share was not kept. They sell without a limit until you enter their stock.',
+  )
+}
+
+/**
+ * Reads the stock in one row. If `isShared`, several variants take from its quantity, which is then kept only
+ * if it is used up.
+ */
+export function readStock(reading: Reading, row: Row, isShared = false): ImportedStock | null {
+  const { columns, values } = reading
+  if (usesParent(reading, row)) {
+    const status = readStatus(reading, row)
+    if (status !== soldOut) warnOfSharing(reading)
+    return status
+  }
+  const quantity = values.quantity(row, columns.stock)
+  if (quantity === undefined) return readStatus(reading, row)
+  const allowsOversell = values.boolean(row, columns.backorders, { notify: true })
+  if (!isShared) return { quantity, allowsOversell }
+  if (quantity <= 0 && allowsOversell !== true) return soldOut
+  warnOfSharing(reading)
+  return 'available'
+}
+
+/** A variant with the row of its variation. One row may have become several variants. */
+export type Variation = { readonly row: Row; readonly patch: VariantPatch }
+
+/** Returns the variants with their stock. */
+export function withStock(reading: Reading, parent: Row, variants: readonly Variation[]): FileVariant[] {
+  const { columns, values } = reading
+  const isManaged = parent.isFilled(columns.stock)
+  const findSource = (row: Row): Row =>
+    isManaged && (usesParent(reading, row) || !row.isFilled(columns.stock)) ? parent : row
+  const groups = Map.groupBy(variants, ({ row }) => findSource(row))
+  if (isManaged && !groups.has(parent)) values.ignore(columns.stock)
+  const stocks = new Map([...groups].map(([row, { length }]) => [row, readStock(reading, row, length > 1)]))
+  return variants.map(({ row, patch }) => ({
+    line: row.line,
+    patch,
+    stock: stocks.get(findSource(row)) ?? null,
+  }))
+}

@@ -1,0 +1,250 @@
+/** Reads the variants of a WooCommerce product from its own row, or from the rows of its variations. */
+
+import type { ValueReader } from '#features/imports/csv/values.ts'
+import { parseBoolean } from '#http/core/csv/cells.ts'
+import { LineError, type Row } from '#http/core/csv/table.ts'
+import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import { variantsMax, type VariantPatch, type Variant } from '#node/shop/catalog/variant.ts'
+import { ascending } from '#util/lists.ts'
+import { withValues } from '#util/message.ts'
+import type { FileProduct, FileVariant } from './format.ts'
+import { checkOptionNames } from './names.ts'
+import type { WooColumns } from './woocommerce-columns.ts'
+import { readStock, type Variation, withStock } from './woocommerce-stock.ts'
+import { decodeName, splitList } from './woocommerce-text.ts'
+
+/** What reading one product needs. */
+export type WooReading = {
+  readonly columns: WooColumns
+  readonly values: ValueReader
+  readonly nowMs: number
+  readonly timeZone: string
+}
+/** An attribute in one row. In a variation, no value stands for any value of the product. */
+export type Attribute = {
+  readonly name: string
+  readonly values: readonly string[]
+  readonly isVisible: boolean
+}
+
+/** Returns a row's attributes. A value without a name has the name that `parent` has in the same column. */
+export function readAttributes({ columns, values }: WooReading, row: Row, parent?: Row): Attribute[] {
+  return columns.attributes.flatMap(({ name: nameColumn, value, visible }) => {
+    const text = decodeName(row.text(value) ?? '')
+    const name = decodeName(row.text(nameColumn) || (text && parent?.text(nameColumn)) || '')
+    if (name === '' && text !== '') values.ignore(value)
+    if (name === '') return []
+    const list = parent === undefined ? splitList(text) : [text.replaceAll('\\,', ',')].filter(Boolean)
+    return [{ name, values: list, isVisible: parseBoolean(row.text(visible) ?? '') !== false }]
+  })
+}
+
+/**
+ * Returns the times at which a date may begin. A spreadsheet program writes 1/2/2026 for January or for
+ * February.
+ */
+function parseDate(text: string): number[] {
+  const [, first = '', second = '', third = ''] =
+    /^(\d{1,4})[-./] ?(\d\d?)[-./] ?(\d{1,4})\b/.exec(text) ?? []
+  const a = Number(first)
+  const b = Number(second)
+  const c = Number(third)
+  if (first.length === 4) return [Date.UTC(a, b - 1, c)]
+  const year = c < 100 ? 2000 + c : c
+  const toTime = (month: number, day: number) =>
+    month >= 1 && month <= 12 ? [Date.UTC(year, month - 1, day)] : []
+  return text.includes('.') ? toTime(b, a) : [...toTime(b, a), ...toTime(a, b)]
+}
+
+/** A later day is as good as never, and may have no stored form. */
+const lastDayMs = Date.UTC(2999, 11, 31)
+
+/** Returns the instants at which a cell's day may begin or end in the shop's time zone, earliest first. */
+function readInstants({ timeZone }: WooReading, text: string, daysLater: number): string[] {
+  const days = parseDate(text).map((ms) => new Date(Math.min(ms, lastDayMs)).toISOString().slice(0, 10))
+  return [...new Set(days)].sort().map((day) => toStartOfDay(day, timeZone, daysLater))
+}
+
+/**
+ * Returns a sale's period, or null if it is over or its dates don't tell. `startsAt` is null if it is
+ * running. Of two readings of its end, the earlier applies.
+ */
+function readPeriod(reading: WooReading, row: Row) {
+  const { columns, values } = reading
+  const now = new Date(reading.nowMs).toISOString()
+  const start = row.text(columns.saleStart)
+  const end = row.text(columns.saleEnd)
+  const starts = start ? readInstants(reading, start, 0) : [now]
+  const [endsAt, laterEnd] = end ? readInstants(reading, end, 1) : [null]
+  const startsAt = starts.at(-1)
+  if (startsAt === undefined || endsAt === undefined || (startsAt > now && starts.length > 1)) return null
+  if (endsAt !== null && (endsAt <= now || endsAt <= startsAt)) return null
+  if (laterEnd !== undefined)
+    values.warn('assumption', 'The end dates of sales can be read in two ways. The earlier day applies.')
+  return { startsAt: startsAt > now ? startsAt : null, endsAt }
+}
+
+function readPrices(reading: WooReading, row: Row): VariantPatch {
+  const { columns, values } = reading
+  // WooCommerce stores net prices with more decimal places than it shows.
+  const regular = values.price(row, columns.regularPrice, true)
+  const sale = values.price(row, columns.salePrice, true)
+  if (columns.salePrice === undefined || (regular ?? sale) === undefined) return { price: regular }
+  // A second import must cancel a sale that the old shop no longer plans.
+  const unscheduled = columns.saleStart === undefined ? {} : { scheduledSale: null }
+  const unreduced = { price: regular, compareAtPrice: null, ...unscheduled }
+  if (sale === undefined) return unreduced
+  const period = sale.amount < (regular?.amount ?? Infinity) ? readPeriod(reading, row) : null
+  if (period === null || (period.startsAt !== null && regular === undefined)) {
+    values.warn(
+      'unsupported',
+      'Sale prices that do not clearly apply today were not kept. The regular price applies.',
+    )
+    return unreduced
+  }
+  const { startsAt, endsAt } = period
+  if (startsAt !== null) return { ...unreduced, scheduledSale: { price: sale, startsAt, endsAt } }
+  const reduced = { price: sale, compareAtPrice: regular, ...unscheduled }
+  if (endsAt === null) return reduced
+  if (regular !== undefined) return { ...reduced, saleEndsAt: endsAt }
+  values.warn(
+    'unsupported',
+    'The end dates of sales were not kept. The sale price applies until you set its last day.',
+  )
+  return reduced
+}
+
+/**
+ * Reads a row's tax class. `parent` stands for the product's, which stays as it is if the file lacks that
+ * row.
+ */
+function readTaxClass(reading: WooReading, row: Row, parent: Row): VariantPatch['taxClass'] {
+  const name = reading.values.taxClass(row, reading.columns.taxClass)
+  if (name?.toLowerCase() !== 'parent') return name?.toLowerCase() === 'standard' ? null : name
+  return row === parent ? undefined : readTaxClass(reading, parent, parent)
+}
+
+/**
+ * Reads what a simple product and a variation have in common. A variation inherits its weight and tax status.
+ */
+export function readVariant(reading: WooReading, row: Row, parent = row): VariantPatch {
+  const { columns, values } = reading
+  const taxStatus = row.text(columns.taxStatus) || parent.text(columns.taxStatus)
+  const weighed = row.isFilled(columns.weight) ? row : parent
+  const type = row.text(columns.type)
+  return {
+    sku: values.sku(row, columns.sku),
+    options: {},
+    ...readPrices(reading, row),
+    barcode: values.code(row, columns.barcode),
+    weightGrams: values.grams(weighed, columns.weight, columns.gramsPerUnit),
+    taxable: taxStatus ? !/^(none|shipping)$/i.test(taxStatus) : undefined,
+    requiresShipping: type ? !/virtual/i.test(type) : undefined,
+    taxClass: readTaxClass(reading, row, parent),
+  }
+}
+
+/** Returns the variation's patch, or null if WooCommerce does not sell it. */
+function readVariation(reading: WooReading, row: Row, parent: Row): VariantPatch | null {
+  const { columns, values } = reading
+  const patch = readVariant(reading, row, parent)
+  const isDisabled = (one: Row): boolean => parseBoolean(one.text(columns.published) ?? '') === false
+  const isUnpriced = patch.price === undefined && columns.regularPrice !== undefined
+  if (isUnpriced || (isDisabled(row) && !isDisabled(parent))) {
+    values.warn('unsupported', 'Variations that are disabled or have no price were left out.')
+    return null
+  }
+  const { description, shortDescription, categories, tags, brands } = columns
+  for (const column of [description, shortDescription, categories, tags, brands])
+    if (row.isFilled(column) && row.text(column) !== parent.text(column)) values.ignore(column)
+  if (columns.images === undefined) return patch
+  const [image = null, second] = splitList(row.text(columns.images) ?? '')
+  if (second !== undefined) values.warn('shortened', 'A variant has one image in Souk. The first was kept.')
+  return { ...patch, image }
+}
+
+/**
+ * Reads rows that change existing variants, which they name by SKU. What such a row inherits stays as it is.
+ */
+export function readKnownVariants(reading: WooReading, rows: readonly Row[]): FileVariant[] {
+  const { columns, values } = reading
+  const { published, description, shortDescription, categories, tags, brands, images } = columns
+  const unread = [published, description, shortDescription, categories, tags, brands, images]
+  unread.push(columns.seoTitle, columns.seoDescription, ...columns.attributes.map(({ value }) => value))
+  return rows.map((row) => {
+    for (const column of unread) if (row.isFilled(column)) values.ignore(column)
+    const { options: _options, weightGrams, ...patch } = readVariant(reading, row)
+    return {
+      line: row.line,
+      patch: { ...patch, weightGrams: weightGrams ?? undefined },
+      stock: readStock(reading, row),
+    }
+  })
+}
+
+function tooManyVariants({ line }: Row): LineError {
+  return new LineError(
+    line,
+    withValues('the variations make more than {count} variants; split the product', { count: variantsMax }),
+  )
+}
+
+/**
+ * Returns each combination of one value per option.
+ * @throws LineError if there are too many
+ */
+function combine(row: Row, choices: readonly (readonly [string, readonly string[]])[]): Variant['options'][] {
+  let all: Variant['options'][] = [{}]
+  for (const [name, options] of choices) {
+    if (all.length * options.length > variantsMax) throw tooManyVariants(row)
+    if (options.length > 0) all = all.flatMap((some) => options.map((value) => ({ ...some, [name]: value })))
+  }
+  return all
+}
+
+/**
+ * Reads the variations. One for "any size" becomes a variant for each size that has no variation of its own.
+ */
+export function readVariations(
+  reading: WooReading,
+  parent: Row,
+  attributes: readonly Attribute[],
+  rows: readonly Row[],
+): Pick<FileProduct, 'variants' | 'optionNames'> {
+  const { warn } = reading.values
+  const getPosition = (row: Row): number => Number(row.text(reading.columns.position)) || 0
+  const toKey = ({ name }: Attribute): string => name.toLowerCase()
+  const variations = rows.toSorted(ascending(getPosition)).map((row) => ({
+    row,
+    own: new Map(readAttributes(reading, row, parent).map((one) => [toKey(one), one])),
+  }))
+  const used = new Map(variations.flatMap(({ own }) => [...own]))
+  const declared = new Map(attributes.filter((one) => used.has(toKey(one))).map((one) => [toKey(one), one]))
+  for (const [key, one] of used) declared.getOrInsert(key, { ...one, values: [] })
+  const optionNames = [...declared.values()].map(({ name }) => name)
+  checkOptionNames(parent, optionNames)
+  const variants = new Map<string, Variation & { readonly isAny: boolean }>()
+  let count = 0
+  for (const { row, own } of variations) {
+    const patch = readVariation(reading, row, parent)
+    if (patch === null) continue
+    const choices = [...declared].map(([key, { name, values }]) => {
+      const chosen = own.get(key)?.values ?? []
+      return [name, chosen.length > 0 ? chosen : values] as const
+    })
+    const combinations = combine(row, choices)
+    count += combinations.length
+    if (count > 2 * variantsMax) throw tooManyVariants(row)
+    const isAny = combinations.length > 1
+    if (isAny) warn('assumption', 'A variation for any value of an attribute became one variant per value.')
+    for (const options of combinations) {
+      const key = optionNames.length === 0 ? String(row.line) : JSON.stringify(options)
+      const earlier = variants.get(key)
+      if (earlier === undefined || (earlier.isAny && !isAny))
+        variants.set(key, { row, patch: { ...patch, options }, isAny })
+      else if (earlier.isAny === isAny)
+        warn('unsupported', 'Of variations with the same attribute values, the first was kept.')
+    }
+  }
+  return { variants: withStock(reading, parent, [...variants.values()]), optionNames }
+}

@@ -1,0 +1,282 @@
+/** Reads WooCommerce's product export: one row per product, and one per variation, which names its parent. */
+
+import { listSpellings, listWordPressSlugs } from '#features/redirects/slugs.ts'
+import { parseBoolean, parseCode, quote } from '#http/core/csv/cells.ts'
+import { LineError, unreadable, type Column, type Header, type Row } from '#http/core/csv/table.ts'
+import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
+import type { Handle } from '#util/ids.ts'
+import { withValues, type Message } from '#util/message.ts'
+import type { FileProduct, FormatContext, FormatReader, RowOwner, Rows } from './format.ts'
+import { UniqueHandles, deriveHandle, identifyBySku, listSkuOwners, readCategoryPath } from './names.ts'
+import { findWooColumns, type WooColumns } from './woocommerce-columns.ts'
+import { readStock } from './woocommerce-stock.ts'
+import {
+  addParagraphs,
+  decodeName,
+  formatAttributeTable,
+  splitList,
+  unescapeLines,
+} from './woocommerce-text.ts'
+import {
+  readAttributes,
+  readKnownVariants,
+  readVariant,
+  readVariations,
+  type Attribute,
+  type WooReading,
+} from './woocommerce-variants.ts'
+
+/** Returns a row's type without `virtual` and `downloadable`. */
+function readType(columns: WooColumns, row: Row): string {
+  const types = splitList(row.text(columns.type)?.toLowerCase() ?? '')
+  const type = types.find((one) => one !== 'virtual' && one !== 'downloadable')
+  return type ?? (row.isFilled(columns.parent) ? 'variation' : 'simple')
+}
+
+function isVariation(columns: WooColumns, row: Row): boolean {
+  return readType(columns, row).endsWith('variation')
+}
+
+/**
+ * The export has no handles, so they are derived from the names. Variations find them by their parent's ID or
+ * SKU, or else by their own SKU.
+ */
+class Parents {
+  readonly #columns: WooColumns
+  readonly #context: FormatContext
+  readonly #handles = new UniqueHandles()
+  readonly #byReference = new Map<string, Handle>()
+
+  constructor(columns: WooColumns, context: FormatContext) {
+    this.#columns = columns
+    this.#context = context
+  }
+
+  identify(row: Row): RowOwner {
+    const columns = this.#columns
+    const readReference = (column: Column): string => parseCode(row.cell(column)?.slice(0, 300) ?? '') ?? ''
+    if (isVariation(columns, row)) {
+      const [handle, other] = listSkuOwners(this.#context, row, columns.sku)
+      return { parent: readReference(columns.parent), fallback: other === undefined ? handle : undefined }
+    }
+    if (columns.name === undefined) return identifyBySku(this.#context, row, columns.sku)
+    const name = row.text(columns.name)
+    if (!name) throw new LineError(row.line, 'the name is empty')
+    const id = /^\d{1,20}$/.exec(row.text(columns.id) ?? '')?.[0]
+    const plain = deriveHandle(decodeName(name))
+    // A repeated name gets the ID appended. The product keeps that handle even if a later file has it alone.
+    const withId = `${plain}-${id}` as Handle
+    const needsId =
+      id !== undefined &&
+      (this.#handles.has(plain) || this.#context.current(withId)?.title === decodeName(name))
+    const handle = this.#handles.claim(needsId ? withId : plain)
+    if (columns.parent === undefined) return handle
+    for (const reference of [id && `id:${id}`, readReference(columns.sku)])
+      if (reference) this.#byReference.getOrInsert(reference, handle)
+    return handle
+  }
+
+  find(reference: string): Handle | undefined {
+    return this.#byReference.get(reference) ?? this.#byReference.get(`id:${reference.replace(/^id: */i, '')}`)
+  }
+}
+
+function readStatus({ columns, values }: WooReading, row: Row, type: string): ProductStatus | undefined {
+  const draft = (message: Message): ProductStatus => {
+    values.warn('unsupported', message)
+    return 'draft'
+  }
+  if (type === 'external') return draft('External products are sold at another site, so they are drafts.')
+  if (type !== 'simple' && type !== 'variable')
+    return draft(
+      withValues('Souk has no products of the type {type}, so they are drafts.', { type: quote(type) }),
+    )
+  const published = row.text(columns.published)
+  // WooCommerce writes 0 for private, -1 for draft and 2 for pending.
+  if (published && parseBoolean(published) !== true && !/^publish(ed)?$/i.test(published)) return 'draft'
+  const visibility = row.text(columns.visibility)?.toLowerCase()
+  if (visibility === 'hidden') return draft('Souk has no hidden products, so they are drafts.')
+  if (visibility === 'catalog' || visibility === 'search')
+    values.warn('unsupported', 'Products that were only in the catalog or only in search are now in both.')
+  return published ? 'active' : undefined
+}
+
+/** Joins the short description, the description and the attributes that are not options. */
+function readDescription(
+  { columns, values }: WooReading,
+  row: Row,
+  attributes: readonly Attribute[],
+  before: ProductFields | null,
+): string | undefined {
+  const short = unescapeLines(row.text(columns.shortDescription) ?? '')
+  const long = unescapeLines(row.text(columns.description) ?? '')
+  const isKept = columns.description === undefined && before !== null
+  const shown = isKept ? [] : attributes.filter(({ isVisible }) => isVisible)
+  if (shown.length < attributes.length)
+    values.warn(
+      'unsupported',
+      'Attributes that are neither options nor shown in the description were not kept.',
+    )
+  if (isKept && short !== '') values.ignore(columns.shortDescription)
+  if (isKept) return undefined
+  const parts = [long.startsWith(short) ? '' : short, long, formatAttributeTable(shown)].filter(Boolean)
+  const text = parts.join('\n\n')
+  if (/\[\/[a-z][\w-]{1,40}\]|\[[a-z][\w-]{1,40} [\w-]{1,40}=/.test(text))
+    values.warn(
+      'markup',
+      'Descriptions have WordPress shortcodes such as [gallery ids="1"], which pages show as text.',
+    )
+  return text.includes('\n') ? addParagraphs(text) : text
+}
+
+/**
+ * The first category that has no subcategory in the list is the product's. The other such categories become
+ * tags.
+ */
+function readCategoryAndTags({ columns, values }: WooReading, row: Row, before: ProductFields | null) {
+  const paths = splitList(row.text(columns.categories) ?? '')
+  const ancestors = new Set(paths.map((path) => path.slice(0, Math.max(0, path.lastIndexOf('>'))).trim()))
+  const names = paths
+    .filter((path) => !ancestors.has(path))
+    .map((path) => readCategoryPath(path, values.warn))
+  const [category = '', ...others] = names.filter(Boolean).map(decodeName)
+  if (others.length > 0)
+    values.warn('shortened', 'A product has one category in Souk. Its other categories became tags.')
+  const given = row.text(columns.tags)
+  const tags = [...(given === undefined ? (before?.tags ?? []) : splitList(decodeName(given))), ...others]
+  if (tags.some((tag) => tag.includes(','))) values.warn('shortened', 'Commas were removed from tags.')
+  return {
+    category: columns.categories === undefined ? undefined : category,
+    tags: tags.map((tag) => tag.replace(/, ?/g, ' ').trim()).filter(Boolean),
+  }
+}
+
+function readFields(reading: WooReading, row: Row, before: ProductFields | null): FileProduct['fields'] {
+  const { columns, values } = reading
+  const readSeoText = (column: Column): string | undefined => {
+    const text = row.text(column)
+    return /%\w+%/.test(text ?? '') ? values.skip(column, 'free of placeholders such as %%title%%') : text
+  }
+  const brands = row.text(columns.brands)
+  const [vendor = '', otherBrand] = splitList(decodeName(brands ?? ''))
+  if (otherBrand !== undefined)
+    values.warn('shortened', 'A product has one vendor in Souk. The first brand was kept.')
+  return {
+    title: decodeName(row.text(columns.name) ?? ''),
+    vendor: brands === undefined ? undefined : vendor,
+    ...readCategoryAndTags(reading, row, before),
+    seoTitle: readSeoText(columns.seoTitle),
+    seoDescription: readSeoText(columns.seoDescription),
+  }
+}
+
+/**
+ * WooCommerce shows a product without a price, but does not sell it. It stays a draft for as long as it has
+ * none.
+ */
+function draftIfUnpriced(
+  { columns, values }: WooReading,
+  product: FileProduct,
+  before: ProductFields | null,
+): FileProduct {
+  const [variant] = product.variants
+  const hadPrice = before?.variants.some(({ price }) => price.amount > 0) === true
+  if (variant === undefined || variant.patch.price !== undefined) return product
+  if (columns.regularPrice === undefined || hadPrice) return product
+  values.warn(
+    'unsupported',
+    'Products without a price are drafts with the price 0. Set one before you publish them.',
+  )
+  const variants = [{ ...variant, patch: { ...variant.patch, price: values.zeroPrice() } }]
+  return { ...product, fields: { ...product.fields, status: 'draft' }, variants }
+}
+
+/** Reads the variants of a product that has its own row in the file. */
+function readVariants(
+  reading: WooReading,
+  row: Row,
+  variations: readonly Row[],
+  before: ProductFields | null,
+  attributes: readonly Attribute[],
+): Pick<FileProduct, 'variants' | 'optionNames'> {
+  const { columns, values } = reading
+  const isVariable = readType(columns, row).startsWith('variable') && !row.isFilled(columns.regularPrice)
+  if (variations.length === 0 && !isVariable)
+    return {
+      variants: [{ line: row.line, patch: readVariant(reading, row), stock: readStock(reading, row) }],
+      optionNames: [],
+    }
+  for (const column of [columns.sku, columns.barcode, columns.regularPrice, columns.salePrice])
+    if (row.isFilled(column)) values.ignore(column)
+  if (columns.attributes.length === 0 && before !== null && before.options.length > 0)
+    return { variants: readKnownVariants(reading, variations), optionNames: [] }
+  return readVariations(reading, row, attributes, variations)
+}
+
+/**
+ * Returns the link by id, and the slugs that WordPress derives from the name by other rules. The export has
+ * none unless a plugin adds them.
+ */
+function listOldPaths(columns: WooColumns, row: Row): string[] {
+  const [id = '', name] = [row.text(columns.id), decodeName(row.text(columns.name) ?? '')]
+  const handle = deriveHandle(name)
+  const slugs = listWordPressSlugs(name).filter((slug) => !listSpellings(slug).includes(handle))
+  return [...(/^\d{1,20}$/.test(id) ? [`/?p=${id}`] : []), ...slugs.map((slug) => `/products/${slug}`)]
+}
+
+function readProduct(reading: WooReading, rows: Rows, before: ProductFields | null): FileProduct {
+  const { columns } = reading
+  const row = rows.find((one) => !isVariation(columns, one))
+  if (row === undefined || columns.name === undefined)
+    return { fields: {}, images: [], optionNames: [], variants: readKnownVariants(reading, rows) }
+  const variations = rows.filter((one) => one !== row)
+  const type = readType(columns, row)
+  if (type === 'grouped')
+    throw new LineError(
+      row.line,
+      'Souk has no grouped products; the products in the group are imported separately',
+    )
+  const attributes = readAttributes(reading, row).filter(({ values: all }) => all.length > 0)
+  const { variants, optionNames } = readVariants(reading, row, variations, before, attributes)
+  if (variants.length === 0 && before === null)
+    throw new LineError(row.line, 'the file has no variation of this product that is enabled and has a price')
+  const options = [
+    ...optionNames,
+    ...(variants.length === 0 ? (before?.options ?? []).map(({ name }) => name) : []),
+  ]
+  const others = attributes.filter(({ name }) => !options.includes(name))
+  const description = readDescription(reading, row, others, before)
+  const fields = { ...readFields(reading, row, before), description, status: readStatus(reading, row, type) }
+  // Image URLs may contain commas, so only a comma before a space or another URL separates them.
+  const sources = (row.text(columns.images) ?? '').split(/(?<!\\),(?=\s|https?:|$)/)
+  const images = sources.map((src) => ({ src: src.trim().replaceAll('\\,', ','), alt: '' }))
+  const product = {
+    fields,
+    images: images.filter(({ src }) => src !== ''),
+    optionNames,
+    variants,
+    oldPaths: listOldPaths(columns, row),
+    mainRow: row,
+  }
+  return variations.length === 0 ? draftIfUnpriced(reading, product, before) : product
+}
+
+/**
+ * Returns the reader for the export of WooCommerce 3.1 and later.
+ * @throws `invalid-request`
+ */
+export function openWooCommerce(header: Header, context: FormatContext): FormatReader {
+  const columns = findWooColumns(header)
+  if (columns.name === undefined && columns.sku === undefined)
+    throw unreadable(
+      'it is a WooCommerce export without the columns Name and SKU; export it again with all columns',
+    )
+  const parents = new Parents(columns, context)
+  return {
+    priceColumns: [columns.regularPrice, columns.salePrice],
+    identify: (row) => parents.identify(row),
+    findParent: (reference) => parents.find(reference),
+    read: (rows, values, before) =>
+      readProduct({ columns, values, nowMs: context.nowMs, timeZone: context.timeZone }, rows, before),
+  }
+}

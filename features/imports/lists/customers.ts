@@ -1,0 +1,233 @@
+/**
+ * Reads the customer exports of Shopify and WooCommerce. Every role can read a report, so none quotes a cell.
+ */
+
+import {
+  customersPerCommandMax,
+  noteLengthMax,
+  type ImportedCustomer,
+} from '#features/customers/node/customer.ts'
+import { customersModule } from '#features/customers/node/module.ts'
+import type { ImportTally, SendOptions } from '#features/imports/batches.ts'
+import type { Importer } from '#features/imports/jobs.ts'
+import { hasPermission } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { parseBoolean, parseCode } from '#http/core/csv/cells.ts'
+import type { ColumnFields } from '#http/core/csv/columns.ts'
+import { LineError, unreadable, type Column, type Header, type Row } from '#http/core/csv/table.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { languageTags } from '#http/core/ui/i18n/languages.ts'
+import { fiveDigitCountries } from '#http/shop/addresses/postal-codes.ts'
+import { checkAddress, normalizePhone } from '#http/shop/addresses/validation.ts'
+import { countryCodes, isCountry } from '#util/countries.ts'
+import { isEmail, toComparableEmail, toStoredEmail } from '#util/email.ts'
+import { SoukError } from '#util/errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { withValues } from '#util/message.ts'
+import { addressSchema, type Address } from '#util/postal-address.ts'
+import type { ListReader, RowNotes } from './list.ts'
+
+/** Each list has Shopify's current title, its older one, and those of WooCommerce and its export plugins. */
+const titles = {
+  email: ['Email', 'user_email', 'billing_email'],
+  firstName: ['First Name', 'billing_first_name'],
+  lastName: ['Last Name', 'billing_last_name'],
+  name: ['Name'],
+  company: ['Default Address Company', 'Company', 'billing_company'],
+  street: ['Default Address Address1', 'Address1', 'billing_address_1'],
+  street2: ['Default Address Address2', 'Address2', 'billing_address_2'],
+  city: ['Default Address City', 'City', 'billing_city'],
+  region: ['Default Address Province Code', 'Province Code', 'billing_state', 'Region'],
+  regionName: ['Province'],
+  country: ['Default Address Country Code', 'Country Code', 'billing_country', 'Country / Region'],
+  countryName: ['Country'],
+  postalCode: ['Default Address Zip', 'Zip', 'billing_postcode', 'Postal Code'],
+  addressPhone: ['Default Address Phone', 'billing_phone'],
+  phone: ['Phone'],
+  tags: ['Tags'],
+  note: ['Note'],
+} as const
+type Field = keyof typeof titles
+type Cells = { readonly [field in Field]: string }
+
+/** The fields for which staff can choose a column. */
+export const customerFields: ColumnFields = {
+  email: { label: msg('Email'), titles: titles.email },
+  firstName: { label: msg('First name'), titles: titles.firstName },
+  lastName: { label: msg('Last name'), titles: titles.lastName },
+  name: { label: msg('Whole name'), titles: titles.name },
+  company: { label: msg('Company'), titles: titles.company },
+  street: { label: msg('Street'), titles: titles.street },
+  street2: { label: msg('Second address line'), titles: titles.street2 },
+  postalCode: { label: msg('Postal code'), titles: titles.postalCode },
+  city: { label: msg('City'), titles: titles.city },
+  region: { label: msg('Region'), titles: [...titles.region, ...titles.regionName] },
+  country: { label: msg('Country'), titles: [...titles.country, ...titles.countryName] },
+  phone: { label: msg('Phone'), titles: [...titles.addressPhone, ...titles.phone] },
+  tags: { label: msg('Tags'), titles: titles.tags },
+  note: { label: msg('Note'), titles: titles.note },
+}
+
+const placeFields = [
+  'street2',
+  'city',
+  'region',
+  'regionName',
+  'country',
+  'countryName',
+  'postalCode',
+] as const
+const consentTitles = [
+  'Accepts Email Marketing',
+  'Accepts Marketing',
+  'Accepts SMS Marketing',
+  'Accepts WhatsApp Marketing',
+]
+const nameLengthMax = 200
+let countriesByName: ReadonlyMap<string | undefined, string> | undefined
+
+function findCountry({ country, countryName }: Cells): string | undefined {
+  const code = (country || countryName).toUpperCase()
+  if (isCountry(code)) return code
+  countriesByName ??= new Map(
+    languageTags.flatMap((language) => {
+      const names = new Intl.DisplayNames(language, { type: 'region' })
+      return countryCodes.map((one) => [names.of(one)?.toUpperCase(), one] as const)
+    }),
+  )
+  return countriesByName.get(code)
+}
+
+function readAddress(
+  cells: Cells,
+  name: string,
+  phone: string | undefined,
+  { warn }: RowNotes,
+): Address | undefined {
+  const country = findCountry(cells)
+  // A spreadsheet program drops the first zero of a postal code.
+  const postalCode =
+    fiveDigitCountries.has(country ?? '') && /^\d{3,4}$/.test(cells.postalCode)
+      ? cells.postalCode.padStart(5, '0')
+      : cells.postalCode
+  const street = [cells.street, cells.street2].filter(Boolean).join('\n')
+  const fields = {
+    name,
+    address: street,
+    city: cells.city,
+    region: cells.region || cells.regionName,
+    postalCode,
+    country,
+    phone,
+  }
+  const given: Address = Object.fromEntries(Object.entries(fields).filter(([, value]) => value))
+  const { address, problems } =
+    country === undefined ? { address: given, problems: { country: 'missing' } } : checkAddress(given)
+  const { data } = addressSchema.safeParse(address)
+  if (data === undefined) warn('unreadable-value', 'Addresses that are too long were not kept.')
+  else if (Object.keys(problems).length > 0)
+    warn(
+      'unreadable-value',
+      'Addresses are incomplete, or have an invalid part that was not kept. The checkout asks for it.',
+    )
+  else if (Object.keys(data).length < Object.keys(given).length)
+    warn('shortened', 'Regions and postal codes were not kept for countries whose addresses have none.')
+  return data
+}
+
+function shorten(text: string, lengthMax: number, { warn }: RowNotes): string | undefined {
+  if (text.length > lengthMax) warn('shortened', 'Very long names and notes were cut.')
+  return text.slice(0, lengthMax).toWellFormed() || undefined
+}
+
+function readCustomer(
+  columns: { readonly [field in Field]: Column },
+  row: Row,
+  notes: RowNotes,
+): ImportedCustomer {
+  // Shopify marks numbers as text with an apostrophe.
+  const isCode = (field: string): boolean => /phone|postalCode/i.test(field)
+  const cells = Object.fromEntries(
+    Object.entries(columns).map(([field, column]) => {
+      const text = row.text(column) ?? ''
+      return [field, isCode(field) ? (parseCode(text) ?? text) : text]
+    }),
+  ) as Cells
+  const email = toStoredEmail(cells.email)
+  if (email === '') throw new LineError(row.line, 'the customer has no email address, which an account needs')
+  if (!isEmail(email) || email.toLowerCase().length > 254)
+    throw new LineError(row.line, 'the email address is not valid')
+  const name = shorten(`${cells.firstName} ${cells.lastName}`.trim() || cells.name, nameLengthMax, notes)
+  const phones = [...new Set([cells.addressPhone, cells.phone])].filter(Boolean)
+  const phone = normalizePhone(phones[0] ?? '') ?? undefined
+  const address = cells.street === '' ? undefined : readAddress(cells, name ?? '', phone, notes)
+  if (cells.street === '')
+    for (const field of placeFields) if (cells[field] !== '') notes.ignore(columns[field])
+  // Souk has no fields for these, so staff find them in the note.
+  const others = {
+    Company: cells.company,
+    Phone: phones.slice(address?.phone === undefined ? 0 : 1).join(', '),
+    Tags: cells.tags,
+  }
+  const lines = Object.entries(others).flatMap(([label, value]) => (value === '' ? [] : `${label}: ${value}`))
+  const note = shorten([...lines, cells.note].join('\n').trim(), noteLengthMax, notes)
+  return { email, ...omitUndefined({ name, address, note }) }
+}
+
+/** Returns whether a header is that of a known export of customers. */
+export function isOfCustomers(header: Header): boolean {
+  const isOfOrders = header.has('Lineitem name', 'Order ID', 'Order Number', 'Line SKU', 'Handle')
+  const telling = [...titles.firstName, ...consentTitles, 'Total Spent', 'Total Spend', 'user_login']
+  return header.has(...titles.email) && header.has(...telling) && !isOfOrders
+}
+
+/**
+ * Returns the reader for a file of customers.
+ * @throws `forbidden` if the role may not add customers
+ * @throws `invalid-request` without a column of email addresses
+ */
+export function openCustomers(
+  { node }: AppContext,
+  header: Header,
+  options: SendOptions & Importer,
+  tally: ImportTally,
+): ListReader<ImportedCustomer> {
+  if (!hasPermission(options, 'customers:write'))
+    throw new SoukError('forbidden', 'only an owner or a manager can import customers')
+  if (!header.has(...titles.email)) throw unreadable('choose the column of the email address')
+  const entries = Object.entries(titles).map(([field, names]) => [field, header.keepFirst(...names)])
+  const columns = Object.fromEntries(entries) as { [field in Field]: Column }
+  const consents = consentTitles.map((title) => header.find(title))
+  const taxExempt = header.find('Tax Exempt')
+  return {
+    kind: 'customers',
+    batchLength: customersPerCommandMax,
+    read: (row, notes) => {
+      const isSet = (column: Column): boolean => parseBoolean(row.text(column) ?? '') === true
+      if (consents.some(isSet))
+        notes.warn(
+          'unsupported',
+          'Consent to marketing was not kept. Import this file under Customers > Mailing list too.',
+        )
+      if (isSet(taxExempt))
+        notes.warn('unsupported', 'Souk has no tax-exempt customers. They will be charged tax.')
+      return readCustomer(columns, row, notes)
+    },
+    toKey: ({ email }) => toComparableEmail(email),
+    describeRepeated: (first) => withValues('this email address is also in line {line}', { line: first }),
+    write: async (batch, id) => {
+      const customers = batch.map(([, customer]) => customer)
+      const created = options.dryRun
+        ? await node.servicesOf(customersModule).customers.previewImport(customers)
+        : await node.servicesOf(customersModule).customers.import(customers, id, options.by)
+      return batch.map(([line], at) => {
+        if (created[at] === true) return 'created'
+        tally.warnings.add('assumption', 'Customers who have an account already were left as they are.', {
+          handle: '',
+          line,
+        })
+        return 'unchanged'
+      })
+    },
+  }
+}

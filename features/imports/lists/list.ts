@@ -1,0 +1,155 @@
+/**
+ * Imports a file whose rows stand alone, such as redirects or customers. Like products, all are read before
+ * any is sent.
+ */
+
+import { createHash } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
+import { retryBatch, type ImportTally } from '#features/imports/batches.ts'
+import { importProductsMax } from '#features/imports/limits.ts'
+import type { ImportReport } from '#features/imports/schemas.ts'
+import { Spool } from '#features/imports/spool.ts'
+import type { Warn } from '#features/imports/warnings.ts'
+import type { CsvFile } from '#http/core/csv/records.ts'
+import { checkRow, LineError, type Column, type Row } from '#http/core/csv/table.ts'
+import { SoukError } from '#util/errors.ts'
+import { parseCommandId, type CommandId } from '#util/ids.ts'
+import { withValues, type Message } from '#util/message.ts'
+
+/** An item and its line. */
+type Numbered<Item> = readonly [line: number, item: Item]
+/** What an import does with an item. */
+export type ItemOutcome = 'created' | 'updated' | 'unchanged' | { readonly reason: Message }
+/** How a reader reports what it does not keep. */
+export type RowNotes = { readonly warn: Warn; readonly ignore: (column: Column) => void }
+
+/** Commits or previews batches. */
+export type ListWriter<Item> = {
+  readonly batchLength: number
+  readonly write: (batch: readonly Numbered<Item>[], id: CommandId) => Promise<readonly ItemOutcome[]>
+}
+
+/** Reads the rows of one file. */
+export type ListReader<Item> = ListWriter<Item> & {
+  readonly kind: NonNullable<ImportReport['kind']>
+  /** True if the first line is a row, and no header. */
+  readonly hasNoHeader?: boolean
+  /**
+   * Returns null for a row that needs no change.
+   * @throws LineError
+   */
+  readonly read: (row: Row, notes: RowNotes) => Item | null
+  /** Two items with the same key are about the same thing. The second is rejected. */
+  readonly toKey: (item: Item) => string
+  readonly describeRepeated: (firstLine: number) => Message
+}
+
+/** Yield to the event loop after this many rows. */
+const rowsPerTick = 200
+
+/**
+ * Writes the valid rows to `items`, and returns their number.
+ * @throws `invalid-request` for a malformed file, `too-large`
+ */
+async function spoolItems<Item>(
+  file: CsvFile,
+  reader: ListReader<Item>,
+  items: Spool,
+  tally: ImportTally,
+  onProgress: (count: number) => void,
+): Promise<number> {
+  const { header } = file
+  const ignored = new Map<number, number>()
+  const ignore = (column: Column): void => {
+    if (column !== undefined) ignored.set(column, (ignored.get(column) ?? 0) + 1)
+  }
+  const lines = new Map<string, number>()
+  const add = async (row: Row): Promise<void> => {
+    const { line } = row
+    try {
+      const reason = checkRow(file, row)
+      if (reason !== null) throw new LineError(line, reason)
+      const warnings: Parameters<Warn>[] = []
+      const item = reader.read(row, { ignore, warn: (...warning) => void warnings.push(warning) })
+      if (item !== null) {
+        const first = lines.getOrInsert(
+          createHash('sha256').update(reader.toKey(item)).digest('base64'),
+          line,
+        )
+        if (first !== line) throw new LineError(line, reader.describeRepeated(first))
+      }
+      for (const [code, message] of warnings) tally.warnings.add(code, message, { handle: '', line })
+      for (const column of row.cells.keys())
+        if (!header.isKept(column) && row.isFilled(column) && !reader.hasNoHeader) ignore(column)
+      if (item === null) tally.counts.unchanged += 1
+      else await items.appendLine(JSON.stringify([line, item]))
+    } catch (error) {
+      if (!(error instanceof LineError)) throw error
+      tally.reject({ line, reason: error.reason })
+    }
+  }
+  if (reader.hasNoHeader === true) await add(header.toRow())
+  let count = 0
+  for await (const row of file.rows) {
+    await add(row)
+    if (lines.size > importProductsMax)
+      throw new SoukError(
+        'too-large',
+        withValues('an import can have at most {count} lines', { count: importProductsMax }),
+      )
+    if ((count += 1) % rowsPerTick !== 0) continue
+    onProgress(lines.size)
+    await setImmediate()
+  }
+  tally.addIgnored(header, ignored)
+  return lines.size
+}
+
+/**
+ * Writes spooled items, each `[line, item]` as JSON, one batch at a time. `isFirst` means that nothing has
+ * changed yet.
+ */
+export async function writeItems<Item>(
+  items: Spool,
+  { batchLength, write }: ListWriter<Item>,
+  { keyHash, isFirst }: { readonly keyHash: string; readonly isFirst: boolean },
+  onOutcome: (outcome: ItemOutcome, line: number) => void,
+): Promise<void> {
+  let batch: Numbered<Item>[] = []
+  let isUntouched = isFirst
+  const flush = async (): Promise<void> => {
+    const lines = batch.map(([line]) => line)
+    const id = parseCommandId(
+      `list:${createHash('sha256').update(keyHash).update(lines.join()).digest('hex')}`,
+    )
+    const outcomes = await retryBatch(isUntouched, () => write(batch, id))
+    for (const [at, outcome] of outcomes.entries()) onOutcome(outcome, lines[at]!)
+    batch = []
+    isUntouched = false
+    await setImmediate()
+  }
+  for await (const text of items.lines())
+    if (batch.push(JSON.parse(text) as Numbered<Item>) === batchLength) await flush()
+  if (batch.length > 0) await flush()
+}
+
+/** Imports a file. `onProgress` gets the number of items, and whether that is all of them. */
+export async function importList<Item>(
+  file: CsvFile,
+  reader: ListReader<Item>,
+  keyHash: string,
+  tally: ImportTally,
+  onProgress: (count: number, isRead: boolean) => void,
+): Promise<void> {
+  await using items = await Spool.open()
+  const count = await spoolItems(file, reader, items, tally, (read) => onProgress(read, false))
+  const report = (): void => onProgress(count, true)
+  report()
+  await writeItems(items, reader, { keyHash, isFirst: true }, (outcome, line) => {
+    tally.counts.done += 1
+    if (typeof outcome === 'string') tally.counts[outcome] += 1
+    else tally.reject({ line, reason: outcome.reason })
+    if (tally.counts.done % reader.batchLength === 0) report()
+  })
+  report()
+}

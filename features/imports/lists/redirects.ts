@@ -1,0 +1,216 @@
+/** Reads the redirects of Shopify and of WordPress's plugins, which differ mostly in their titles. */
+
+import { setImmediate } from 'node:timers/promises'
+import type { ImportTally, SendOptions } from '#features/imports/batches.ts'
+import type { Importer } from '#features/imports/jobs.ts'
+import { isShadowed } from '#features/redirects/actions.ts'
+import { addFirstSlash, parseRedirect } from '#features/redirects/input.ts'
+import { redirectsModule } from '#features/redirects/node/module.ts'
+import {
+  planImport,
+  redirectsPerCommandMax,
+  toCanonicalPath,
+  type RedirectFields,
+} from '#features/redirects/node/redirect.ts'
+import { leadsToPage } from '#features/redirects/resolve.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { parseBoolean } from '#http/core/csv/cells.ts'
+import type { ColumnFields } from '#http/core/csv/columns.ts'
+import { Header, LineError, unreadable, type Row } from '#http/core/csv/table.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { isSoukError } from '#util/errors.ts'
+import { withValues } from '#util/message.ts'
+import type { ListReader, ListWriter, RowNotes } from './list.ts'
+
+const titles = {
+  from: (
+    'Redirect from|source|source URL|origin|old URL|old path|from|from URL|request|request URL|' +
+    'request path|original URL|URL to match|URL from|path old|source path|path'
+  ).split('|'),
+  to: (
+    'Redirect to|target|target URL|target path|destination|destination URL|new URL|new path|to|to URL|' +
+    'URL to redirect|redirect URL|URL to|path new|destination path|redirect'
+  ).split('|'),
+  code: ['code', 'http code', 'status code', 'redirect type', 'type'],
+  matching: ['regex', 'enable regex', 'is regex', 'format', 'matching', 'condition', 'match type'],
+  status: ['status', 'enabled', 'enable', 'active'],
+}
+
+/** The fields for which staff can choose a column. */
+export const redirectFields: ColumnFields = {
+  from: { label: msg('Redirect from'), titles: titles.from },
+  to: { label: msg('Redirect to'), titles: titles.to },
+  code: { label: msg('HTTP status'), titles: titles.code },
+  matching: { label: msg('Regular expression'), titles: titles.matching },
+  status: { label: msg('Active'), titles: titles.status },
+}
+
+/** The most redirects of one file that are followed to tell whether their target exists. */
+const hopsMax = 10
+const missingTargetWarning =
+  'Redirects lead to pages that the shop does not have. They replace no link that works.'
+
+/**
+ * Returns what writes redirects. With `keepsExisting`, it only adds. A dry run lists its changes in `tally`,
+ * if there is one.
+ */
+export function createRedirectWriter(
+  { node }: AppContext,
+  { dryRun, by }: SendOptions,
+  tally: ImportTally | null,
+  keepsExisting = false,
+): ListWriter<RedirectFields> {
+  const { redirects } = node.servicesOf(redirectsModule)
+  /** What a dry run would have written so far. */
+  const planned = new Map<string, string>()
+  const findTarget = (path: string): string | null => planned.get(path) ?? redirects.findTarget(path)
+  let count: number | undefined
+  const preview: ListWriter<RedirectFields>['write'] = async (batch) => {
+    count ??= await redirects.count()
+    return batch.map(([line, fields]) => {
+      const { path, target } = fields
+      const before = findTarget(path)
+      const change = keepsExisting && before !== null ? 'unchanged' : planImport(fields, findTarget, count!)
+      if (change !== 'created' && change !== 'updated') return change
+      planned.set(path, target)
+      count! += Number(change === 'created')
+      tally?.addDifference({
+        handle: path,
+        title: path,
+        line,
+        change,
+        fields: [{ field: 'target', before, after: target }],
+      })
+      return change
+    })
+  }
+  return {
+    batchLength: redirectsPerCommandMax,
+    write: dryRun
+      ? preview
+      : (batch, id) =>
+          redirects.import(
+            batch.map(([, fields]) => fields),
+            id,
+            { keepsExisting, by },
+          ),
+  }
+}
+
+const isUrl = (cell: string): boolean => /^(?:\/|https?:\/\/)/.test(cell)
+const isCode = (cell: string): boolean => /^[34]\d\d$/.test(cell)
+
+/** Several plugins write no header. Their first line then has two URLs, or one beside a status code. */
+function lacksHeader({ titles: cells }: Header): boolean {
+  const [urls, codes] = [isUrl, isCode].map((test) => cells.slice(0, 4).filter(test).length)
+  return urls! >= 2 || (urls === 1 && codes! > 0)
+}
+
+/** Names the columns of a file without a header by what its first line has. */
+export function nameRedirectColumns(header: Header): Header {
+  if (!lacksHeader(header)) return header
+  const { titles: cells, line } = header
+  const code = cells.findIndex(isCode)
+  // This is the order of the plugin Redirection, whose first line may lack the last two.
+  const names = ['source', 'target', 'regex', 'code']
+  return new Header(
+    cells,
+    line,
+    [-1, 3].includes(code) ? names : names.slice(0, 2).toSpliced(code, 0, 'code'),
+  )
+}
+
+/** Returns whether a header has the columns of redirects, and is not that of products. */
+export function isOfRedirects(header: Header): boolean {
+  const isOfProducts = header.has('Handle', 'URL handle', 'SKU', 'Variant SKU')
+  return header.has(...titles.from) && header.has(...titles.to) && !isOfProducts
+}
+
+/** Wraps a writer, so that a target without a page is reported, and replaces no redirect that works. */
+function checkTargets(
+  shop: AppContext,
+  { write }: ListWriter<RedirectFields>,
+  inFile: ReadonlyMap<string, string>,
+  { warnings }: ImportTally,
+): ListWriter<RedirectFields>['write'] {
+  const exists = async (target: string, hops = 0): Promise<boolean> => {
+    if (!target.startsWith('/') || (await leadsToPage(shop, target))) return true
+    const next = inFile.get(toCanonicalPath(target))
+    return next !== undefined && hops < hopsMax && (await exists(next, hops + 1))
+  }
+  return async (batch, id) => {
+    const checked = []
+    for (const [line, { path, target }] of batch) {
+      const isMissing = !(await exists(target))
+      if (isMissing) warnings.add('missing-target', missingTargetWarning, { handle: '', line })
+      const before = isMissing ? shop.node.servicesOf(redirectsModule).redirects.findTarget(path) : null
+      checked.push([
+        line,
+        { path, target: before !== null && (await exists(before)) ? before : target },
+      ] as const)
+      await setImmediate()
+    }
+    return await write(checked, id)
+  }
+}
+
+/**
+ * Returns the reader for a file of redirects.
+ * @throws `invalid-request` if it lacks a column
+ */
+export function openRedirects(
+  shop: AppContext,
+  header: Header,
+  options: SendOptions & Importer,
+  tally: ImportTally,
+): ListReader<RedirectFields> {
+  const [from, to, ...others] = Object.values(titles).map((names) => header.keep(...names))
+  if (from === undefined || to === undefined)
+    throw unreadable('choose the columns of the old and the new URL')
+  const inFile = new Map<string, string>()
+  const parse = (row: Row): RedirectFields => {
+    const path = row.text(from) ?? ''
+    const target = row.text(to) ?? ''
+    try {
+      return parseRedirect(shop, options, { path, target: addFirstSlash(target) })
+    } catch (error) {
+      throw isSoukError(error) ? new LineError(row.line, error.source.message) : error
+    }
+  }
+  const read = (row: Row, { warn }: RowNotes): RedirectFields | null => {
+    const { line } = row
+    const [type = '', matching = '', status = ''] = others.map((column) => row.text(column)?.toLowerCase())
+    if (parseBoolean(matching) === true || /regex|contain|start|end/.test(matching))
+      throw new LineError(line, 'Souk has no redirects by regular expression')
+    if (parseBoolean(status) === false || /^(?:disabled|inactive|off|trash|draft)/.test(status))
+      throw new LineError(line, 'the redirect is disabled')
+    const code = /\b\d{3}\b/.exec(`${type} ${status}`)?.[0] ?? '301'
+    if (!/^30[12378]$/.test(code))
+      throw new LineError(line, 'the line is no redirect: its code is not 301 or the like')
+    const fields = parse(row)
+    const { path, target } = fields
+    const toKey = (url: string): string => (url.startsWith('/') ? toCanonicalPath(url) : url)
+    // Plugins need a line for each spelling of a URL, such as with a final slash. Souk needs none.
+    if (toKey(target) === path || toKey(inFile.get(path) ?? '') === toKey(target)) return null
+    inFile.getOrInsert(path, target)
+    if (!/^30[18]$/.test(code)) warn('assumption', 'Temporary redirects became permanent ones.')
+    if (isShadowed(shop, path))
+      warn('assumption', 'Redirects were kept that are not in use, because the shop has a page at their URL.')
+    if (!target.startsWith('/'))
+      warn(
+        'assumption',
+        'Redirects lead to another site. If that is your old shop, replace their targets with paths.',
+      )
+    return fields
+  }
+  const writer = createRedirectWriter(shop, options, tally)
+  return {
+    ...writer,
+    write: checkTargets(shop, writer, inFile, tally),
+    kind: 'redirects',
+    hasNoHeader: lacksHeader(header),
+    read,
+    toKey: ({ path }) => path,
+    describeRepeated: (first) => withValues('this path is also in line {line}', { line: first }),
+  }
+}

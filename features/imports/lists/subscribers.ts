@@ -1,0 +1,171 @@
+/**
+ * Reads a file for the mailing list, by what staff say about who is in it. Every role can read a report, so
+ * no report quotes a cell.
+ */
+
+import { z } from 'zod'
+import type { ImportTally, SendOptions } from '#features/imports/batches.ts'
+import type { Importer } from '#features/imports/jobs.ts'
+import type { ColumnChoice } from '#features/imports/schemas.ts'
+import { subscribersModule } from '#features/subscribers/node/module.ts'
+import { subscribersPerPageMax, type ImportedAddress } from '#features/subscribers/node/subscriber.ts'
+import { actingAs } from '#http/core/auth/actor.ts'
+import { hasPermission } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import type { ColumnFields } from '#http/core/csv/columns.ts'
+import { Header, LineError, unreadable, type Row } from '#http/core/csv/table.ts'
+import { emailField } from '#http/core/routes/request-schemas.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { toComparableEmail } from '#util/email.ts'
+import { SoukError } from '#util/errors.ts'
+import { withValues } from '#util/message.ts'
+import { agreedTitles, hintsAtLeaving, leftTitles, openStatus, type Status } from './consent.ts'
+import type { ItemOutcome, ListReader, ListWriter, RowNotes } from './list.ts'
+
+type Options = SendOptions & Importer & ColumnChoice
+
+/** The fields for which staff can choose a column. */
+export const subscriberFields = {
+  email: { label: msg('Email'), titles: ['Email', 'Email Address', 'E-Mail-Adresse'] },
+  confirmedAt: {
+    label: msg('Confirmed'),
+    titles: ['Confirmed At', 'CONFIRM_TIME', 'Email Marketing Consent Timestamp'],
+  },
+  agreed: { label: msg('Has agreed'), titles: agreedTitles },
+  left: { label: msg('Has left'), titles: leftTitles },
+} satisfies ColumnFields
+
+const timeSchema = z.iso.datetime({ offset: true, local: true }).startsWith('2')
+
+/** Reads a time such as `2026-05-01 10:00:00`. Without an offset, it is in UTC. */
+function readTime(text = ''): string | null {
+  const time = timeSchema.safeParse(text.replace(' ', 'T')).data
+  return time === undefined ? null : new Date(/T.*[-+Z]/.test(time) ? time : `${time}Z`).toISOString()
+}
+
+function isAddress(cell: string): boolean {
+  return emailField.safeParse(cell).success
+}
+
+/** Returns whether the first line has an e-mail address. Then that line is a row, and has personal data. */
+export function beginsWithAddress({ titles }: Header): boolean {
+  return titles.some(isAddress)
+}
+
+/** Names the column of the addresses in a file that has no header. */
+export function nameSubscriberColumns(header: Header): Header {
+  const { titles, line } = header
+  const names = titles.map((cell) => (isAddress(cell) ? 'Email' : ''))
+  return beginsWithAddress(header) ? new Header(titles, line, names) : header
+}
+
+/**
+ * Returns the status of a line, given what staff have said about the file.
+ * @throws `invalid-request` if the line contradicts staff, as when they have picked the wrong file
+ */
+function decideStatus(consent: NonNullable<ColumnChoice['consent']>, status: Status, line: number): Status {
+  if (consent === 'by-column') return status
+  if (status === consent || status === 'none' || (consent === 'left' && status === 'unconfirmed'))
+    return consent
+  throw unreadable(
+    withValues('the status in line {line} does not match your choice; choose “It depends on a column”', {
+      line,
+    }),
+  )
+}
+
+/** Warns of the unused columns that contradict a line which subscribes. */
+function warnOfLeaving(header: Header, row: Row, { warn }: RowNotes): void {
+  for (const [column, cell] of row.cells.entries())
+    if (!header.isKept(column) && hintsAtLeaving(header.names[column] ?? '', cell.trim()))
+      warn(
+        'assumption',
+        withValues('Some of these people may have left. Check column {number}, which is not used.', {
+          number: column + 1,
+        }),
+      )
+}
+
+/**
+ * Returns the function that imports a batch. A subscription counts as `created`, and an unsubscription as
+ * `updated`. A dry run counts what the file says, and does not look at the mailing list.
+ * @param leaving The comparable addresses that the file unsubscribes. No other line subscribes them.
+ */
+function createWrite(
+  { node }: AppContext,
+  { dryRun, by, wording = '' }: Options,
+  { warnings }: ImportTally,
+  leaving: ReadonlySet<string>,
+): ListWriter<ImportedAddress>['write'] {
+  const { subscribers } = node.servicesOf(subscribersModule)
+  return async (batch) => {
+    const addresses = batch
+      .map(([, address]) => address)
+      .filter(({ email, isSubscribed }) => !isSubscribed || !leaving.has(toComparableEmail(email)))
+    // The import outlasts its request, so name its author for the audit log.
+    const results = dryRun
+      ? addresses.map(({ isSubscribed }) => (isSubscribed ? 'subscribed' : 'unsubscribed'))
+      : await actingAs({ kind: 'job', name: by }, () => subscribers.importBatch(addresses, wording))
+    return batch.map(([line, address]): ItemOutcome => {
+      const result = results[addresses.indexOf(address)] ?? 'left'
+      if (result === 'left')
+        warnings.add('assumption', 'People who have left were not subscribed again.', { handle: '', line })
+      return result === 'subscribed' ? 'created' : result === 'unsubscribed' ? 'updated' : 'unchanged'
+    })
+  }
+}
+
+/**
+ * Returns the reader for a file of subscribers.
+ * @throws `forbidden` if the role may not change the mailing list
+ * @throws `invalid-request` unless staff have said who is in the file, and it has the columns for that
+ */
+export function openSubscribers(
+  shop: AppContext,
+  header: Header,
+  options: Options,
+  tally: ImportTally,
+): ListReader<ImportedAddress> {
+  const { consent, wording } = options
+  if (!hasPermission(options, 'customers:write'))
+    throw new SoukError('forbidden', 'only an owner or a manager can import subscribers')
+  if (consent === undefined) throw unreadable('say who is in this file')
+  const emailColumn = header.keepFirst(...subscriberFields.email.titles)
+  const confirmedColumn = header.keepFirst(...subscriberFields.confirmedAt.titles)
+  if (emailColumn === undefined) throw unreadable('choose the column of the email address')
+  if (consent === 'by-column' && !header.has(...agreedTitles, ...leftTitles))
+    throw unreadable('choose the column that says who has agreed, or who has left')
+  const readStatus = openStatus(header)
+  // All rows are read before any is written, so this set is complete by then.
+  const leaving = new Set<string>()
+  const read = (row: Row, notes: RowNotes): ImportedAddress | null => {
+    const email = emailField.safeParse(row.text(emailColumn)).data
+    if (email === undefined) throw new LineError(row.line, 'the email address is not valid')
+    const status = decideStatus(consent, readStatus(row), row.line)
+    if (status === 'unknown')
+      throw new LineError(row.line, 'the status is unknown; replace it with subscribed or unsubscribed')
+    if (status === 'left') leaving.add(toComparableEmail(email))
+    else if (status !== 'agreed') {
+      notes.warn('assumption', 'People who have neither agreed nor left were left as they are.')
+      return null
+    } else if (!wording) throw unreadable('say how these people agreed')
+    else warnOfLeaving(header, row, notes)
+    const confirmedAt = readTime(row.text(confirmedColumn))
+    if (confirmedAt === null && row.isFilled(confirmedColumn))
+      notes.warn(
+        'unreadable-value',
+        'Times of consent were not kept. They must look like 2026-05-01 10:00:00.',
+      )
+    return { email, isSubscribed: status === 'agreed', confirmedAt }
+  }
+  return {
+    kind: 'subscribers',
+    hasNoHeader: beginsWithAddress(header),
+    batchLength: subscribersPerPageMax,
+    read,
+    // A line that unsubscribes must not be rejected as the repetition of a line that subscribes.
+    toKey: ({ email, isSubscribed }) => `${isSubscribed} ${toComparableEmail(email)}`,
+    describeRepeated: (first) => withValues('this email address is also in line {line}', { line: first }),
+    write: createWrite(shop, options, tally, leaving),
+  }
+}

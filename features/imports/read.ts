@@ -1,0 +1,207 @@
+/** Phase 1 of an import: validates the file and spools its changes to disk, before the catalog is touched. */
+
+import { setImmediate } from 'node:timers/promises'
+import { z } from 'zod'
+import { redirectsModule } from '#features/redirects/node/module.ts'
+import { toCanonicalPath, urlLengthMax } from '#features/redirects/node/redirect.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { quote } from '#http/core/csv/cells.ts'
+import type { CsvFile } from '#http/core/csv/records.ts'
+import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
+import { listFieldErrors, parseJson } from '#http/core/routes/input.ts'
+import { findUnsupportedMarkup } from '#http/core/ui/description/unsupported.ts'
+import { findImageUrl } from '#http/core/ui/image.ts'
+import { productPath } from '#http/shop/catalog/paths.ts'
+import { toProductPatch } from '#http/shop/catalog/product-input.ts'
+import { handleField, productPatchBody, variantPatchBody } from '#http/shop/catalog/schemas.ts'
+import { needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
+import { listTaxClasses, productChangeSchema, type ProductChange } from '#node/shop/catalog/product.ts'
+import { variantsMax } from '#node/shop/catalog/variant.ts'
+import type { Currency } from '#util/currencies.ts'
+import { SoukError, isSoukError } from '#util/errors.ts'
+import { compiled, omitUndefined } from '#util/id-schemas.ts'
+import type { Sku } from '#util/ids.ts'
+import { atField, withValues, type Message } from '#util/message.ts'
+import { changeSizeBytesMax, type ImportTally, type LineChange } from './batches.ts'
+import { readCsvProducts } from './csv/products.ts'
+import type { FormatContext, ProductLookup } from './formats/format.ts'
+import { importProductsMax } from './limits.ts'
+import { Spool, readLines } from './spool.ts'
+import { stockField } from './stock.ts'
+import type { Warn } from './warnings.ts'
+
+/**
+ * An uploaded file. `csv` is null for JSON Lines. `deletesVariants` deletes the variants that it omits, of
+ * products for which it names some.
+ */
+export type ImportSource = Readonly<{ file: Spool; csv: CsvFile | null; deletesVariants: boolean }> &
+  Pick<FormatContext, 'kind' | 'isChosen'>
+
+/** Yield to the event loop after this many products. */
+const productsPerTick = 100
+/** The length limit of a line in a JSON Lines import. It is well above the size limit of a product. */
+const lineLengthMax = 4 * largeJsonSizeBytesMax
+
+/** One line of a JSON Lines import. */
+export const productLine = productPatchBody.extend({
+  handle: handleField,
+  previousHandle: handleField.optional(),
+  variants: z
+    .array(variantPatchBody.extend({ stock: stockField }))
+    .min(1)
+    .max(variantsMax)
+    .optional(),
+})
+
+/**
+ * Yields the changes in file order.
+ * @throws `invalid-request` for a malformed file
+ */
+async function* readChanges(
+  shop: AppContext,
+  { csv, file, ...format }: ImportSource,
+  tally: ImportTally,
+): AsyncGenerator<LineChange> {
+  const currency = shop.node.catalog.currency()
+  if (csv === null)
+    return yield* readJsonLines(readLines(file.chunks(), 'the file', lineLengthMax), currency, tally)
+  const current: ProductLookup = (handle) => shop.node.catalog.product(handle)
+  const findBySku = (sku: Sku) => shop.node.catalog.variantsBySku(sku, 2).map(({ handle }) => handle)
+  await using rows = await Spool.open()
+  const { timeZone } = shop.i18n
+  const options = { currency, current, findBySku, ...format, nowMs: shop.now(), timeZone }
+  yield* readCsvProducts(csv, rows, options, tally)
+}
+
+async function* readJsonLines(
+  lines: AsyncIterable<string>,
+  currency: Currency,
+  tally: ImportTally,
+): AsyncGenerator<LineChange> {
+  const seen = new Set<string>()
+  let line = 0
+  for await (const raw of lines) {
+    line += 1
+    const text = line === 1 ? raw.replace(/^\uFEFF/, '') : raw
+    if (text.trim() === '') continue
+    const product = parseJsonChange(text, currency)
+    if ('reason' in product) tally.reject({ line, reason: product.reason })
+    else if (seen.has(product.change.handle))
+      tally.reject({ line, reason: 'the handle occurs twice in the file' })
+    else {
+      if (seen.size >= importProductsMax)
+        throw new SoukError(
+          'too-large',
+          withValues('an import can have at most {count} products', { count: importProductsMax }),
+        )
+      seen.add(product.change.handle)
+      yield { line, ...product }
+    }
+  }
+}
+
+/** Returns the line's change, or an error message. */
+function parseJsonChange(text: string, currency: Currency): Omit<LineChange, 'line'> | { reason: Message } {
+  try {
+    const parsed = compiled(productLine).safeParse(parseJson(text, 'the line'))
+    if (!parsed.success) return { reason: describeFirstIssue(parsed.error) }
+    const { handle, previousHandle, variants, ...patch } = parsed.data
+    const withoutStock = variants?.map(({ stock: _stock, ...variant }) => variant)
+    const fields = toProductPatch({ ...patch, variants: withoutStock }, currency)
+    const stocks = variants?.map(({ stock }) => (stock === null ? 'untracked' : (stock ?? null)))
+    return { change: { op: 'merge', handle, ...omitUndefined({ previousHandle }), fields }, stock: stocks }
+  } catch (error) {
+    if (isSoukError(error)) return { reason: error.source.message }
+    throw error
+  }
+}
+
+function describeFirstIssue(error: z.ZodError): Message {
+  const { path = '', message = 'not valid' } = listFieldErrors(error)[0] ?? {}
+  return path === '' ? message : atField(path, message)
+}
+
+/** Warns of what a product keeps, but what has no effect. */
+function warnOfUnused(change: ProductChange, taxClasses: ReadonlySet<string>, warn: Warn): void {
+  if (change.op === 'delete') return
+  for (const name of findUnsupportedMarkup(change.fields.description ?? ''))
+    warn(
+      'markup',
+      withValues("Descriptions have markup that is kept, but that pages don't show: {name}.", { name }),
+    )
+  const { images = [], variants = [] } = change.fields
+  const sources = [...images.map(({ src }) => src), ...variants.flatMap(({ image }) => image ?? [])]
+  if (sources.some((src) => findImageUrl(src) === null))
+    warn('unsupported', "Images without a full URL (https://…) were kept, but pages don't show them.")
+  for (const name of new Set(listTaxClasses(change)).difference(taxClasses)) {
+    const message = withValues(
+      'The tax class {name} was kept. The standard rate applies until a tax rate has this class.',
+      { name: quote(name) },
+    )
+    warn('assumption', message)
+  }
+}
+
+const priorPriceAssumption =
+  'The compare-at prices of new products are shown as they are. In the EU, each must be the lowest price at which you offered it in the 30 days before its reduction.'
+
+const redirectedAssumption =
+  'New products have URLs that redirect to other products. If you have changed their handles in Souk, change them in the file too, or they will exist twice.'
+
+function isRedirected({ node }: AppContext, change: ProductChange): boolean {
+  if (change.op === 'merge' && change.previousHandle !== undefined) return false
+  const target = node
+    .servicesOf(redirectsModule)
+    .redirects.findTarget(toCanonicalPath(productPath(change.handle)))
+  return target?.startsWith('/products/') === true && !node.catalog.hasProduct(change.handle)
+}
+
+function hasReduction(change: ProductChange): boolean {
+  const variants = change.op === 'delete' ? [] : (change.fields.variants ?? [])
+  return variants.some(({ price, compareAtPrice }) => (compareAtPrice?.amount ?? 0) > (price?.amount ?? 0))
+}
+
+/**
+ * Writes the valid changes to `changes` as `[line, change, stock?]`, and their redirects to `redirects` as
+ * `[line, redirect]`. Reports their running count to `onProgress`.
+ */
+export async function spoolChanges(
+  shop: AppContext,
+  source: ImportSource,
+  { changes, redirects }: { readonly changes: Spool; readonly redirects: Spool },
+  tally: ImportTally,
+  onProgress: (count: number) => void,
+): Promise<void> {
+  const taxClasses = new Set(shop.node.quotes.taxClasses())
+  let count = 0
+  for await (const { line, change, stock = [], oldPaths = [] } of readChanges(shop, source, tally)) {
+    const isNewAndReduced = hasReduction(change) && !shop.node.catalog.hasProduct(change.handle)
+    const wanted = {
+      ...change,
+      ...(!source.deletesVariants && { keepsOtherVariants: true }),
+      ...(isNewAndReduced && { trustsCompareAtPrices: true }),
+    }
+    const checked = compiled(productChangeSchema).safeParse(wanted)
+    const kept = stock.some((one) => one !== null) ? [stock] : []
+    const text = checked.success ? JSON.stringify([line, checked.data, ...kept]) : ''
+    if (!checked.success) tally.reject({ line, reason: describeFirstIssue(checked.error) })
+    else if (Buffer.byteLength(text) > changeSizeBytesMax)
+      tally.reject({ line, reason: 'the product is too large' })
+    else {
+      const subject = { handle: change.handle, line }
+      warnOfUnused(change, taxClasses, (code, message) => tally.warnings.add(code, message, subject))
+      if (isNewAndReduced && needsPriorPrice(shop.node))
+        tally.warnings.add('assumption', priorPriceAssumption, subject)
+      if (isRedirected(shop, change)) tally.warnings.add('assumption', redirectedAssumption, subject)
+      await changes.appendLine(text)
+      const target = productPath(change.handle)
+      for (const path of target.length > urlLengthMax ? [] : oldPaths)
+        await redirects.appendLine(JSON.stringify([line, { path, target }]))
+      count += 1
+      if (count % productsPerTick !== 0) continue
+      onProgress(count)
+      await setImmediate()
+    }
+  }
+  onProgress(count)
+}

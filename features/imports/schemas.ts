@@ -1,0 +1,184 @@
+import { z } from '@hono/zod-openapi'
+import { wordingLengthMax } from '#features/subscribers/node/subscriber.ts'
+import { createColumnsSchema } from '#http/core/csv/columns.ts'
+import type { Problem } from '#http/core/routes/problems.ts'
+import { dryRunQuery, flagSchema } from '#http/core/routes/request-schemas.ts'
+import { timeField, responseObject } from '#http/core/routes/response-schemas.ts'
+import { fieldChangeSchema } from '#http/shop/catalog/response-schemas.ts'
+import { formatMessage, type Message } from '#util/message.ts'
+
+const fileKindField = z.enum(['products', 'woocommerce', 'customers', 'redirects', 'subscribers'])
+/** How a CSV file is read. `products` has one row for each variant, as at Shopify. */
+export type FileKind = z.output<typeof fileKindField>
+
+/** What staff say about a file of subscribers. */
+const consentFields = {
+  consent: z
+    .enum(['agreed', 'left', 'by-column'])
+    .optional()
+    .describe('Required for subscribers: everybody in the file has agreed, or has left, or its columns tell'),
+  wording: z
+    .string()
+    .trim()
+    .max(wordingLengthMax)
+    .optional()
+    .describe('How these people have agreed. Required if the file subscribes anybody'),
+}
+
+/** What staff choose for a CSV file whose titles Souk does not know, or that has subscribers. */
+export const columnChoiceSchema = z.object({
+  kind: fileKindField.optional().describe('How to read a CSV file. By default, its columns tell'),
+  columns: createColumnsSchema('those of the `kind`, which docs/merchant/import.md lists'),
+  ...consentFields,
+})
+/** The kind and the columns that staff have chosen. */
+export type ColumnChoice = z.output<typeof columnChoiceSchema>
+
+/** The query of a catalog import. */
+export const importQuery = dryRunQuery.extend({
+  ...columnChoiceSchema.shape,
+  copyImages: flagSchema
+    .optional()
+    .describe('`false` leaves images at other hosts linked. By default they are copied in the background'),
+  deleteVariants: flagSchema
+    .optional()
+    .describe('Delete the variants that the file does not name, of products for which it names some'),
+})
+
+const kindField = z
+  .enum(['customers', 'redirects', 'subscribers'])
+  .optional()
+  .describe('What the file has. Absent for products and stock')
+
+const importWarningSchema = responseObject('ImportWarning', {
+  code: z.enum([
+    'assumption',
+    'shortened',
+    'unreadable-value',
+    'unsupported',
+    'linked-options',
+    'markup',
+    'prior-price',
+    'missing-target',
+  ]),
+  message: z.string(),
+  count: z.int().describe('The products concerned; 0 if the warning is about the whole file'),
+  products: z
+    .array(z.object({ handle: z.string(), line: z.int() }))
+    .describe('The first of them. Other kinds of files have an empty `handle`'),
+})
+/** Something in an import that arrived with less than the file has, or was read on an assumption. */
+export type ImportWarning = Omit<z.output<typeof importWarningSchema>, 'message'> & { message: Message }
+
+/** The response schema of a finished import. */
+export const importResponse = responseObject('ImportAnswer', {
+  kind: kindField,
+  created: z.int().describe('For subscribers: the addresses that are subscribed'),
+  updated: z.int().describe('For subscribers: the addresses that are unsubscribed'),
+  unchanged: z.int(),
+  rejected: z.array(z.object({ line: z.int(), reason: z.string() })),
+  variantsKept: z
+    .int()
+    .optional()
+    .describe('Variants that the file does not name, and that stay. Absent if 0'),
+  variantsDeleted: z.int().optional().describe('Variants that `deleteVariants` deletes. Absent if 0'),
+  variantsUntaxed: z
+    .int()
+    .optional()
+    .describe('Variants that become untaxed, or are new and untaxed. Absent if 0'),
+  stockUpdated: z.int().optional().describe('Variants whose stock the file changes. Absent if 0'),
+  redirectsCreated: z.int().optional().describe('Redirects from the old URLs of the products. Absent if 0'),
+  ignoredColumns: z
+    .array(z.string())
+    .optional()
+    .describe('The first 500 CSV columns with values that were not kept, if any'),
+  ignoredValues: z
+    .record(z.string(), z.int())
+    .optional()
+    .describe('For each of `ignoredColumns`, the number of those values'),
+  warnings: z.array(importWarningSchema).optional(),
+  catalogVersion: z.int(),
+  diff: z
+    .array(
+      z.object({
+        handle: z.string(),
+        line: z.int(),
+        change: z.enum(['created', 'updated']),
+        title: z.string(),
+        fields: z.array(fieldChangeSchema),
+      }),
+    )
+    .optional()
+    .describe('For a dry run: the changes to the first 1,000 products'),
+})
+
+/** The result of a finished import, as the API has it. */
+export type ImportResponse = z.output<typeof importResponse>
+
+/** The result of a finished import, with messages that the admin can translate. */
+export type ImportReport = Omit<ImportResponse, 'rejected' | 'warnings'> & {
+  rejected: { line: number; reason: Message }[]
+  warnings?: ImportWarning[] | undefined
+}
+
+/** Returns the report of an import as the API has it, with English messages. */
+export function formatReport({ warnings, ...report }: ImportReport): ImportResponse {
+  return {
+    ...report,
+    rejected: report.rejected.map((one) => ({ ...one, reason: formatMessage(one.reason) })),
+    ...(warnings && { warnings: warnings.map(formatWarning) }),
+  }
+}
+
+/** A warning as the API has it. */
+export type ImportWarningResponse = z.output<typeof importWarningSchema>
+
+/** Returns a warning as the API has it, in English. */
+export function formatWarning(warning: ImportWarning): ImportWarningResponse {
+  return { ...warning, message: formatMessage(warning.message) }
+}
+
+/** The response schema of an import job. */
+export const importJobResponse = responseObject('Import', {
+  id: z.string(),
+  kind: kindField,
+  state: z.enum(['reading', 'changing', 'done', 'failed']),
+  read: z.int().describe('Products read so far'),
+  products: z.int().describe('Products in the file; 0 until it is fully read'),
+  done: z.int(),
+  created: z.int(),
+  updated: z.int(),
+  unchanged: z.int(),
+  rejectedLines: z.int(),
+  dryRun: z.boolean(),
+  by: z.string(),
+  type: z.enum(['text/csv', 'application/jsonl']),
+  startedAt: timeField,
+  endedAt: timeField.nullable(),
+  answer: importResponse.nullable(),
+  problem: z.looseObject({}).nullable(),
+  importedAs: z.string().optional().describe('The import that applied this preview'),
+  previewedAs: z.string().optional().describe('The preview of the same file with other columns'),
+  columns: z
+    .object({
+      kind: fileKindField,
+      titles: z.array(z.string()).describe('Of the first 300 columns'),
+      fields: z.record(z.string(), z.int()).describe('The column of each field that has one, from 1'),
+      ...consentFields,
+    })
+    .optional()
+    .describe('How a CSV file is read. Absent in the list of imports'),
+})
+/** The progress and result of an import job. */
+export type ImportJob = Omit<z.output<typeof importJobResponse>, 'answer' | 'problem'> & {
+  answer: ImportReport | null
+  problem: Pick<Problem, 'message' | 'body'> | null
+}
+
+/** An import as the API has it. */
+export type ImportJobResponse = z.output<typeof importJobResponse>
+
+/** Returns an import as the API has it, with English messages. */
+export function formatJob(job: ImportJob): ImportJobResponse {
+  return { ...job, answer: job.answer && formatReport(job.answer), problem: job.problem && job.problem.body }
+}

@@ -1,0 +1,51 @@
+import { formatMessage, type Message } from '#util/message.ts'
+import type { ImportWarning } from './schemas.ts'
+
+/** The most different warnings of an import. */
+const importWarningsMax = 100
+/** The most products that one warning of an import names. */
+const importWarningProductsMax = 1_000
+/** The size limit of the products that all warnings of an import name. */
+const importWarningsSizeBytesMax = 256 * 1024
+
+/**
+ * Reports that something in a file arrived with less, or was read on an assumption. Equal messages are
+ * counted together.
+ */
+export type Warn = (code: ImportWarning['code'], message: Message) => void
+
+type Subject = ImportWarning['products'][number]
+
+/** How many products a warning names even if the earlier warnings have used up the size limit. */
+const productsMin = 5
+const overflowMessage = 'There are more kinds of warnings than this list can hold.'
+
+/** The warnings of one import. It counts every product, and names a bounded number of them. */
+export class Warnings {
+  readonly #byMessage = new Map<string, ImportWarning & { lastLine: number }>()
+  #leftBytes = importWarningsSizeBytesMax
+
+  /** Adds a warning about a product, or about the whole file if there is no `subject`. */
+  add(code: ImportWarning['code'], given: Message, subject?: Subject): void {
+    const fits = this.#byMessage.size < importWarningsMax || this.#byMessage.has(formatMessage(given))
+    const message = fits ? given : overflowMessage
+    const warning = this.#byMessage.getOrInsertComputed(formatMessage(message), () => ({
+      code,
+      message,
+      count: 0,
+      products: [],
+      lastLine: -1,
+    }))
+    if (subject === undefined || subject.line === warning.lastLine) return
+    warning.lastLine = subject.line
+    warning.count += 1
+    const { length } = warning.products
+    if (length >= importWarningProductsMax || (length >= productsMin && this.#leftBytes < 0)) return
+    this.#leftBytes -= Buffer.byteLength(JSON.stringify(subject))
+    warning.products.push(subject)
+  }
+
+  list(): ImportWarning[] {
+    return [...this.#byMessage.values()].map(({ lastLine: _line, ...warning }) => warning)
+  }
+}

@@ -1,0 +1,161 @@
+/** The download of a month's documents: their PDFs, their CSV export, and the month's sums. */
+
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import type { z } from '@hono/zod-openapi'
+import { defineService, type AppContext, type AppRequest } from '#http/core/context.ts'
+import type { DecimalMark } from '#http/core/csv/report.ts'
+import { listLimitMax } from '#http/core/limits.ts'
+import { toDay, toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import { streamZip, type ZipEntry } from '#http/core/zip.ts'
+import { formatInvoicesCsv } from '#http/shop/invoices/export.ts'
+import { renderInvoicePdf } from '#http/shop/invoices/pdf/file.ts'
+import type { Invoice, InvoiceQuery } from '#node/shop/invoices/invoice.ts'
+import { addMonths, type MonthSummary } from '#node/shop/invoices/month.ts'
+import { hasErrorCode, SoukError } from '#util/errors.ts'
+import { withValues } from '#util/message.ts'
+import { formatSums } from './export.ts'
+import type { archiveQuery } from './schemas.ts'
+import { countDocuments, getCurrentMonth } from './summary.ts'
+
+/**
+ * The most documents in one archive. Its directory stays in memory until the end, with about 0.5 kB for each.
+ */
+export const archivedDocumentsMax = 200_000
+/**
+ * Each download has one PDF in the staff's queue at a time, so a single document waits for at most this many.
+ */
+const downloadsMax = 2
+const retryDelayMs = 1_000
+const retriesMax = 30
+
+const getDownloads = defineService(() => ({ running: 0 }))
+
+function requireFreeSlot(shop: AppContext): void {
+  if (getDownloads(shop).running < downloadsMax) return
+  const message = withValues('{count} archives are being downloaded; try again when one is done', {
+    count: downloadsMax,
+  })
+  throw new SoukError('overloaded', message, {}, { retryAfterSeconds: 60 })
+}
+
+/** Waits out a failover or a full queue, because a download that may take an hour can't be resumed. */
+async function retry<Result>(attempt: () => Promise<Result>): Promise<Result> {
+  for (let retries = 0; ; retries += 1) {
+    try {
+      return await attempt()
+    } catch (error) {
+      const isPassing = hasErrorCode(error, 'no-primary', 'overloaded')
+      if (!isPassing || retries === retriesMax) throw error
+      await sleep(retryDelayMs, undefined, { ref: false })
+    }
+  }
+}
+
+/**
+ * Returns the instants from the start of a month or day in the earliest time zone to its end in the latest.
+ */
+function toRange(date: string): { from: string; to: string } {
+  const earliest = '+14:00'
+  const latest = '-12:00'
+  return date.length === 7
+    ? { from: toStartOfDay(`${date}-01`, earliest), to: toStartOfDay(`${addMonths(date, 1)}-01`, latest) }
+    : { from: toStartOfDay(date, earliest), to: toStartOfDay(date, latest, 1) }
+}
+
+/** Yields the first `limit` documents whose printed date is in a month or on a day. */
+async function* listDated({ node }: AppContext, date: string, limit: number): AsyncGenerator<Invoice> {
+  const query = { ...toRange(date), oldest: true, limit: listLimitMax }
+  let cursor: string | undefined = undefined
+  let left: number = limit
+  while (left > 0) {
+    const page: InvoiceQuery = { ...query, cursor }
+    const { items, next } = await retry(() => node.invoices.list(page))
+    const own = items.filter(({ issuedAt, timeZone }) => toDay(issuedAt, timeZone).startsWith(date))
+    yield* own.slice(0, left)
+    if (next === null) return
+    left -= own.length
+    cursor = next
+    await nextTurn()
+  }
+}
+
+/**
+ * Yields the files of a month or one of its days. Documents that are issued meanwhile are left out, so the
+ * files agree.
+ */
+async function* listEntries(
+  shop: AppContext,
+  summary: MonthSummary,
+  date: string,
+  decimalMark: DecimalMark,
+): AsyncGenerator<ZipEntry> {
+  const isMonth = date === summary.month
+  let expected = isMonth ? { count: countDocuments(summary), gross: summary.total.gross } : undefined
+  async function* listChecked(): AsyncGenerator<Invoice> {
+    const found = { count: 0, gross: 0 }
+    for await (const invoice of listDated(shop, date, expected?.count ?? archivedDocumentsMax + 1)) {
+      found.count += 1
+      found.gross += invoice.kind === 'invoice' ? invoice.total : -invoice.total
+      yield invoice
+    }
+    expected ??= found
+    if (found.count > archivedDocumentsMax)
+      throw new SoukError('conflict', 'too many documents for one archive')
+    if (found.count !== expected.count || found.gross !== expected.gross)
+      throw new SoukError('conflict', 'the documents differ from their sums')
+  }
+  if (isMonth)
+    for (const [table, input] of Object.entries(formatSums(shop, summary, decimalMark)))
+      yield { name: `${table}-${date}.csv`, input }
+  yield { name: `documents-${date}.csv`, input: formatInvoicesCsv(shop, listChecked(), decimalMark) }
+  for await (const invoice of listChecked()) {
+    const { name, bytes } = await retry(() => renderInvoicePdf(shop, invoice, 'staff')).catch(
+      (error: unknown) => {
+        throw new Error(`failed to render ${invoice.number}: ${String(error)}`, { cause: error })
+      },
+    )
+    yield { name, input: bytes }
+  }
+}
+
+/**
+ * The slot is taken only once the body is read, because a response that is never read would never free it.
+ */
+async function* streamArchive(
+  shop: AppContext,
+  entries: AsyncIterable<ZipEntry>,
+): AsyncGenerator<Uint8Array> {
+  requireFreeSlot(shop)
+  getDownloads(shop).running += 1
+  try {
+    yield* streamZip(entries)
+  } catch (error) {
+    shop.logger.warn({ reason: String(error) }, 'aborted the download of an archive of documents')
+    throw error
+  } finally {
+    getDownloads(shop).running -= 1
+  }
+}
+
+/**
+ * Responds with a ZIP archive of a month's documents. A later failure aborts the connection, and leaves no
+ * readable archive.
+ * @throws `no-primary`, `overloaded`, or `invalid-request` if the month lacks the day or has too many
+ * documents
+ */
+export async function downloadArchive(
+  { shop, context }: AppRequest,
+  { month = getCurrentMonth(shop), day, decimalMark }: z.output<typeof archiveQuery>,
+): Promise<Response> {
+  const date = day === undefined ? month : `${month}-${String(day).padStart(2, '0')}`
+  if (!new Date(date).toISOString().startsWith(date))
+    throw new SoukError('invalid-request', `day: ${month} has no day ${day}`)
+  const summary = await shop.node.invoices.summarizeMonth(month)
+  if (day === undefined && countDocuments(summary) > archivedDocumentsMax)
+    throw new SoukError('invalid-request', 'the month has too many documents for one archive; choose a day')
+  requireFreeSlot(shop)
+  const chunks = streamArchive(shop, listEntries(shop, summary, date, decimalMark))
+  return shop.responses.download(context, `documents-${date}.zip`, chunks, {
+    'Content-Type': 'application/zip',
+  })
+}

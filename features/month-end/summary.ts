@@ -1,0 +1,56 @@
+import type { AppContext } from '#http/core/context.ts'
+import { toDay, toLastDay, toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import { addMonths, toMonths, type MonthSummary } from '#node/shop/invoices/month.ts'
+import { endOfTime } from '#node/shop/invoices/retention.ts'
+import type { Balances } from '#node/shop/orders/balances/balances.ts'
+import { invalidField } from '#util/field-errors.ts'
+import type { MonthEndQuery } from './schemas.ts'
+
+/** The sums of a month or a year, and the open balances at the end of the day `asOf`. */
+export type MonthEnd = MonthSummary & { readonly balances: Balances & { readonly asOf: string } }
+
+/** Returns the current day (`YYYY-MM-DD`) in the shop's time zone. */
+export function getToday(shop: AppContext): string {
+  return toDay(new Date(shop.now()).toISOString(), shop.i18n.timeZone)
+}
+
+/** Returns the current month (`YYYY-MM`) in the shop's time zone. */
+export function getCurrentMonth(shop: AppContext): string {
+  return getToday(shop).slice(0, 7)
+}
+
+/** Returns how many documents a month has. */
+export function countDocuments({ documents: { sales, refunds, reissues } }: MonthSummary): number {
+  return sales + refunds + reissues
+}
+
+/**
+ * Returns the month or year that a query chooses, with its instants, and the day of its balances.
+ * @throws `invalid-request`
+ */
+export function resolveQuery(shop: AppContext, { month, year, asOf: chosen }: MonthEndQuery) {
+  if (month !== undefined && year !== undefined) throw invalidField('year', 'choose either a month or a year')
+  const { timeZone } = shop.i18n
+  const period = year ?? month ?? getCurrentMonth(shop)
+  const [first, last] = toMonths(period)
+  const from = toStartOfDay(`${first}-01`, timeZone)
+  const to = toStartOfDay(`${addMonths(last, 1)}-01`, timeZone)
+  const day = chosen ?? toLastDay(to, timeZone)
+  const today = getToday(shop)
+  // Today's balances also count what a clock that ran ahead has dated.
+  const [asOf, before] = day < today ? [day, toStartOfDay(day, timeZone, 1)] : [today, endOfTime]
+  return { period, from, to, asOf, before }
+}
+
+/**
+ * Reads the sums of a month or a year, and the open balances.
+ * @throws `invalid-request`, `no-primary`, `overloaded`
+ */
+export async function loadMonthEnd(shop: AppContext, query: MonthEndQuery): Promise<MonthEnd> {
+  const { period, asOf, ...instants } = resolveQuery(shop, query)
+  const [summary, balances] = await Promise.all([
+    shop.node.invoices.summarizeMonth(period),
+    shop.node.balances.get(instants),
+  ])
+  return { ...summary, balances: { asOf, ...balances } }
+}

@@ -1,0 +1,58 @@
+import { setImmediate } from 'node:timers/promises'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { formatHeader, formatRows, type Columns } from '#http/core/csv/report.ts'
+import { formatPages } from '#http/core/routes/responses.ts'
+import { SoukError } from '#util/errors.ts'
+import { findLivePage, toLocalUrl } from './live-pages.ts'
+import { redirectsModule } from './node/module.ts'
+import type { BrokenLink, Redirect } from './node/redirect.ts'
+import { findLocation } from './resolve.ts'
+import { isOldHomeUrl } from './standard-urls.ts'
+
+/** How many broken links are listed. */
+const listedMax = 100
+/** How many are examined to fill that list. */
+const examinedMax = 1_000
+const exportPageSize = 500
+
+/**
+ * Returns the redirect that the path names.
+ * @throws `not-found`
+ */
+export function requireRedirect({ shop, context }: AppRequest): Redirect {
+  const redirect = shop.node.servicesOf(redirectsModule).redirects.get(context.req.param('id') ?? '')
+  if (redirect === null) throw new SoukError('not-found', 'there is no such redirect')
+  return redirect
+}
+
+/** Returns whether a page is shown at a path, so that a redirect from it has no effect. */
+export function isShadowed(shop: AppContext, path: string): boolean {
+  const url = toLocalUrl(path)
+  return !isOldHomeUrl(url) && findLivePage(shop, url) !== null
+}
+
+/** Returns the most frequent 404s of the cluster that still lead nowhere. */
+export async function listBrokenLinks(request: AppRequest): Promise<BrokenLink[]> {
+  const { shop } = request
+  const links: BrokenLink[] = []
+  for (const link of (await shop.node.servicesOf(redirectsModule).brokenLinks.list()).slice(0, examinedMax)) {
+    if (!isShadowed(shop, link.path) && (await findLocation(request, link.path)) === null) links.push(link)
+    if (links.length === listedMax) break
+    await setImmediate()
+  }
+  return links
+}
+
+const columns: Columns<Redirect> = {
+  'Redirect from': ({ path }) => path,
+  'Redirect to': ({ target }) => target,
+}
+
+/** Responds with all redirects in Shopify's format. */
+export async function exportRedirects({ shop, context }: AppRequest): Promise<Response> {
+  const read = async (cursor?: string) =>
+    await shop.node.servicesOf(redirectsModule).redirects.list({ cursor, limit: exportPageSize })
+  const format = (redirect: Redirect): string => formatRows(columns, [redirect], 'point')
+  const texts = formatPages(await read(), read, format, formatHeader(columns, 'point'))
+  return shop.responses.file(context, 'redirects', 'csv', texts)
+}

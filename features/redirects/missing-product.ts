@@ -1,0 +1,45 @@
+/** What the 404 page of a product offers instead. */
+
+import { html } from 'hono/html'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { admit } from '#http/core/server/rate-limits/metering.ts'
+import { itemList, textLink } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import { missingPages } from '#http/core/ui/layouts/slots.ts'
+import { listShownProducts } from '#http/shop/catalog/actions.ts'
+import { card } from '#http/shop/catalog/storefront/card.ts'
+import { hasErrorCode } from '#util/errors.ts'
+import { findProductSlug } from './standard-urls.ts'
+
+const productsMax = 4
+const wordsMax = 8
+
+/** Shows the products that a search finds for the words of the URL. The status stays 404. */
+export const similarProducts = missingPages.fill({
+  async render(shop, context) {
+    const slug = findProductSlug(context.req.path.slice(0, 1_000).toLowerCase()) ?? ''
+    // WordPress numbers a repeated slug.
+    const words = slug.replace(/(?:-\d)?(?:\.html?)?$/, '').match(/[\p{L}\p{M}\p{N}]{1,30}/gu)
+    if (words === null) return ''
+    const q = words.slice(0, wordsMax).join(' ').slice(0, 100).toWellFormed()
+    const { search } = shop.node
+    try {
+      const client = admit(shop, context, costs.search)
+      await search.preparingLists(q, true)
+      const query = { q, nearest: true, status: 'active', sort: 'relevance', limit: productsMax } as const
+      const found = shop.limiter.measure('search', client, () => search.products(query))
+      if (found.total === 0) return ''
+      const cards = listShownProducts(shop.node, found).map((product) => card(shop, product))
+      const all = shop.i18n.t('suggestions.all', { count: found.total })
+      return await html`<section>
+        <h2>${shop.i18n.t('suggestions.title')}</h2>
+        ${itemList(cards, 'product-grid plain-list')}
+        ${found.total > cards.length ? textLink(`/products${toQueryString({ q })}`, all) : ''}
+      </section>`
+    } catch (error) {
+      // A client that may not search now still gets its 404.
+      if (hasErrorCode(error, 'too-many-requests', 'overloaded')) return ''
+      throw error
+    }
+  },
+})

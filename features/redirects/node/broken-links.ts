@@ -1,0 +1,93 @@
+import { z } from 'zod'
+import type { Core } from '#node/core/core.ts'
+import { rpc } from '#node/core/network/messages.ts'
+import { hourMs } from '#util/durations.ts'
+import { indexBy } from '#util/lists.ts'
+import { LruMap } from '#util/lru.ts'
+import { brokenLinkSchema, brokenPathLengthMax, type BrokenLink } from './redirect.ts'
+
+/** The most paths that a node keeps of one visitor each, and again of those with several. */
+const pathsMax = 1_000
+/** The most paths that one visitor adds to a node in an hour. */
+export const pathsPerVisitorMax = 30
+const visitorsMax = 10_000
+/** A visitor counts again for a path only after this many others. */
+const recentVisitorsMax = 8
+const requestTimeoutMs = 2_000
+
+/** Requests the paths that a member has not found. */
+export const brokenLinksRpc = rpc('broken-links', {
+  request: z.object({}),
+  response: z.object({ items: z.array(brokenLinkSchema).max(2 * pathsMax) }),
+})
+
+type Count = BrokenLink & { recent: string[] }
+
+function byFrequency(one: BrokenLink, other: BrokenLink): number {
+  return other.visitors - one.visitors || other.requests - one.requests
+}
+
+/**
+ * Counts the paths that were not found, in memory. It is a segmented LRU cache: a path is on probation until
+ * a second visitor requests it, so that what one scanner tries can't evict a link that people follow.
+ */
+export class BrokenLinkService {
+  readonly #core: Core
+  readonly #onProbation = new Map<string, Count>()
+  readonly #confirmed = new Map<string, Count>()
+  readonly #added = new LruMap<string, { hour: number; count: number }>(visitorsMax)
+
+  constructor(core: Core) {
+    this.#core = core
+    core.rpc.handle(brokenLinksRpc, async () => ({ items: this.#listOwn() }))
+  }
+
+  /** Counts a request. `visitor` is a keyed hash of its IP address, and never leaves the node. */
+  count(path: string, visitor: string): void {
+    const count = this.#confirmed.get(path) ?? this.#onProbation.get(path) ?? this.#admit(path, visitor)
+    if (count === null) return
+    count.requests += 1
+    if (count.recent.includes(visitor)) return
+    count.visitors += 1
+    count.recent = [visitor, ...count.recent.slice(0, recentVisitorsMax - 1)]
+    this.#onProbation.delete(path)
+    this.#confirmed.delete(path)
+    const counts = count.visitors > 1 ? this.#confirmed : this.#onProbation
+    counts.set(count.path, count)
+    if (counts.size > pathsMax) counts.delete(counts.keys().next().value!)
+  }
+
+  #admit(path: string, visitor: string): Count | null {
+    const hour = Math.floor(this.#core.clock.monotonicMs() / hourMs)
+    const before = this.#added.get(visitor)
+    const count = before?.hour === hour ? before.count : 0
+    if (count >= pathsPerVisitorMax || path.length > brokenPathLengthMax) return null
+    this.#added.set(visitor, { hour, count: count + 1 })
+    // A substring would keep its whole URL in memory.
+    return { path: Buffer.from(path).toString(), visitors: 0, requests: 0, recent: [] }
+  }
+
+  #listOwn(): BrokenLink[] {
+    const counts = [...this.#confirmed.values(), ...this.#onProbation.values()]
+    return counts.map(({ path, visitors, requests }) => ({ path, visitors, requests }))
+  }
+
+  /** Returns the sums of all members that respond, those with the most visitors first. */
+  async list(): Promise<BrokenLink[]> {
+    const { failureDetector, rpc: router } = this.#core
+    const sums = indexBy(this.#listOwn(), 'path')
+    const add = (links: readonly BrokenLink[] = []): void => {
+      for (const { path, visitors, requests } of links) {
+        const sum = sums.getOrInsert(path, { path, visitors: 0, requests: 0 })
+        sum.visitors += visitors
+        sum.requests += requests
+      }
+    }
+    await Promise.all(
+      failureDetector.livePeers().map(async (member) => {
+        add((await router.tryRequest(member, brokenLinksRpc, {}, { timeoutMs: requestTimeoutMs }))?.items)
+      }),
+    )
+    return [...sums.values()].sort(byFrequency)
+  }
+}

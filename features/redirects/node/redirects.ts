@@ -1,0 +1,151 @@
+import { z } from 'zod'
+import { tableChanges } from '#node/core/cluster/changes.ts'
+import type { Core } from '#node/core/core.ts'
+import type { ChangePuller } from '#node/core/log/change-puller.ts'
+import { query } from '#node/core/module.ts'
+import { invalidField } from '#util/field-errors.ts'
+import type { CommandId, LogIndex } from '#util/ids.ts'
+import { descending } from '#util/lists.ts'
+import { Watermark, yieldToEventLoop } from '#util/timing.ts'
+import { deleteRedirect, importRedirects, putRedirect } from './commands.ts'
+import { redirectRowSchema, redirectsPerCommandMax, type Redirect, type RedirectFields } from './redirect.ts'
+import type { RedirectRows } from './redirects-table.ts'
+
+/** How long to wait for a committed change to reach the local replica. */
+const localWaitMs = 2_000
+/** The rows that a search examines in one turn of the event loop. */
+const sliceLength = 1_000
+
+/** The most parameters of a URL for which redirects are looked up. */
+const parametersMax = 32
+/** The most combinations of those parameters that are looked up. */
+const lookupsMax = 256
+
+/** Replicates the redirects to non-voters. A changed handle changes up to two rows. */
+export const redirectChanges = tableChanges({
+  kind: 'redirects',
+  label: 'redirects',
+  field: 'redirectsIndex',
+  rpc: 'redirect-changes',
+  row: redirectRowSchema,
+  pageSize: 2 * redirectsPerCommandMax,
+})
+const countQuery = query('redirect-count', { level: 1, request: z.object({}), response: z.int() })
+
+type Stored = { readonly id: string; readonly revision?: number | undefined }
+type ListQuery = {
+  readonly q?: string | undefined
+  readonly cursor?: string | undefined
+  readonly limit: number
+}
+
+/**
+ * Reads redirects from the local replica, and changes them through the log. A change may throw `no-primary`
+ * or `outcome-unknown`.
+ */
+export class RedirectService {
+  readonly #core: Core<RedirectRows>
+  readonly #newest: Watermark
+  readonly #puller: ChangePuller
+
+  constructor(core: Core<RedirectRows>) {
+    this.#core = core
+    const { redirects } = core.stores.shop
+    this.#newest = new Watermark(core.clock, () => redirects.newestIndex())
+    this.#puller = core.changes.replicate(redirectChanges, redirects, () => this.#newest.notify())
+    core.log.handleQuery(countQuery, () => redirects.count())
+  }
+
+  get(id: string): Redirect | null {
+    return this.#core.stores.shop.redirects.get(id)
+  }
+
+  /** Returns the target of a canonical path, or null. */
+  findTarget(path: string): string | null {
+    return this.#core.stores.shop.redirects.findTarget(path)
+  }
+
+  /**
+   * Returns the redirects from the path of a canonical URL whose parameters are all among its own. Those with
+   * the most parameters come first.
+   */
+  match(url: string): RedirectFields[] {
+    const { redirects } = this.#core.stores.shop
+    const [, path = '', query = ''] = /^([^?]*)\??(.*)/s.exec(url)!
+    const parameters = query.split('&', parametersMax).filter(Boolean)
+    const sources = new Set([url, path])
+    // Stored parameters are sorted too, so only a start that some redirect has is extended.
+    const extend = (start: string, first: number): void => {
+      if (first === parameters.length || !redirects.page(start, 1)[0]?.path.startsWith(start)) return
+      for (let at = first; at < parameters.length && sources.size < lookupsMax; at += 1) {
+        if (at > first && parameters[at] === parameters[at - 1]) continue
+        sources.add(start + parameters[at]!)
+        extend(`${start}${parameters[at]!}&`, at + 1)
+      }
+    }
+    extend(`${path}?`, 0)
+    const count = (source: string): number => source.split(/[?&]/).length
+    return [...sources]
+      .flatMap((source) => {
+        const target = redirects.findTarget(source)
+        return target === null ? [] : { path: source, target }
+      })
+      .sort(descending(({ path }) => count(path)))
+  }
+
+  /**
+   * Returns the number of redirects.
+   * @throws `no-primary`
+   */
+  async count(): Promise<number> {
+    return await this.#core.log.query(countQuery, {})
+  }
+
+  /**
+   * Returns a page of redirects by path. `q` is part of the path or the target.
+   * @throws `invalid-request` for an unknown cursor
+   */
+  async list({ q = '', cursor, limit }: ListQuery): Promise<{ items: Redirect[]; next: string | null }> {
+    const { clock, stores } = this.#core
+    let after = cursor === undefined ? '' : stores.shop.redirects.findPath(cursor)
+    if (after === null)
+      throw invalidField('cursor', 'the cursor does not belong to this list; start again without it')
+    const wanted = q.toLowerCase()
+    const found: Redirect[] = []
+    for (;;) {
+      const slice: Redirect[] = stores.shop.redirects.page(after, q === '' ? limit + 1 : sliceLength)
+      found.push(...slice.filter(({ path, target }) => `${path}\n${target}`.toLowerCase().includes(wanted)))
+      if (found.length > limit) return { items: found.slice(0, limit), next: found[limit - 1]!.id }
+      if (slice.length < sliceLength) return { items: found, next: null }
+      after = slice.at(-1)!.path
+      await yieldToEventLoop(clock)
+    }
+  }
+
+  /**
+   * Adds a redirect, or replaces one.
+   * @throws `conflict`, `invalid-request` for a loop, `not-found`, `precondition-failed`
+   */
+  async put(fields: RedirectFields, replaces?: Stored): Promise<Redirect> {
+    const redirect = await this.#core.log.submit(putRedirect, { fields, replaces })
+    await this.#waitFor(redirect.revision)
+    return redirect
+  }
+
+  /** @throws `not-found`, `precondition-failed` */
+  async delete(stored: Stored): Promise<void> {
+    await this.#waitFor(await this.#core.log.submit(deleteRedirect, stored))
+  }
+
+  /** Imports a batch, once per `id`, and returns the outcome of each redirect. */
+  async import(items: RedirectFields[], id: CommandId, options: { keepsExisting: boolean; by: string }) {
+    const { outcomes, revision } = await this.#core.log.propose(importRedirects, id, { items, ...options })
+    await this.#waitFor(revision)
+    return outcomes
+  }
+
+  async #waitFor(revision: LogIndex): Promise<void> {
+    this.#puller.pullThrough(revision)
+    await this.#newest.reached(revision, localWaitMs)
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * Finds where a URL without a page leads: to another spelling of it, by the table of redirects, or by a
+ * standard URL.
+ */
+
+import type { Context } from 'hono'
+import type { AppContext, AppRequest, OldUrls, SharedContext } from '#http/core/context.ts'
+import { withSecurityHeaders } from '#http/core/routes/page.ts'
+import { admit } from '#http/core/server/rate-limits/metering.ts'
+import type { Handle } from '#util/ids.ts'
+import { countBrokenLink } from './broken-links.ts'
+import { toSourcePath } from './input.ts'
+import {
+  findLivePage,
+  hasForeignVariant,
+  isPublished,
+  isReserved,
+  listSegments,
+  localOrigin,
+  toLocalUrl,
+} from './live-pages.ts'
+import { redirectsModule } from './node/module.ts'
+import { isTrackingParameter, toCanonicalPath } from './node/redirect.ts'
+import { isOldHomeUrl, listStandardTargets, type Lookup } from './standard-urls.ts'
+
+/** The most URLs that one request tries. A loop ends here, as a 404. */
+const stepsMax = 50
+/** A longer URL has no redirect, even with each character escaped. */
+const hrefLengthMax = 4_096
+const lookupCost = { budget: 'shop', ms: 1 } as const
+
+function addParameters(url: URL, parameters: Iterable<[string, string]>): URL {
+  const own = new Set(url.searchParams.keys())
+  const added = new URLSearchParams([...parameters].filter(([name]) => !own.has(name)))
+  if (added.size > 0) url.search += `${url.search === '' ? '' : '&'}${added.toString()}`
+  return url
+}
+
+/** The search for the target of one request. It follows chains, so that the visitor gets one redirect. */
+class Resolution {
+  readonly #request: Lookup
+  readonly #start: string | null
+  #steps = 0
+  /** The first target without a page that a redirect names. A proxy may serve a path that Souk lacks. */
+  missingTarget: URL | null = null
+
+  /** `start` is the URL that was not found, so it does not count as a page. */
+  constructor(request: Lookup, start: URL | null) {
+    this.#request = request
+    const query = start?.searchParams.toString()
+    this.#start = start && start.pathname + (query ? `?${query}` : '')
+  }
+
+  /** Returns the page that a URL leads to, or null. */
+  async resolve(url: URL): Promise<URL | null> {
+    const { shop } = this.#request
+    if (url.origin !== localOrigin) return url
+    if ((this.#steps += 1) > stepsMax) return null
+    const live = isOldHomeUrl(url) ? null : findLivePage(shop, url)
+    if (live !== null) return live.split('#')[0] === this.#start ? null : toLocalUrl(live)
+    const targets = this.#listTargets(url)
+    for (const target of targets) {
+      const found = await this.resolve(target)
+      // As in a browser, a target without a fragment inherits it (RFC 9110, section 10.2.2).
+      if (found?.hash === '') found.hash = target.hash
+      if (found !== null) return found
+      if (this.missingTarget?.hash === '') this.missingTarget.hash = target.hash
+      // The handle of a draft is not public yet.
+      const isHidden = isPublished(shop, listSegments(target)) === false
+      const isEnd = this.#steps <= stepsMax && !isHidden && this.#listTargets(target).length === 0
+      if (isEnd && !target.pathname.startsWith('//')) this.missingTarget ??= target
+    }
+    for await (const href of listStandardTargets(this.#request, url)) {
+      const found = href === url.pathname + url.search ? null : await this.resolve(toLocalUrl(href))
+      if (found !== null) return found
+    }
+    return null
+  }
+
+  /**
+   * Returns the targets of the redirects whose parameters a URL has, the most specific first. One for the
+   * path alone passes the query on, within the shop.
+   */
+  #listTargets(url: URL): URL[] {
+    const { shop, context } = this.#request
+    // A command that changes a handle folds only ASCII letters.
+    const spellings = new Set([toSourcePath(url), toCanonicalPath(url.pathname + url.search)])
+    return [...spellings]
+      .flatMap((spelling) => shop.node.servicesOf(redirectsModule).redirects.match(spelling))
+      .flatMap(({ path, target }) => {
+        const parsed = URL.parse(target, localOrigin)
+        if (parsed === null) return []
+        const isOwnHost = context !== undefined && parsed.host === new URL(context.req.url).host
+        if (!isOwnHost && parsed.origin !== localOrigin) return parsed
+        const local = toLocalUrl(parsed.href.slice(parsed.origin.length))
+        return path.includes('?') ? local : addParameters(local, url.searchParams)
+      })
+  }
+}
+
+/** Returns whether a local URL has a page, or leads to one. */
+export async function leadsToPage(shop: AppContext, href: string): Promise<boolean> {
+  return (await new Resolution({ shop }, null).resolve(toLocalUrl(href))) !== null
+}
+
+/**
+ * Returns the Location for a local URL that has no page, or null.
+ * @throws `too-many-requests`
+ */
+export async function findLocation(request: AppRequest, href: string): Promise<string | null> {
+  const url = toLocalUrl(href)
+  const tracking = [...url.searchParams].filter(([name]) => isTrackingParameter(name))
+  url.search = new URLSearchParams(
+    [...url.searchParams].filter(([name]) => !isTrackingParameter(name)),
+  ).toString()
+  const resolution = new Resolution(request, url)
+  const target = (await resolution.resolve(url)) ?? resolution.missingTarget
+  if (target === null) return null
+  addParameters(target, tracking)
+  return target.origin === localOrigin ? target.href.slice(localOrigin.length) : target.href
+}
+
+function isOld({ node }: SharedContext, { req }: Context): boolean {
+  if (!req.url.includes('?')) return false
+  const url = new URL(req.url)
+  if (url.pathname === '/') return isOldHomeUrl(url)
+  const [kind, handle] = listSegments(url)
+  if (kind !== 'products' || handle === undefined || !url.searchParams.has('variant')) return false
+  const product = node.catalog.product(handle as Handle)
+  return product !== null && hasForeignVariant(product, url.searchParams)
+}
+
+async function redirect(shop: AppContext, context: Context): Promise<Response | null> {
+  const { pathname, search } = new URL(context.req.url)
+  const href = pathname + search
+  if (
+    !['GET', 'HEAD'].includes(context.req.method) ||
+    isReserved(context.req.path) ||
+    href.length > hrefLengthMax
+  )
+    return null
+  admit(shop, context, lookupCost)
+  const location = await findLocation({ shop, context }, href)
+  if (location === null) {
+    countBrokenLink(shop, context, toLocalUrl(href))
+    return null
+  }
+  // Browsers and CDNs would keep a 301 for ever, although staff can change it, and a page can return.
+  const response = shop.responses.empty(301, { Location: location, 'Cache-Control': 'no-store' })
+  return withSecurityHeaders(context, response)
+}
+
+/** Redirects old URLs, and counts the others. */
+export const oldUrls: OldUrls = { isOld, findLocation, redirect }

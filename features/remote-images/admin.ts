@@ -1,0 +1,141 @@
+/** The Images page, which copies product images from other hosts into the shop, and shows the progress. */
+
+import { html, raw } from 'hono/html'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { readQuery } from '#http/core/routes/input.ts'
+import { seeOther, type PageResult } from '#http/core/routes/page.ts'
+import { pageHead } from '#http/core/ui/admin-lists.ts'
+import { badge, table, textLink } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import type { Content } from '#http/core/ui/forms/fields.ts'
+import { buttonForm } from '#http/core/ui/forms/form-page.ts'
+import { attempt } from '#http/core/ui/forms/submission.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { translateMessage } from '#http/core/ui/i18n/errors.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { productLink } from '#http/shop/catalog/paths.ts'
+import { remoteImagesModule } from './node/module.ts'
+import type { CopyFailure, CopyStatus } from './node/status.ts'
+import { failuresQuery } from './schemas.ts'
+
+const path = '/admin/images'
+const progressPath = `${path}/progress`
+
+const loadsProgress = html`hx-get="${progressPath}" hx-target="this" hx-swap="outerHTML"`
+
+function pageLink(): Html {
+  return textLink(path, t('Images from other hosts'))
+}
+
+/** Renders a link to the Images page, which htmx replaces with the progress of copying. */
+export function imageCopyProgress(): Html {
+  return html`<p ${loadsProgress} hx-trigger="load">${pageLink()}</p>`
+}
+
+/** Renders the link that stands in for polling in a browser without JavaScript. */
+export function refreshLink(href: string): Html {
+  const link = textLink(href, t('Refresh'))
+  return html`<noscript><p>${link}</p></noscript>`
+}
+
+function isRunning({ state }: CopyStatus): boolean {
+  return state !== 'idle'
+}
+
+/** Returns the progress in a sentence or two, or an empty string if there is nothing to report. */
+function describeProgress({ state, pauseReason, pending, copied, failed }: CopyStatus): string {
+  if (state === 'scanning') return t('Looking for images at other hosts…')
+  const counts = { copied, failed, total: pending + copied + failed }
+  const summary =
+    failed === 0
+      ? t('{copied, number} of {total, plural, one {# image} other {# images}} copied.', counts)
+      : t(
+          '{copied, number} of {total, plural, one {# image} other {# images}} copied, {failed, number} failed.',
+          counts,
+        )
+  if (state === 'paused') {
+    const reason = translateMessage(pauseReason ?? '')
+    return `${summary} ${t('Copying is paused, and resumes automatically.')} ${reason}`
+  }
+  if (state === 'copying') return `${summary} ${t('Copying continues if you leave this page.')}`
+  return copied + failed === 0 ? '' : summary
+}
+
+function progressBar(status: CopyStatus): Html | '' {
+  const { state, pending, copied, failed } = status
+  if (!isRunning(status)) return ''
+  const amount = state === 'scanning' ? '' : `value="${copied + failed}" max="${pending + copied + failed}"`
+  return html`<progress aria-label="${t('Copying images')}" ${raw(amount)}></progress>`
+}
+
+function progressLine(status: CopyStatus): Html {
+  const text = describeProgress(status)
+  if (text === '') return html`<div hidden></div>`
+  return html`<div ${isRunning(status) ? html`${loadsProgress} hx-trigger="every 2s"` : ''}>
+    <p>${pageLink()}: ${text}</p>
+    ${progressBar(status)}
+  </div>`
+}
+
+function failureRow({ url, products, reason, willRetry }: CopyFailure): Html[] {
+  const links = products.map((handle, index) => html`${index === 0 ? '' : ', '}${productLink(handle)}`)
+  const statusBadge = willRetry ? badge(t('retrying')) : badge(t('failed'), 'dead')
+  return [html`${links} <small>${url}</small>`, html`${statusBadge} ${translateMessage(reason)}`]
+}
+
+function failuresHtml({ failures, next }: CopyStatus): Html | '' {
+  if (failures.length === 0) return ''
+  const more =
+    next === null
+      ? ''
+      : html`<p>${textLink(`${path}${toQueryString({ cursor: next })}`, t('More failures'))}</p>`
+  return html`<header class="page-head">
+      <h2>${t('Failures')}</h2>
+      ${buttonForm(`${path}/retry`, t('Retry now'), 'secondary outline')}
+    </header>
+    <p>${t('These products still link to the other host.')}</p>
+    ${table('list image-failures', [t('Product and image'), t('Problem')], failures.map(failureRow))} ${more}`
+}
+
+function imagesView(status: CopyStatus, cursor?: string, message: Content = ''): View {
+  const href = `${path}${toQueryString({ cursor })}`
+  const polling = html`hx-get="${href}" hx-trigger="every 2s" hx-select="#copies" hx-target="#copies"
+  hx-swap="outerHTML"`
+  const intro = t(
+    'Images at another host, such as your former shop, disappear when that host closes. Souk copies them from products, variants and descriptions into this shop. An import does that automatically.',
+  )
+  const body = html`${pageHead(t('Images'), buttonForm(`${path}/copy`, t('Copy all images')))}
+    <p>${intro}</p>
+    ${message}
+    <section class="box" id="copies" data-state="${status.state}" ${isRunning(status) ? polling : ''}>
+      <p class="counts">${describeProgress(status) || t('No images are waiting to be copied.')}</p>
+      ${progressBar(status)} ${isRunning(status) ? refreshLink(href) : ''} ${failuresHtml(status)}
+    </section>`
+  return { title: t('Images'), body }
+}
+
+function start({ shop }: AdminVisit, scope: 'catalog' | 'failures'): PageResult {
+  return attempt(
+    () =>
+      shop.node
+        .servicesOf(remoteImagesModule)
+        .remoteImages.copy(scope)
+        .then(() => seeOther(shop, path)),
+    async (message) =>
+      imagesView(await shop.node.servicesOf(remoteImagesModule).remoteImages.status(), undefined, message),
+  )
+}
+
+/** The Images page, its actions, and the progress line for other pages. */
+export const remoteImagePages = [
+  adminPage('catalog:read').get(path, async ({ shop, context }) => {
+    const { cursor } = readQuery(context, failuresQuery)
+    return imagesView(await shop.node.servicesOf(remoteImagesModule).remoteImages.status(cursor), cursor)
+  }),
+  adminPage('catalog:read').get(progressPath, async ({ shop }) => {
+    const line = await progressLine(await shop.node.servicesOf(remoteImagesModule).remoteImages.status())
+    return shop.responses.html(line.toString(), 200)
+  }),
+  adminPage('catalog:write').post(`${path}/copy`, (visit) => start(visit, 'catalog')),
+  adminPage('catalog:write').post(`${path}/retry`, (visit) => start(visit, 'failures')),
+]

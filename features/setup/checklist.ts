@@ -1,0 +1,224 @@
+/**
+ * The steps from a new shop to one that is ready to sell. Only skips are stored: whether a step is done
+ * follows from the shop.
+ */
+
+import { z } from 'zod'
+import type { AppContext } from '#http/core/context.ts'
+import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
+import { legalPageLabels } from '#http/shop/content/legal.ts'
+import { describeTaxGaps } from '#http/shop/quotes/tax-gaps.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
+import { defaultBrand } from '#node/shop/theme/schema/brand.ts'
+import { invalidField } from '#util/field-errors.ts'
+import { checkRecoveryFile } from './recovery.ts'
+import {
+  countSample,
+  countSampleItems,
+  hasOwnProduct,
+  offersSamplePayment,
+  partsExceptRates,
+  type SampleCounts,
+} from './sample.ts'
+
+/** The steps, in the order in which they are shown. */
+export const stepIds = [
+  'sample',
+  'storefront',
+  'products',
+  'seller',
+  'shipping',
+  'tax',
+  'payment',
+  'email',
+  'legal',
+  'alerts',
+  'recovery',
+] as const
+/** A step of the checklist. */
+export type StepId = (typeof stepIds)[number]
+
+/** A step with its state. `todo` says what is missing, and is null if nothing is. */
+export type Step = {
+  readonly id: StepId
+  readonly title: string
+  /** The admin page on which the step is done. */
+  readonly path: string
+  readonly status: 'open' | 'done' | 'skipped'
+  readonly todo: string | null
+}
+
+/** The state of the setup. The shop is ready if no step is open. */
+export type Checklist = {
+  readonly ready: boolean
+  readonly steps: readonly Step[]
+  readonly sample: SampleCounts
+}
+
+/** The steps of the checklist that the merchant has skipped. */
+export const skippedSetting: Setting<string[]> = {
+  name: 'skipped-steps',
+  schema: z.array(z.string()),
+  initial: [],
+}
+
+const formatList = (items: readonly string[]): string => new Intl.ListFormat(getAdminLanguage()).format(items)
+
+function checkSample(_shop: AppContext, sample: SampleCounts): string | null {
+  const names: { readonly [part in (typeof partsExceptRates)[number]]: string } = {
+    products: t('{count, plural, one {# product} other {# products}}', { count: sample.products }),
+    discounts: t('{count, plural, one {# discount code} other {# discount codes}}', {
+      count: sample.discounts,
+    }),
+    collections: t('{count, plural, one {# collection} other {# collections}}', {
+      count: sample.collections,
+    }),
+    home: t('the welcome'),
+    seller: t('the seller'),
+    payments: t('the payment instructions'),
+  }
+  const left = partsExceptRates.filter((part) => sample[part] > 0).map((part) => names[part])
+  return left.length === 0
+    ? null
+    : t('Removes {parts} of the sample shop. Anything you added or edited stays.', {
+        parts: formatList(left),
+      })
+}
+
+function checkStorefront({ branding }: AppContext): string | null {
+  const { name } = defaultBrand
+  if (branding.brand.name !== name) return null
+  return t('Your pages and emails still say “{name}”. Enter your shop’s name, and choose its language.', {
+    name,
+  })
+}
+
+function checkProducts(shop: AppContext): string | null {
+  if (hasOwnProduct(shop)) return null
+  return t('Add one and set its status to Active, or import a file from Shopify or WooCommerce.')
+}
+
+function checkSeller(shop: AppContext): string | null {
+  const { seller, country } = shop.node.quotes.settings().value
+  if (countSampleItems(shop, 'seller') > 0)
+    return t(
+      'Invoices still show the sample’s name, address or note. Replace them, and check your country and time zone.',
+    )
+  if (seller === null || seller.address.trim() === '')
+    return t('Enter your name and address for invoices, and check your country and time zone.')
+  return country === null ? t('Choose your shop’s country.') : null
+}
+
+function describeSampleRates(count: number): string {
+  return t(
+    '{count, plural, one {Shoppers are charged # sample rate. Edit, keep or delete it.} other {Shoppers are charged # sample rates. Edit, keep or delete them.}}',
+    { count },
+  )
+}
+
+function checkShipping({ node }: AppContext, sample: SampleCounts): string | null {
+  if (sample.shippingRates > 0) return describeSampleRates(sample.shippingRates)
+  if (node.quotes.settings().value.shippingRates.length > 0) return null
+  return t('Without a rate, shipping is free to every country. Skip this if you ship nothing.')
+}
+
+function checkTax(shop: AppContext, sample: SampleCounts): string | null {
+  if (sample.taxRates > 0) return describeSampleRates(sample.taxRates)
+  return describeTaxGaps(shop)
+}
+
+function checkPayment(shop: AppContext): string | null {
+  if (offersSamplePayment(shop)) return t('Shoppers still get the sample’s payment instructions.')
+  const [testing] = shop.node.gateways.listInTestMode()
+  if (testing !== undefined)
+    return t(
+      '{provider} is in test mode: test payments mark orders as paid, but no money moves. They count in your books, so refund them, and then switch to your live key.',
+      { provider: testing.name },
+    )
+  if (shop.node.payments.listMethods().length > 0) return null
+  return t('Offer bank transfer, payment on delivery, PayPal, or cards through Stripe.')
+}
+
+function checkLegal({ node }: AppContext): string | null {
+  const labels = node.content.listMissingLegalPages().map((kind) => t(legalPageLabels[kind]))
+  // German nouns keep their capitals within a sentence.
+  const missing = getAdminLanguage() === 'de' ? labels : labels.map((label) => label.toLowerCase())
+  return missing.length === 0 ? null : t('Missing: {pages}.', { pages: formatList(missing) })
+}
+
+function checkEmail({ node }: AppContext): string | null {
+  if (!node.mail.isOn())
+    return t('Customers get no order confirmations or password resets until you connect an SMTP server.')
+  return node.mail.isConfigured() ? null : t('Enter the address that your emails are sent from.')
+}
+
+function checkAlerts({ node }: AppContext): string | null {
+  const { testedAt, recipients } = node.alerts.status()
+  if (node.isCopy()) return null
+  if (testedAt !== null && recipients.length > 0 && node.mail.isConfigured()) return null
+  return t('Make sure that you hear of it when a server or a backup fails.')
+}
+
+type StepDefinition = {
+  /** Marked with `msg`. */
+  readonly title: string
+  readonly path: string
+  /** Returns what is missing, or null if the step is done. */
+  readonly check: (shop: AppContext, sample: SampleCounts) => string | null
+}
+
+const definitions: Record<StepId, StepDefinition> = {
+  sample: { title: msg('Remove the sample content'), path: '/admin/products', check: checkSample },
+  storefront: { title: msg('Name your shop'), path: '/admin/shop', check: checkStorefront },
+  products: { title: msg('Add your products'), path: '/admin/new', check: checkProducts },
+  seller: { title: msg('Enter your business details'), path: '/admin/checkout', check: checkSeller },
+  shipping: { title: msg('Set shipping rates'), path: '/admin/shipping', check: checkShipping },
+  tax: { title: msg('Set tax rates'), path: '/admin/tax', check: checkTax },
+  payment: { title: msg('Choose how you get paid'), path: '/admin/payments', check: checkPayment },
+  email: { title: msg('Set up email'), path: '/admin/mail', check: checkEmail },
+  legal: { title: msg('Add your legal pages'), path: '/admin/legal', check: checkLegal },
+  alerts: { title: msg('Send a test alert'), path: '/admin/alerts', check: checkAlerts },
+  recovery: { title: msg('Store the recovery file'), path: '/admin/setup', check: checkRecoveryFile },
+}
+
+/**
+ * Returns whether a step can be skipped. A merchant who charges no tax says why, because invoices must.
+ * Without alerts, failover hides the first failure until the second.
+ */
+export function isSkippable(id: StepId): boolean {
+  return id !== 'tax' && id !== 'alerts' && id !== 'recovery'
+}
+
+/** Returns the checklist. It needs no primary. */
+export async function readChecklist(shop: AppContext): Promise<Checklist> {
+  await shop.node.search.preparingLists()
+  const sample = await countSample(shop)
+  const skipped = shop.node.settings.read(skippedSetting).value
+  const hasRecoveryFile = shop.readRecoveryCode() !== null && !shop.node.isCopy()
+  const ids = stepIds.filter((id) => id !== 'recovery' || hasRecoveryFile)
+  const steps = ids.map((id): Step => {
+    const { title, path, check } = definitions[id]
+    const todo = check(shop, sample)
+    const status = todo === null ? 'done' : skipped.includes(id) ? 'skipped' : 'open'
+    return { id, title: t(title), path, todo, status }
+  })
+  return { ready: steps.every(({ status }) => status !== 'open'), steps, sample }
+}
+
+/**
+ * Skips a step, or takes the skip back.
+ * @throws `invalid-request`, and like a setting's write
+ */
+export async function setSkipped({ node }: AppContext, id: StepId, isSkipped: boolean): Promise<void> {
+  if (isSkipped && !isSkippable(id))
+    throw invalidField(
+      'step',
+      id === 'tax'
+        ? t('tax can’t be skipped; add a rate of 0% with the reason for no tax')
+        : t('this step can’t be skipped'),
+    )
+  await node.settings.update(skippedSetting, (ids) => [
+    ...ids.filter((other) => other !== id),
+    ...(isSkipped ? [id] : []),
+  ])
+}

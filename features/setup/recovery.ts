@@ -1,0 +1,46 @@
+/** The step of the checklist that asks until the recovery file is stored away from the hosts. */
+
+import { z } from 'zod'
+import type { AppContext } from '#http/core/context.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
+import { invalidField } from '#util/field-errors.ts'
+
+/** Hosts have different files while their settings are being changed. */
+const codesMax = 3
+
+/** The codes of the recovery files that an owner has stored, oldest first. */
+export const recoveryCodesSetting: Setting<string[]> = {
+  name: 'recovery-codes',
+  secretFields: 'all',
+  schema: z.array(z.string()),
+  initial: [],
+}
+
+/** Returns what the owner must do with this host's recovery file, or null if it is stored. */
+export function checkRecoveryFile({ node, readRecoveryCode }: AppContext): string | null {
+  const stored = node.settings.read(recoveryCodesSetting).value
+  if (stored.includes(readRecoveryCode() ?? '')) return null
+  return stored.length === 0
+    ? t(
+        'Without it, no backup can be restored. Copy /etc/souk/recovery-file from a server to a safe place, such as a password manager, and enter the code in its last line.',
+      )
+    : t(
+        'A secret or the place of the backups has changed. Copy /etc/souk/recovery-file again, and enter the code in its last line.',
+      )
+}
+
+/**
+ * Records that the file with this code is stored.
+ * @throws `invalid-request`, and like a setting's write
+ */
+export async function confirmRecoveryFile(
+  { node, readRecoveryCode }: AppContext,
+  typed: string,
+): Promise<void> {
+  const code = readRecoveryCode()
+  const normalize = (text: string): string => text.toLowerCase().replace(/^.*:/, '').replaceAll(/\W/g, '')
+  if (code === null || normalize(typed) !== normalize(code))
+    throw invalidField('code', t('this is not the code of the current recovery file'))
+  await node.settings.update(recoveryCodesSetting, (codes) => [...new Set([...codes, code])].slice(-codesMax))
+}

@@ -1,0 +1,297 @@
+/**
+ * Tells the launcher's sample content from the merchant's own, and removes it. An edit makes an item the
+ * merchant's.
+ */
+
+import { hash } from 'node:crypto'
+import { z } from 'zod'
+import type { AppContext } from '#http/core/context.ts'
+import { collectionPath } from '#http/core/paths.ts'
+import { readWelcome, updateWelcome } from '#http/shop/theme/welcome.ts'
+import { catalogChangeItemsMax, type ProductChange } from '#node/shop/catalog/product.ts'
+import { collectionRecords, type Collection } from '#node/shop/collections/collection.ts'
+import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import type { Seller } from '#node/shop/quotes/seller.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
+import { ignoreExpected, isSoukError } from '#util/errors.ts'
+import type { Handle } from '#util/ids.ts'
+
+/** The parts of the sample whose items are recognized by their content. */
+export const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates'] as const
+/** The parts of the sample. */
+export const sampleParts = ['products', 'discounts', 'collections', ...settingParts] as const
+/** A part of the sample. */
+export type SamplePart = (typeof sampleParts)[number]
+/** The parts that go with one click. Without its rates, a shop would ship for free and charge no tax. */
+export const partsExceptRates = sampleParts.filter((part) => part !== 'shippingRates' && part !== 'taxRates')
+
+type ContentPart = Exclude<SamplePart, 'products' | 'discounts'>
+
+const recordSchema = z.object({
+  /** Handles with their catalog versions. */
+  products: z.array(z.tuple([z.string(), z.int()])).optional(),
+  /** Codes with their revisions. */
+  discounts: z.array(z.tuple([z.string(), z.int()])).optional(),
+  ...Object.fromEntries(
+    ['collections', ...settingParts].map((part) => [part, z.array(z.string()).optional()]),
+  ),
+})
+/**
+ * The sample as it was loaded. A part other than products and discounts lists the fingerprints of its items.
+ */
+type SampleRecord = { readonly [part in ContentPart]?: string[] } & {
+  readonly products?: [handle: string, version: number][]
+  readonly discounts?: [code: string, revision: number][]
+}
+
+/** What the sample has added to the shop. */
+export const sampleSetting: Setting<SampleRecord> = {
+  name: 'sample',
+  schema: recordSchema as z.ZodType<SampleRecord>,
+  initial: {},
+}
+
+const homeFields = ['heading', 'text', 'image', 'button'] as const
+const sellerFields = ['name', 'address', 'taxId', 'note'] as const
+const methods = ['bankTransfer', 'onDelivery'] as const
+
+const fingerprint = (item: unknown): string => hash('sha256', JSON.stringify(item)).slice(0, 16)
+
+/** The sample's collections are among the first. One that staff move further down becomes theirs. */
+const sampleCollectionsMax = 50
+
+function listFirstCollections({ node: { collections } }: AppContext): Collection[] {
+  return collections.all
+    .slice(0, sampleCollectionsMax)
+    .flatMap(({ handle }) => collections.find(handle) ?? [])
+}
+
+/**
+ * Returns the items that a part has now. Texts are single items, so that editing one does not hide the
+ * others.
+ */
+function listItems(shop: AppContext, part: ContentPart): readonly unknown[] {
+  const { node } = shop
+  if (part === 'collections') return listFirstCollections(shop)
+  const checkout = node.quotes.settings().value
+  const items = {
+    home: homeFields.map((name) => readWelcome(shop)[name]),
+    seller: sellerFields.map((name) => checkout.seller?.[name]),
+    payments: methods.map((name) => node.payments.settings().value[name].instructions),
+    shippingRates: checkout.shippingRates,
+    taxRates: checkout.taxRates,
+  }[part]
+  return items.filter((item) => (item ?? '') !== '')
+}
+
+function createTest({ node }: AppContext, part: ContentPart): (item: unknown) => boolean {
+  const marked = new Set(node.settings.read(sampleSetting).value[part])
+  // Browsers submit line breaks as CRLF, so saving a form can change a text that nobody edited.
+  return (item) => marked.size > 0 && marked.has(fingerprint(normalize(item)))
+}
+
+function normalize(item: unknown): unknown {
+  return typeof item === 'string' ? item.replaceAll('\r\n', '\n') : (item ?? null)
+}
+
+/** Returns how many items of a part are still the sample's. */
+export function countSampleItems(shop: AppContext, part: ContentPart): number {
+  return listItems(shop, part).filter(createTest(shop, part)).length
+}
+
+/** Returns whether the checkout offers a payment method with the sample's instructions. */
+export function offersSamplePayment(shop: AppContext): boolean {
+  const isSample = createTest(shop, 'payments')
+  const { value } = shop.node.payments.settings()
+  return methods.some((name) => value[name].enabled && isSample(value[name].instructions))
+}
+
+function listProducts({ node }: AppContext): [handle: string, version: number][] {
+  const { products = [] } = node.settings.read(sampleSetting).value
+  return products.filter(
+    ([handle, version]) => node.catalog.product(handle as Handle)?.catalogVersion === version,
+  )
+}
+
+/**
+ * Returns whether an active product is not the sample's. It reads at most one more than the sample has. Await
+ * `preparingLists` first.
+ */
+export function hasOwnProduct({ node }: AppContext): boolean {
+  const versions = new Map(node.settings.read(sampleSetting).value.products)
+  return node.search
+    .activeHandles(0, versions.size + 1)
+    .some((handle) => versions.get(handle) !== node.catalog.product(handle as Handle)?.catalogVersion)
+}
+
+/** Returns the sample's unchanged codes. While no voter responds, it assumes that all are. */
+async function listDiscounts({ node }: AppContext): Promise<[code: string, revision: number][]> {
+  const { discounts = [] } = node.settings.read(sampleSetting).value
+  const found = await Promise.all(discounts.map(([code]) => node.discounts.get(code))).catch(ignoreExpected)
+  if (found === null) return discounts
+  return discounts.filter(([, revision], index) => found[index]?.revision === revision)
+}
+
+/** The number of items in each part that are still the sample's. */
+export type SampleCounts = { readonly [part in SamplePart]: number }
+
+/** Counts what `removeSample` would remove. */
+export async function countSample(shop: AppContext): Promise<SampleCounts> {
+  const { seller } = shop.node.quotes.settings().value
+  return {
+    products: listProducts(shop).length,
+    discounts: (await listDiscounts(shop)).length,
+    collections: countSampleItems(shop, 'collections'),
+    home: countSampleItems(shop, 'home'),
+    seller: fingerprint(clearSeller(seller, createTest(shop, 'seller'))) === fingerprint(seller) ? 0 : 1,
+    payments: countSampleItems(shop, 'payments'),
+    shippingRates: countSampleItems(shop, 'shippingRates'),
+    taxRates: countSampleItems(shop, 'taxRates'),
+  }
+}
+
+/** Names what belongs to the sample. */
+export type SampleSelection = {
+  readonly products?: readonly string[] | undefined
+  readonly discounts?: readonly string[] | undefined
+  readonly collections?: readonly string[] | undefined
+  readonly settings?: readonly (typeof settingParts)[number][] | undefined
+}
+
+/**
+ * Records the selected items, as they are now, as the sample. Other parts keep their record.
+ * @throws like a setting's write
+ */
+export async function markSample(shop: AppContext, selection: SampleSelection): Promise<void> {
+  const { catalog, discounts, settings } = shop.node
+  const toFingerprints = (items: readonly unknown[]): string[] =>
+    items.map((item) => fingerprint(normalize(item)))
+  const codes =
+    selection.discounts && (await Promise.all(selection.discounts.map((code) => discounts.get(code))))
+  const marks: SampleRecord = {
+    ...(selection.products && {
+      products: selection.products
+        .flatMap((handle) => catalog.product(handle as Handle) ?? [])
+        .map(({ handle, catalogVersion }) => [handle, catalogVersion]),
+    }),
+    ...(codes && {
+      discounts: codes.filter((one) => one !== null).map(({ code, revision }) => [code, revision]),
+    }),
+    ...(selection.collections && {
+      collections: toFingerprints(
+        selection.collections.flatMap((handle) => shop.node.collections.find(handle) ?? []),
+      ),
+    }),
+    ...Object.fromEntries(
+      (selection.settings ?? []).map((part) => [part, toFingerprints(listItems(shop, part))]),
+    ),
+  }
+  await settings.update(sampleSetting, (record) => ({ ...record, ...marks }))
+}
+
+/**
+ * Makes the parts the merchant's own, as they are.
+ * @throws like a setting's write
+ */
+export async function keepSample({ node }: AppContext, parts: readonly SamplePart[]): Promise<void> {
+  await node.settings.update(sampleSetting, (record) =>
+    Object.fromEntries(Object.entries(record).filter(([name]) => !parts.includes(name as SamplePart))),
+  )
+}
+
+type Test = (item: unknown) => boolean
+
+/** A seller needs a name, so the sample's stays while the merchant has edited another field. */
+function clearSeller(seller: Seller | null, isSample: Test): Seller | null {
+  if (seller === null) return null
+  const clear = (text: string): string => (isSample(text) ? '' : text)
+  if (Object.values(seller).every((value = '') => clear(String(value)) === '')) return null
+  return { ...seller, address: clear(seller.address), taxId: clear(seller.taxId), note: clear(seller.note) }
+}
+
+async function removeCollections(shop: AppContext, isSample: Test): Promise<void> {
+  const removed = listFirstCollections(shop).filter(isSample)
+  await updateWelcome(shop, (home) => ({
+    ...home,
+    button: removed.some((one) => collectionPath(one) === home.button?.href) ? null : home.button,
+    collections: home.collections.filter((featured) => !removed.some(({ handle }) => handle === featured)),
+  }))
+  await shop.node.records.write((batch) => {
+    for (const { handle } of listFirstCollections(shop).filter(isSample))
+      batch.delete(collectionRecords, handle)
+  })
+}
+
+async function removeWelcome(shop: AppContext, isSample: Test): Promise<void> {
+  const empty = { heading: '', text: '', image: null, button: null }
+  await updateWelcome(shop, (home) => {
+    const cleared = homeFields.filter((name) => isSample(home[name]))
+    return { ...home, ...Object.fromEntries(cleared.map((name) => [name, empty[name]])) }
+  })
+}
+
+async function removeProducts(shop: AppContext, by: string): Promise<void> {
+  const changes = listProducts(shop).map(([handle, ifMatch]): ProductChange => ({
+    op: 'delete',
+    handle: handle as Handle,
+    ifMatch,
+  }))
+  for (let first = 0; first < changes.length; first += catalogChangeItemsMax)
+    await shop.node.catalog.change(changes.slice(first, first + catalogChangeItemsMax), by)
+}
+
+async function removeDiscounts(shop: AppContext): Promise<void> {
+  for (const [code, revision] of await listDiscounts(shop))
+    await shop.node.discounts.delete(code, revision).catch((error: unknown) => {
+      if (!isSoukError(error) || (error.code !== 'not-found' && error.code !== 'precondition-failed'))
+        throw error
+    })
+}
+
+async function removeContent(shop: AppContext, part: ContentPart): Promise<void> {
+  const { settings, quotes } = shop.node
+  const isSample = createTest(shop, part)
+  if (part === 'collections') await removeCollections(shop, isSample)
+  else if (part === 'home') await removeWelcome(shop, isSample)
+  else if (part === 'payments') {
+    await settings.update(paymentSetting, (current) => {
+      // Keep a payment method on if the merchant has entered a real bank account for it.
+      const clear = (method: (typeof current)['bankTransfer']) =>
+        method.account === undefined ? { enabled: false, instructions: '' } : { ...method, instructions: '' }
+      const cleared = methods.filter((name) => isSample(current[name].instructions))
+      return {
+        ...current,
+        ...Object.fromEntries(cleared.map((name) => [name, clear(current[name])])),
+      }
+    })
+  } else {
+    await quotes.update((checkout): CheckoutSettings => {
+      if (part === 'seller') return { ...checkout, seller: clearSeller(checkout.seller, isSample) }
+      return { ...checkout, [part]: checkout[part].filter((rate) => !isSample(rate)) }
+    })
+  }
+}
+
+/**
+ * Removes the unedited items of the parts. Each write has a precondition, so a concurrent edit survives. It
+ * is not atomic, but a retry removes the rest. `by` is the name for the catalog's history.
+ * @throws `no-primary`, `outcome-unknown`, `conflict`
+ */
+export async function removeSample(
+  shop: AppContext,
+  parts: readonly SamplePart[],
+  by: string,
+): Promise<void> {
+  for (const part of parts) {
+    if (part === 'products') await removeProducts(shop, by)
+    else if (part === 'discounts') await removeDiscounts(shop)
+    else if (countSampleItems(shop, part) > 0) await removeContent(shop, part)
+  }
+  // The merchant may enter an equal rate next, which is then their own. The seller's name may remain, and
+  // stays flagged.
+  await keepSample(
+    shop,
+    parts.filter((part) => part !== 'seller'),
+  )
+}

@@ -1,0 +1,113 @@
+/**
+ * The data for snippets, and GA4's e-commerce events. Amounts are decimal numbers, and those of events
+ * are without tax. None of it is personal.
+ */
+
+import { html } from 'hono/html'
+import type { SharedContext } from '#http/core/context.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import type { View } from '#http/core/ui/layouts/layout.ts'
+import { additionNotices } from '#http/shop/carts/slots.ts'
+import { addsTax } from '#http/shop/catalog/shown-prices.ts'
+import { productViews, type ShownProduct } from '#http/shop/catalog/slots.ts'
+import { toFeedId } from '#http/shop/catalog/storefront/structured-data.ts'
+import type { CartItemView } from '#node/shop/carts/cart.ts'
+import { fullTitle } from '#node/shop/catalog/product.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
+import { allocateTaxes } from '#node/shop/quotes/totals.ts'
+import { sum, sumBy } from '#util/lists.ts'
+import { listEnabled } from './actions.ts'
+
+type Line = Pick<CartItemView, 'variant' | 'title' | 'quantity'>
+type SnippetData = NonNullable<View['snippetData']>
+
+function toDecimal({ node }: SharedContext, amount: number): number {
+  return Number(formatPrice(amount, node.catalog.currency().digits))
+}
+
+function withoutTax(gross: number, rate: string): number {
+  return scale(gross, wholePercent, wholePercent + parsePercent(rate))
+}
+
+/** Returns a unit's share of an amount. It has up to six decimals, so that the units add up to the amount. */
+function toUnitAmount(shop: SharedContext, amount: number, quantity: number): number {
+  return Number((toDecimal(shop, amount) / quantity).toFixed(6))
+}
+
+/** Returns a line whose units cost `net` together. Its id is that of the product feed. */
+function toItem(shop: SharedContext, { variant, title, quantity }: Line, net: number) {
+  return { item_id: toFeedId(variant), item_name: title, price: toUnitAmount(shop, net, quantity), quantity }
+}
+
+function describeLine(shop: SharedContext, line: Line, net: number) {
+  const currency = shop.node.catalog.currency().code
+  return { currency, value: toDecimal(shop, net), items: [toItem(shop, line, net)] }
+}
+
+/** Returns what the snippets of a product's page get: `souk.product`, and the event `view_item`. */
+function describeProduct(shop: SharedContext, { product, variant }: ShownProduct): SnippetData {
+  const { handle, title, vendor } = product
+  const { id, sku, price, taxable, taxClass } = variant
+  const { node } = shop
+  const hasTax = taxable && (node.quotes.settings().value.pricesIncludeTax || addsTax(node))
+  const net = hasTax ? withoutTax(price.amount, node.quotes.homeTaxRate(taxClass)) : price.amount
+  const line = { variant: id, title: fullTitle({ title, variantTitle: variant.title }), quantity: 1 }
+  const params = describeLine(shop, line, net)
+  const shown = { price: toDecimal(shop, price.amount), currency: params.currency }
+  return {
+    product: { handle, title, vendor, variant: id, sku, ...shown },
+    event: { name: 'view_item', params },
+  }
+}
+
+/** Gives the product page the data for its snippets. */
+export const productSnippetData = productViews.fill({
+  extend: (shop, view, shown) => ({ ...view, snippetData: describeProduct(shop, shown) }),
+})
+
+/** The element from which the page takes the event `add_to_cart`, in a shop with snippets. */
+export const additionMark = additionNotices.fill({
+  render(shop, { cart, item, quantity }) {
+    if (item === undefined || listEnabled(shop).length === 0) return ''
+    const { lines, pricesIncludeTax } = shop.node.quotes.estimate(cart).quote
+    const amount = item.unitPrice * quantity
+    const net = pricesIncludeTax ? withoutTax(amount, lines[cart.items.indexOf(item)]!.rate) : amount
+    const params = JSON.stringify(describeLine(shop, { ...item, quantity }, net))
+    return html`<span hidden data-add-to-cart="${params}"></span>`
+  },
+})
+
+/** Returns what the snippets of the confirmation get: `souk.order`, and the event `purchase`. */
+export function describePurchase(shop: SharedContext, order: OrderRecord): SnippetData {
+  const { number, currency } = order
+  const { lines, quote } = getCurrent(order)
+  const total = toDecimal(shop, quote.total)
+  const tax = toDecimal(
+    shop,
+    sumBy(quote.taxes, (line) => line.tax),
+  )
+  const shipping = sumBy(quote.shipping, ({ amount }) => amount)
+  const included = quote.pricesIncludeTax ? allocateTaxes(quote) : null
+  const nets = quote.lines.map(({ amount, discount }, at) => amount - discount - (included?.lines[at] ?? 0))
+  const items = lines.map((line, at) => {
+    const { discount, rate } = quote.lines[at]!
+    const netDiscount = included === null ? discount : withoutTax(discount, rate)
+    const reduction = discount > 0 && { discount: toUnitAmount(shop, netDiscount, line.quantity) }
+    return { ...toItem(shop, line, nets[at]!), ...reduction }
+  })
+  const params = {
+    transaction_id: number,
+    currency,
+    value: toDecimal(shop, sum(nets)),
+    tax,
+    shipping: toDecimal(shop, shipping - (included?.shipping ?? 0)),
+    ...(quote.discountCode && { coupon: quote.discountCode.code }),
+    items,
+  }
+  return {
+    order: { number, total, tax, shipping: toDecimal(shop, shipping), currency },
+    event: { name: 'purchase', params },
+  }
+}

@@ -1,0 +1,113 @@
+/**
+ * Keeps the scripts of snippets, which run at the shop's origin, away from the admin and from secret links.
+ */
+
+import { hash, timingSafeEqual } from 'node:crypto'
+import type { Context } from 'hono'
+import type { AppContext } from '#http/core/context.ts'
+import { inAdminLanguage } from '#http/core/routes/admin-language.ts'
+import { type Page, problemPage, securityHeaders } from '#http/core/routes/page.ts'
+import { toProblem } from '#http/core/routes/problems.ts'
+import { defineAsset } from '#http/core/ui/assets/sources.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { SoukError } from '#util/errors.ts'
+import { listEnabled } from './actions.ts'
+import { snippetRecords } from './schemas.ts'
+
+/** The script that adds the page token to the requests of the admin's other scripts. */
+export const tokenScript = defineAsset('page-token.js', new URL('./browser/page-token.js', import.meta.url))
+
+const tokenParameter = 'page-token'
+/** What a page loads without a script or a form, and so without the token. */
+const filePath = /\.(css|woff2?|svg|png|jpg|webp)$/
+const fileType = /^(text\/css|font\/|image\/)/
+
+function hasToken({ req }: Context, token: string): boolean {
+  const given = req.header('souk-page-token') ?? req.query(tokenParameter) ?? ''
+  return timingSafeEqual(hash('sha256', given, 'buffer'), hash('sha256', token, 'buffer'))
+}
+
+/** Adds the token to the forms of a page. Text can't look like a tag here, because it is escaped. */
+function signForms(page: string, ownUrl: string, token: string): string {
+  const sign = (_: string, start: string, url: string, fragment: string): string =>
+    `${start}${url}${url.includes('?') ? '&amp;' : '?'}${tokenParameter}=${token}${fragment}`
+  return page
+    .replaceAll(/<form\b(?![^>]*\saction=)(?=[^>]*\smethod="post")/g, () => `<form action="${ownUrl}"`)
+    .replaceAll(/(<(?:form|button|input)\b[^>]*\s(?:form)?action=")(\/admin(?:[^"#]|(?<=&)#)*)([#"])/g, sign)
+}
+
+/** Gives a page the token, unless another page could read it in a frame or a window. */
+async function withToken(shop: AppContext, context: Context, response: Response, token: string) {
+  const { headers, status } = response
+  const isOutOfReach =
+    headers.get('content-security-policy')?.includes("frame-ancestors 'none'") === true &&
+    headers.get('cross-origin-opener-policy') === securityHeaders['Cross-Origin-Opener-Policy']
+  if (!isOutOfReach || headers.get('content-type')?.startsWith('text/html') !== true) return response
+  const url = new URL(context.req.url)
+  url.searchParams.delete(tokenParameter)
+  const ownUrl = (url.pathname + url.search).replaceAll('&', '&amp;')
+  const script = `<script src="${shop.assets.url(tokenScript)}" data-token="${token}"></script>`
+  const page = signForms(await response.text(), ownUrl, token).replace('</head>', `${script}</head>`)
+  const signed = shop.responses.html(page, status)
+  for (const [name, value] of headers)
+    if (name === 'set-cookie') signed.headers.append(name, value)
+    else signed.headers.set(name, value)
+  return signed
+}
+
+async function refuse(shop: AppContext, context: Context): Promise<Response> {
+  const response = await inAdminLanguage({ shop, context }, () => {
+    const error = new SoukError('forbidden', t('This page is out of date. Reload it and try again.'))
+    return problemPage(shop, context, toProblem(error))
+  })
+  // When the service worker repeats a navigation, it looks like a script's request. The next one is a
+  // navigation again.
+  if (context.req.method === 'GET') response.headers.set('Refresh', '1')
+  return response
+}
+
+/**
+ * Serves an admin page only to a navigation, whose result no script can read, or to a request with the token
+ * from such a page (a synchronizer token). A client without Fetch Metadata is no browser in which snippets
+ * run.
+ */
+async function guardAdmin(shop: AppContext, context: Context, respond: Page['respond']): Promise<Response> {
+  const { req } = context
+  const session = shop.auth.readStaffToken(context)
+  if (session === '') return await respond(shop, context)
+  const token = hash('sha256', `${tokenParameter} ${session}`, 'base64url')
+  const mode = req.header('sec-fetch-mode')
+  const isRead = req.method === 'GET'
+  if (mode === undefined || (isRead && mode === 'navigate') || hasToken(context, token))
+    return await withToken(shop, context, await respond(shop, context), token)
+  if (isRead && filePath.test(req.path)) {
+    const response = await respond(shop, context)
+    if (response.status === 304 || fileType.test(response.headers.get('content-type') ?? '')) return response
+    await response.body?.cancel()
+  }
+  return await refuse(shop, context)
+}
+
+/**
+ * Hides the URL of a private page from the next one, in `document.referrer` and in `navigation.entries()`.
+ */
+function hideUrl(shop: AppContext, response: Response): Response {
+  const { headers } = response
+  // A shared page has an ETag, and no secret.
+  const isExposed = headers.get('referrer-policy') === 'same-origin' && !headers.has('etag')
+  if (isExposed && listEnabled(shop).length > 0) headers.set('Referrer-Policy', 'origin')
+  return response
+}
+
+/**
+ * Protects a page from snippets. It stays protected after the last one is deleted, which may still run in an
+ * open tab.
+ */
+export function isolate({ path, permission, respond }: Page): Page['respond'] {
+  const usesLogin = permission !== undefined || path === '/admin/logout'
+  return (shop, context) => {
+    if (shop.node.records.revision(snippetRecords) === 0) return respond(shop, context)
+    const result = usesLogin ? guardAdmin(shop, context, respond) : respond(shop, context)
+    return result instanceof Promise ? result.then((done) => hideUrl(shop, done)) : hideUrl(shop, result)
+  }
+}

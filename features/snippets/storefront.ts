@@ -1,0 +1,162 @@
+/** Adds snippets and the consent banner to the pages that may have them. */
+
+import { html, raw } from 'hono/html'
+import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { sharedPage, toHtmlRepresentation } from '#http/core/routes/shared.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { defineAsset } from '#http/core/ui/assets/sources.ts'
+import { textLink } from '#http/core/ui/components.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import type { StorefrontParts, ViewParts } from '#http/core/ui/layouts/parts.ts'
+import { contentPageHref } from '#http/shop/content/storefront.ts'
+import { findPaymentUrl } from '#http/shop/orders/payment/provider.ts'
+import type { Arrival } from '#http/shop/orders/slots.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { dayMs } from '#util/durations.ts'
+import { SoukError } from '#util/errors.ts'
+import { listEnabled } from './actions.ts'
+import { describePurchase } from './events.ts'
+import { inspect, needsBrowser } from './inspect.ts'
+import { createFrameHeaders, createPageHeaders } from './policy.ts'
+import { type Placement, purposes, type Snippet } from './schemas.ts'
+
+const file = (name: string): URL => new URL(`./browser/${name}`, import.meta.url)
+/** The scripts and styles that only a shop with snippets loads. */
+export const snippetAssets = {
+  runtime: defineAsset('snippets-runtime.js', file('runtime.js')),
+  page: defineAsset('snippets.js', file('storage.js'), file('consent.js'), file('page.js')),
+  frame: defineAsset('snippets-frame.js', file('frame.js')),
+  styles: defineAsset('snippets.css', file('snippets.css')),
+}
+
+const framePath = '/snippets/confirmation'
+
+/** Returns the snippets that run on a page with these placements. Those of the head come first. */
+function listRunning(shop: SharedContext, placements: readonly Placement[]): Snippet[] {
+  const snippets = listEnabled(shop).filter(needsBrowser)
+  return placements.flatMap((wanted) => snippets.filter(({ placement }) => placement === wanted))
+}
+
+/**
+ * Returns what visitors are asked for: each purpose that needs consent, with the origins that get their data.
+ */
+export function listConsentPurposes(shop: SharedContext) {
+  const byPurpose = Map.groupBy(listEnabled(shop).filter(needsBrowser), ({ purpose }) => purpose)
+  return purposes.flatMap((name) => {
+    const snippets = byPurpose.get(name)
+    if (name === 'necessary' || snippets === undefined) return []
+    return {
+      name,
+      origins: [...new Set(snippets.flatMap((one) => [...one.origins, ...inspect(one).namedOrigins]))],
+    }
+  })
+}
+
+/** Renders data for a script. Snippets travel in it as text, so nothing in them loads or breaks the page. */
+function dataHtml(data: object): Html {
+  const json = raw(JSON.stringify(data).replaceAll('<', '\\u003c'))
+  return html`<script type="application/json" id="snippet-data">${json}</script>`
+}
+
+function toRunnable({ placement, purpose, html: code }: Snippet) {
+  return { placement, purpose, html: code }
+}
+
+function banner({ i18n, node }: SharedContext, asked: ReturnType<typeof listConsentPurposes>): Html | '' {
+  if (asked.length === 0) return ''
+  const page = node.content.findLegalPage('privacy')
+  const text = asked.length > 1 ? 'consent.text' : (`consent.${asked[0]!.name}Text` as const)
+  const checkboxes = asked.map(
+    ({ name }) => html`<label><input type="checkbox" name="${name}" /> ${i18n.t(`consent.${name}`)}</label>`,
+  )
+  const choices = html`<details>
+    <summary>${i18n.t('consent.customize')}</summary>
+    ${checkboxes}
+    <button type="button" class="secondary outline" value="save">${i18n.t('consent.save')}</button>
+  </details>`
+  return html`<section class="consent-banner no-print" aria-labelledby="consent-title" tabindex="-1" hidden>
+    <div>
+      <h2 id="consent-title">${i18n.t('consent.title')}</h2>
+      <p>${i18n.t(text)} ${page && textLink(contentPageHref(page), page.title)}</p>
+      ${asked.length > 1 ? choices : ''}
+    </div>
+    <div class="consent-actions">
+      <button type="button" value="decline">${i18n.t('consent.decline')}</button>
+      <button type="button" value="accept">${i18n.t('consent.accept')}</button>
+    </div>
+  </section>`
+}
+
+/** Adds the banner, and the script that acts on `data` as far as the visitor consents. */
+function withConsent(shop: SharedContext, view: ViewParts, data: object): ViewParts {
+  const asked = listConsentPurposes(shop)
+  return {
+    ...view,
+    end: html`${view.end}${dataHtml({ ...data, purposes: asked })}${banner(shop, asked)}`,
+    scripts: [...(view.scripts ?? []), snippetAssets.runtime, snippetAssets.page],
+    styles: [...(view.styles ?? []), snippetAssets.styles],
+  }
+}
+
+function metaHtml({ name, property, content }: { readonly [name: string]: string }): Html {
+  return name === undefined
+    ? html`<meta property="${property}" content="${content}" />`
+    : html`<meta name="${name}" content="${content}" />`
+}
+
+/** Adds the snippets to a page that is the same for everybody, and so shows nothing private. */
+export function withSnippets(shop: SharedContext, given: ViewParts): ViewParts {
+  const metas = listEnabled(shop).flatMap((snippet) => inspect(snippet).metas)
+  const view = metas.length === 0 ? given : { ...given, head: html`${given.head}${metas.map(metaHtml)}` }
+  const { snippetData } = view
+  const snippets = listRunning(shop, snippetData ? ['head', 'product', 'footer'] : ['head', 'footer'])
+  if (snippets.length === 0) return listConsentPurposes(shop).length > 0 ? withConsent(shop, view, {}) : view
+  const headers = { ...view.headers, ...createPageHeaders(snippets) }
+  return withConsent(shop, { ...view, headers }, { ...snippetData, snippets: snippets.map(toRunnable) })
+}
+
+/**
+ * Adds the frame with the snippets to the confirmation of a purchase. The page itself keeps its strict
+ * policy.
+ */
+export function withPurchase(shop: AppContext, view: View, order: OrderRecord, arrival: Arrival): View {
+  if (!arrival.isNew || listRunning(shop, ['head', 'confirmation']).length === 0) return view
+  const isAbandoned = !arrival.isBackFromPaying && findPaymentUrl(shop, order) !== null
+  // The browser remembers its purchases, but may have forgotten one that is opened from its history.
+  if (isAbandoned || Date.parse(order.createdAt) < shop.now() - dayMs) return view
+  const frame = { src: framePath, title: shop.i18n.t('consent.frame') }
+  // A pending order has no number yet. The page polls until it has one.
+  const purchase = order.number === null ? {} : describePurchase(shop, order)
+  return { ...view, ...withConsent(shop, view, { frame, ...purchase }) }
+}
+
+/** The document in the confirmation's frame. The page around it sends it the order and the consent. */
+export const framePage = sharedPage(framePath, { cost: costs.local }, ({ shop }) => {
+  const snippets = listRunning(shop, ['head', 'confirmation'])
+  if (snippets.length === 0) throw new SoukError('not-found', 'there is no such page')
+  const { assets, i18n } = shop
+  // A module would need CORS, because the frame has no origin.
+  const page = html`<!doctype html>
+    <html lang="${i18n.languages.page}">
+      <head>
+        <meta charset="utf-8" />
+        <base target="_blank" />
+        <title>${i18n.t('consent.frame')}</title>
+      </head>
+      <body>
+        ${dataHtml({ snippets: snippets.map(toRunnable) })}
+        <script src="${assets.url(snippetAssets.runtime)}"></script>
+        <script src="${assets.url(snippetAssets.frame)}"></script>
+      </body>
+    </html>`
+  return toHtmlRepresentation(page, createFrameHeaders(snippets))
+})
+
+/**
+ * Returns the footer's link that opens the banner again. From a page without it, the link leads to the home
+ * page.
+ */
+export function consentLink(shop: SharedContext): StorefrontParts {
+  if (listConsentPurposes(shop).length === 0) return {}
+  return { footerLinks: [{ label: shop.i18n.t('consent.change'), href: '/#consent' }] }
+}

@@ -1,0 +1,51 @@
+import type { AppContext } from '#http/core/context.ts'
+import { checkFields, requireFields } from '#http/shop/carts/fields.ts'
+import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
+import { needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
+import { SoukError } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import type { Draft } from './node/draft.ts'
+import { staffOrdersModule } from './node/module.ts'
+
+/**
+ * Returns a draft with a payment method: by default the first that the shop offers for its total.
+ * @throws `invalid-request` for a method that the shop does not offer
+ */
+export function withPaymentMethod<Given extends Draft>({ node }: AppContext, draft: Given): Given {
+  const { paymentMethod = node.payments.listMethods({ total: draft.total })[0] } = draft
+  if (paymentMethod !== undefined && !node.payments.listMethods().includes(paymentMethod))
+    throw invalidField('paymentMethod', 'must be one of GET /api/payment-methods')
+  return { ...draft, paymentMethod }
+}
+
+/** @throws `invalid-request` if a draft gives a declared field an invalid value */
+export function requireDraftFields(shop: AppContext, { lines, metadata }: Draft): void {
+  requireFields(checkFields(shop, 'checkout', metadata))
+  for (const [index, line] of lines.entries())
+    requireFields(checkFields(shop, 'line', line.metadata), `lines.${index}.`)
+}
+
+/** Returns the methods that the shop offers for what is due for an order, at its address. */
+export function listOfferedMethods({ node }: AppContext, order: OrderRecord): PaymentMethod[] {
+  const country = needsDelivery(order) ? order.contact?.country : undefined
+  return node.payments.listMethods(omitUndefined({ total: getAmountDue(order) || undefined, country }))
+}
+
+/**
+ * Changes how an unpaid order will be paid.
+ * @throws `conflict`, also for a method that the shop does not offer; `not-found`, `precondition-failed`
+ */
+export async function changePaymentMethod(
+  shop: AppContext,
+  base: NonNullable<Draft['edit']>,
+  method: PaymentMethod,
+  by: string,
+): Promise<void> {
+  const { order } = await shop.node.orders.get(base.order)
+  if (method !== order.paymentMethod && !listOfferedMethods(shop, order).includes(method))
+    throw new SoukError('conflict', 'the shop does not offer this payment method for the order')
+  await shop.node.servicesOf(staffOrdersModule).staffOrders.setPaymentMethod(base, method, by)
+}

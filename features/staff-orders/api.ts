@@ -1,0 +1,275 @@
+/** The admin endpoints that create, edit and exchange orders. */
+
+import { z } from '@hono/zod-openapi'
+import type { AppContext } from '#http/core/context.ts'
+import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
+import { computeCommandId, idempotencyKey } from '#http/core/routes/input.ts'
+import {
+  createMoneyCodec,
+  moneyBody,
+  moneyResponse,
+  priceBody,
+  serializeMoney,
+} from '#http/core/routes/money.ts'
+import { changeHeaders, dryRunQuery, requestObject } from '#http/core/routes/request-schemas.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { readIfMatch } from '#http/core/routes/versions.ts'
+import { invalidAddress } from '#http/shop/addresses/api-input.ts'
+import { toSelector } from '#http/shop/carts/actions.ts'
+import { listDeclaredKeys } from '#http/shop/carts/fields.ts'
+import { newMetadataField } from '#http/shop/carts/metadata.ts'
+import { skuField, variantField } from '#http/shop/catalog/schemas.ts'
+import { readContact } from '#http/shop/orders/order-contact.ts'
+import {
+  currentTotalsResponse,
+  itemsFields,
+  orderBody,
+  orderChangeSpec,
+  orderResponse,
+  pathOrder,
+} from '#http/shop/orders/schemas.ts'
+import {
+  orderHeaders,
+  parseRevision,
+  serializeCurrentTotals,
+  serializeItems,
+  serializeOrder,
+  withHowToPay,
+} from '#http/shop/orders/serializers.ts'
+import { choiceFields, shippingOptionResponse, totalsFields } from '#http/shop/quotes/schemas.ts'
+import { serializeShippingOption, serializeTotals } from '#http/shop/quotes/serializers.ts'
+import { findBySku } from '#http/shop/stock/api.ts'
+import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { toErrorData } from '#node/shop/orders/ledger/state-machine.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { SoukError } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import type { OrderId } from '#util/ids.ts'
+import { changePaymentMethod, withPaymentMethod, requireDraftFields } from './actions.ts'
+import { lineQuantityMax, type Draft } from './node/draft.ts'
+import { staffOrdersModule } from './node/module.ts'
+
+const lineFields = {
+  variant: variantField.optional(),
+  sku: skuField.optional().describe('Instead of `variant`'),
+  quantity: z.int().min(1).max(lineQuantityMax),
+  metadata: newMetadataField.describe('Default: that of the line that it continues'),
+  unitPrice: moneyBody
+    .optional()
+    .describe(
+      'It includes tax only if prices do. Default: that of the line that it continues, ' +
+        'or the catalog’s if the variant has another price there',
+    ),
+}
+const draftFields = {
+  lines: z.array(z.strictObject(lineFields)).max(orderLinesMax),
+  shippingMethod: choiceFields.shippingMethod.describe(
+    'The `name` of a shipping option, or any name together with `shippingPrice`. ' +
+      'Default: that of the edited or exchanged order, or else the first',
+  ),
+  shippingPrice: moneyBody
+    .optional()
+    .describe(
+      'Default: the method’s rate. ' +
+        'An edit keeps the price of an unchanged method, and an exchange ships free',
+    ),
+  discountCode: choiceFields.discountCode,
+  total: createMoneyCodec(priceBody.extend({ amount: z.int().min(0) }))
+    .optional()
+    .describe('Precondition: the `total` or `current.total` that a dry run has shown'),
+}
+const lineIndex = z.int().min(0).describe('An index into the order’s `lines`, from 0')
+const continuingLines = z
+  .array(z.strictObject({ ...lineFields, line: lineIndex.optional() }))
+  .max(orderLinesMax)
+
+const createBody = requestObject('NewStaffOrder', {
+  ...draftFields,
+  ...orderBody.pick({ contact: true, note: true, paymentMethod: true }).shape,
+  metadata: newMetadataField.describe('Only staff see it'),
+})
+const editBody = requestObject('OrderEdit', {
+  ...draftFields,
+  lines: continuingLines.describe(
+    'All items of the order from now on, with those that have shipped. ' +
+      'Each continues `line`, also with another variant. Default: one with its variant or product',
+  ),
+  discountCode: choiceFields.discountCode.nullable().describe('Default: the order’s code. Null removes it'),
+  ignorePacking: z
+    .boolean()
+    .optional()
+    .describe('Edit the order although it has `packedAt`, because its parcel has not left'),
+})
+const exchangeBody = requestObject('NewExchange', {
+  returns: z
+    .array(z.strictObject({ line: lineIndex, quantity: z.int().min(1) }))
+    .max(orderLinesMax)
+    .describe('The units that come back'),
+  restock: z.boolean().optional().describe('Whether they go back into stock. Default: false'),
+  ...draftFields,
+  lines: continuingLines.describe('The new items. Each continues the returned `line`, as in an edit'),
+  paymentMethod: orderBody.shape.paymentMethod,
+})
+
+const previewResponse = responseObject('OrderPreview', {
+  ...itemsFields,
+  ...totalsFields,
+  current: currentTotalsResponse.describe('What `lines` cost, without all that the order no longer has'),
+  shippingOptions: z.array(shippingOptionResponse),
+  credited: moneyResponse.describe('The value of the returned items, or all credits of the edited order'),
+  balance: moneyResponse.describe('What the customer then owes in all. Below 0, a refund is due'),
+})
+
+const draftSpec = {
+  query: dryRunQuery,
+  problems: [...orderChangeSpec.problems, 'total-changed', 'key-reused'],
+} as const
+const createResponses = { 200: previewResponse, 201: orderResponse }
+
+type Lines = z.output<typeof editBody>['lines']
+
+/**
+ * Resolves SKUs, first among the `agreed` lines, whose products may have been deleted.
+ * @throws `not-found`, `conflict` for an ambiguous SKU, `invalid-request`
+ */
+function toLines(shop: AppContext, lines: Lines, agreed: OrderRecord['lines'] = []): Draft['lines'] {
+  return lines.map(({ variant, sku, ...line }, index) => {
+    const named = toSelector({ variant, sku })
+    if (!('sku' in named)) return { ...line, variant: named.variant }
+    const [own, other] = new Set(agreed.filter((one) => one.sku === named.sku).map((one) => one.variant))
+    const isKnown = own !== undefined && other === undefined
+    return { ...line, variant: isKnown ? own : findBySku(shop, named.sku, `lines.${index}.sku`).id }
+  })
+}
+
+function readBase({ shop, context }: AdminRequest) {
+  return { order: pathOrder(context), revision: parseRevision(shop, readIfMatch(context)) }
+}
+
+/**
+ * Returns the prices of a draft.
+ * @throws `conflict` if it would be refused
+ */
+async function preview({ node }: AppContext, draft: Draft): Promise<JsonResult> {
+  const { lines, quote, current, shippingOptions, credited, balance, rejection } = await node
+    .servicesOf(staffOrdersModule)
+    .staffOrders.preview(draft)
+  if (rejection !== null)
+    throw new SoukError(
+      'conflict',
+      rejection.problem,
+      toErrorData({ ...omitUndefined(rejection) }, 'pending'),
+    )
+  const currency = node.catalog.currency()
+  return new JsonResult(
+    {
+      ...serializeItems({ lines, total: quote.total }, currency),
+      ...serializeTotals(quote, currency),
+      current: serializeCurrentTotals(current, currency),
+      shippingOptions: shippingOptions.map((option) => serializeShippingOption(option, currency)),
+      credited: serializeMoney(credited, currency),
+      balance: serializeMoney(balance, currency),
+    },
+    {},
+  )
+}
+
+async function respond(shop: AppContext, id: OrderId, status: number): Promise<JsonResult> {
+  const { order } = await shop.node.orders.get(id)
+  const body = withHowToPay(shop, order, serializeOrder(order, shop.node.catalog.currency()))
+  return new JsonResult(body, { ...orderHeaders(shop, order), Location: `/api/orders/${id}` }, status)
+}
+
+async function create(request: AdminRequest, draft: Draft, isDryRun = false): Promise<JsonResult> {
+  const { shop, context, staff } = request
+  requireDraftFields(shop, draft)
+  if (isDryRun) return await preview(shop, draft)
+  const key = idempotencyKey(context)
+  if (key === undefined) throw invalidField('Idempotency-Key', 'missing', 'an order needs an Idempotency-Key')
+  const personalKeys = listDeclaredKeys(shop, draft.metadata)
+  const complete = { ...withPaymentMethod(shop, draft), ...omitUndefined({ personalKeys }) }
+  const { id } = await shop.node.servicesOf(staffOrdersModule).staffOrders.create(complete, key, staff.name)
+  return await respond(shop, id, 201)
+}
+
+/** The endpoints that create, edit and exchange orders. */
+export const staffOrderRoutes = [
+  administrator('orders:write').post('/api/admin/orders', {
+    ...draftSpec,
+    summary:
+      'Create an order with your own prices, once per Idempotency-Key. Its confirmation says how to pay',
+    headers: changeHeaders,
+    body: createBody,
+    responses: createResponses,
+    handler: (request) => {
+      const { shop, body, query } = request
+      const read = body.contact && readContact(shop, body.contact)
+      if (read !== undefined && read.errors.length > 0) throw invalidAddress(read.errors)
+      return create(
+        request,
+        { ...body, lines: toLines(shop, body.lines), contact: read?.address },
+        query.dryRun,
+      )
+    },
+  }),
+  administrator('orders:write').put('/api/admin/orders/{id}/lines', {
+    ...draftSpec,
+    summary: 'Change the items of an order that have not shipped, and its documents. It requires If-Match',
+    headers: orderChangeSpec.headers,
+    body: editBody,
+    responses: { 200: z.union([orderResponse, previewResponse]) },
+    handler: async (request) => {
+      const { shop, body, query, staff } = request
+      const { order, revision } = readBase(request)
+      const { lines: agreed } = (await shop.node.orders.get(order)).order
+      const draft = { ...body, lines: toLines(shop, body.lines, agreed) }
+      requireDraftFields(shop, draft)
+      if (query.dryRun === true) return await preview(shop, { ...draft, edit: { order } })
+      if (revision === undefined)
+        throw invalidField('If-Match', 'missing', 'an edit needs the ETag of the order')
+      await shop.node
+        .servicesOf(staffOrdersModule)
+        .staffOrders.edit(withPaymentMethod(shop, { ...draft, edit: { order, revision } }), staff.name)
+      return await respond(shop, order, 200)
+    },
+  }),
+  administrator('orders:write').post('/api/admin/orders/{id}/exchanges', {
+    ...draftSpec,
+    summary: 'Credit returned items, and create the order that replaces them, once per Idempotency-Key',
+    headers: orderChangeSpec.headers.extend(changeHeaders.shape),
+    body: exchangeBody,
+    responses: createResponses,
+    handler: (request) => {
+      const { returns, restock, lines, ...body } = request.body
+      const exchange = { ...readBase(request), lines: returns, restock }
+      return create(request, { ...body, lines: toLines(request.shop, lines), exchange }, request.query.dryRun)
+    },
+  }),
+  administrator('orders:write').put('/api/admin/orders/{id}/payment-method', {
+    summary: 'Change how an unpaid order will be paid, and e-mail that to the customer',
+    headers: orderChangeSpec.headers,
+    problems: orderChangeSpec.problems,
+    body: requestObject('PaymentMethodChange', { paymentMethod: z.enum(paymentMethodSchema.options) }),
+    responses: { 200: orderResponse },
+    handler: async (request) => {
+      const base = readBase(request)
+      await changePaymentMethod(request.shop, base, request.body.paymentMethod, request.staff.name)
+      return await respond(request.shop, base.order, 200)
+    },
+  }),
+  administrator('orders:write').post('/api/admin/orders/{id}/payment-requests', {
+    summary: 'E-mail the customer how to pay what is due',
+    headers: changeHeaders,
+    responses: { 204: 'Queued' },
+    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context }) => {
+      const id = pathOrder(context)
+      const key = idempotencyKey(context)
+      await shop.node
+        .servicesOf(staffOrdersModule)
+        .staffOrders.requestPayment(id, key === undefined ? key : computeCommandId('pay', [id, key]))
+    },
+  }),
+]

@@ -1,0 +1,216 @@
+/** The form with which staff create, edit or exchange an order. All its state is in its fields. */
+
+import { randomUUID } from 'node:crypto'
+import { noteLengthMax, pickAddress, type Contact } from '#crdt/order-details.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { check } from '#http/core/routes/input.ts'
+import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
+import { formatInputs, Invalid, type Input } from '#http/core/ui/forms/input.ts'
+import { createInputs } from '#http/core/ui/forms/inputs.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { addressToFormValues, validateAddress } from '#http/shop/addresses/address.ts'
+import { billingToFormValues, validateBilling } from '#http/shop/addresses/billing.ts'
+import { readRevision } from '#http/shop/orders/admin/components.ts'
+import { formatRevision } from '#http/shop/orders/serializers.ts'
+import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { discountCodeLengthMax, normalizeCode } from '#node/shop/discounts/discount.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { parseVariantId, type VariantId } from '#util/ids.ts'
+import { mergeMetadata, metadataPatchSchema, type Metadata } from '#util/metadata.ts'
+import { lineQuantityMax, type Draft } from './node/draft.ts'
+import { countExchangeable } from './node/problems.ts'
+
+/** What the form does. */
+export type Task =
+  | { readonly kind: 'create'; readonly order: null }
+  | { readonly kind: 'edit' | 'exchange'; readonly order: OrderRecord }
+
+/**
+ * A form as it was read. Invalid fields are left out of the draft, so that it can be priced while staff type.
+ */
+export type ReadForm = {
+  readonly draft: Draft
+  /** The number in the field names of each line of the draft. */
+  readonly rows: readonly number[]
+  readonly errors: Errors
+  /** The errors of the customer, and those of the address, which only a parcel needs. */
+  readonly customerErrors: Errors
+  readonly addressErrors: Errors
+}
+
+/** Returns the form's inputs. Those of a line are named with its row, as in `quantity-0`. */
+export function createDraftInputs(shop: AppContext) {
+  const input = createInputs(shop)
+  const optional = <Value>(required: Input<Value>) => required.default(undefined)
+  return {
+    quantity: input.integer(t('Quantity'), 1, lineQuantityMax),
+    price: (placeholder = '') => optional(input.money(t('Price'), { marker: '', placeholder })),
+    returned: (label: string, max: number) => input.integer(label, 0, max, { marker: '' }).default(0),
+    shippingMethod: optional(input.text(t('Shipping method'), { lengthMax: shippingMethodLengthMax })),
+    shippingPrice: optional(input.money(t('Your own shipping price'))),
+    discountCode: optional(input.text(t('Discount code'), { lengthMax: discountCodeLengthMax })),
+    email: optional(
+      input.email(t('Email'), { hint: t('The confirmation goes there, and says how to pay.') }),
+    ),
+    note: optional(input.text(t('Note from the customer'), { lengthMax: noteLengthMax, rows: 2 })),
+  }
+}
+
+/** Returns an amount as a price field shows it. */
+export function formatPriceField(shop: AppContext, price: number): string {
+  return formatInputs({ price: createDraftInputs(shop).price() }, { price })['price']!
+}
+
+function listRows(typed: FormValues): number[] {
+  const rows = Object.keys(typed).flatMap((name) => /^variant-(\d{1,6})$/.exec(name)?.[1] ?? [])
+  return rows.map(Number).slice(0, orderLinesMax)
+}
+
+function toCustomerValues(contact: Contact): FormValues {
+  const address = addressToFormValues(pickAddress(contact))
+  return { email: contact.email ?? '', ...address, ...billingToFormValues(contact) }
+}
+
+/** The names of the fields that are not about the customer. */
+const orderFieldPattern = /^(key|q|note|shipping\w+|discountCode|paymentMethod|\w+-\d+)$/
+
+/** Returns the values with another customer. Nothing of the previous one's address stays. */
+export function withCustomer(typed: FormValues, contact: Contact = {}): FormValues {
+  const kept = Object.entries(typed).filter(([name]) => orderFieldPattern.test(name))
+  return { ...Object.fromEntries(kept), ...toCustomerValues(contact) }
+}
+
+/** Returns the values of a new form. `contact` is the customer's. */
+export function createValues(shop: AppContext, { kind, order }: Task, contact: Contact = {}): FormValues {
+  const key = randomUUID()
+  if (order === null) return { key, ...toCustomerValues(contact) }
+  const base = { key, revision: formatRevision(shop, order) }
+  if (kind === 'exchange') {
+    const [only, other] = countExchangeable(order).flatMap((units, line) => (units > 0 ? line : []))
+    return { ...base, restock: 'true', ...(other === undefined && { [`returned-${only ?? 0}`]: '1' }) }
+  }
+  const kept = getCurrent(order).lines.map(({ variant, quantity, line }) => ({
+    [`variant-${line}`]: variant,
+    [`line-${line}`]: String(line),
+    [`quantity-${line}`]: String(quantity),
+  }))
+  return Object.assign(
+    { ...base, discountCode: order.quote?.discountCode?.code ?? '' },
+    ...kept,
+  ) as FormValues
+}
+
+/**
+ * Selects a unit of the same product as coming back, unless one is selected. The shop's rules then price the
+ * exchange.
+ */
+function prefillExchange({ node }: AppContext, order: OrderRecord, typed: FormValues, variant: VariantId) {
+  const toHandle = (id: VariantId) => node.catalog.variant(id)?.handle
+  const alike = countExchangeable(order).flatMap((units, line) =>
+    units > 0 && toHandle(order.lines[line]!.variant) === toHandle(variant) ? `returned-${line}` : [],
+  )
+  return alike.length === 0 || alike.some((name) => Number(typed[name]) > 0) ? {} : { [alike[0]!]: '1' }
+}
+
+/** Returns the values after the button `add` or `remove`. Any other submission keeps them. */
+export function applyButton(shop: AppContext, task: Task, { add, remove, ...typed }: FormValues): FormValues {
+  if (remove !== undefined)
+    return Object.fromEntries(
+      Object.entries(typed).filter(([name]) => !name.endsWith(`-${remove}`) || name.startsWith('returned-')),
+    )
+  if (add === undefined) return typed
+  const variant = parseVariantId(add)
+  const rows = listRows(typed)
+  // Another unit of a row would get its text, such as a print.
+  const known = rows.find((row) => typed[`variant-${row}`] === variant && !(`texts-${row}` in typed))
+  if (known !== undefined)
+    return { ...typed, q: '', [`quantity-${known}`]: String((Number(typed[`quantity-${known}`]) || 0) + 1) }
+  const row = Math.max(-1, ...rows) + 1
+  const prefilled = task.kind === 'exchange' ? prefillExchange(shop, task.order, typed, variant) : {}
+  return { ...typed, q: '', [`variant-${row}`]: variant, [`quantity-${row}`]: '1', ...prefilled }
+}
+
+/** Returns the fields for the metadata of an order's line in a row. `stored` is the line's value. */
+export function listTextFields(order: OrderRecord | null, line: number, row: number) {
+  const entries = Object.entries(order?.lineMetadata?.[line] ?? {})
+  return entries.map(([key, stored], index) => ({ name: `text${line}_${index}-${row}`, key, stored }))
+}
+
+/** Returns the metadata of a row if staff have changed it. An empty field removes its key. */
+function readMetadata(
+  order: OrderRecord | null,
+  typed: FormValues,
+  row: number,
+): Metadata | null | undefined {
+  // Browsers send every line break as CRLF.
+  const unify = (text: string): string => text.replaceAll(/\r\n?/g, '\n').trim()
+  const line = Number(typed[`texts-${row}`])
+  const changed = listTextFields(order, line, row).flatMap(({ name, key, stored }) => {
+    const value = unify(typed[name] ?? stored)
+    return value === unify(stored) ? [] : [[key, value]]
+  })
+  if (changed.length === 0) return undefined
+  const patch = check(metadataPatchSchema, Object.fromEntries(changed), 'form')
+  return mergeMetadata(order!.lineMetadata![line]!, patch) ?? null
+}
+
+function readCustomer(shop: AppContext, typed: FormValues, email: string | undefined) {
+  const { admin } = shop.branding
+  const { address, errors } = validateAddress(admin, typed)
+  const billing = validateBilling(admin, typed, address.country)
+  const isNeeded = ([name]: [string, string]): boolean => name === 'name' || Boolean(typed[name]?.trim())
+  return {
+    contact: { ...address, ...omitUndefined({ email }), ...billing.billing },
+    customerErrors: { ...Object.fromEntries(Object.entries(errors).filter(isNeeded)), ...billing.errors },
+    addressErrors: errors,
+  }
+}
+
+/**
+ * Reads a submitted form.
+ * @throws `invalid-request` for a hidden field that is malformed
+ */
+export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: FormValues): ReadForm {
+  const inputs = createDraftInputs(shop)
+  const errors: { [name: string]: string } = {}
+  const read = <Value>({ definition }: Input<Value>, name: string): Value | undefined => {
+    const value = definition.parse(typed, name)
+    if (!(value instanceof Invalid)) return value
+    errors[name] = value.errors['']!
+    return undefined
+  }
+  const rows = listRows(typed)
+  const code = read(inputs.discountCode, 'discountCode')
+  const draft: Draft = {
+    lines: rows.map((row) => ({
+      variant: parseVariantId(typed[`variant-${row}`]),
+      quantity: read(inputs.quantity, `quantity-${row}`) ?? 1,
+      unitPrice: read(inputs.price(), `price-${row}`),
+      metadata: readMetadata(order, typed, row),
+      line: order?.lines[Number(typed[`line-${row}`])] && Number(typed[`line-${row}`]),
+    })),
+    shippingMethod: read(inputs.shippingMethod, 'shippingMethod'),
+    shippingPrice: read(inputs.shippingPrice, 'shippingPrice'),
+    discountCode: normalizeCode(code ?? '').slice(0, discountCodeLengthMax) || null,
+    paymentMethod: paymentMethodSchema.safeParse(typed['paymentMethod']).data,
+  }
+  if (order === null) {
+    const { contact, ...others } = readCustomer(shop, typed, read(inputs.email, 'email'))
+    return { draft: { ...draft, contact, note: read(inputs.note, 'note') }, rows, errors, ...others }
+  }
+  const base = { order: order.id, revision: readRevision(shop, typed) }
+  const returned = order.lines
+    .map((_, line) => ({
+      line,
+      quantity: read(inputs.returned('', lineQuantityMax), `returned-${line}`) ?? 0,
+    }))
+    .filter(({ quantity }) => quantity > 0)
+  const exchange = { ...base, lines: returned, restock: typed['restock'] === 'true' }
+  const target =
+    kind === 'edit' ? { edit: base, ignorePacking: typed['ignorePacking'] === 'true' } : { exchange }
+  return { draft: { ...draft, ...target }, rows, errors, customerErrors: {}, addressErrors: {} }
+}

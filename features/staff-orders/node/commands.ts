@@ -1,0 +1,363 @@
+/** The commands with which staff create, edit and exchange orders. A refused one changes nothing. */
+
+import { z } from 'zod'
+import type { EntryPosition } from '#node/core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
+import { command, failed, succeeded } from '#node/core/module.ts'
+import { watchOrder } from '#node/shop/orders/audit.ts'
+import {
+  completeIfReady,
+  createEntry,
+  reject,
+  settleExchanges,
+  storeChange,
+  update,
+  settleAhead,
+  withRepricing,
+} from '#node/shop/orders/changes/apply-change.ts'
+import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
+import { findReissueProblem, reissueInvoice } from '#node/shop/orders/changes/reissue.ts'
+import { restartDeadline } from '#node/shop/orders/changes/reopening.ts'
+import { resultByReference } from '#node/shop/orders/commands.ts'
+import { planOffsets, withVersions } from '#node/shop/orders/ledger/exchanges.ts'
+import { hasHold, withHold } from '#node/shop/orders/ledger/holds.ts'
+import { listDocuments } from '#node/shop/orders/ledger/invoicing.ts'
+import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
+import {
+  getOrderAtRevision,
+  toErrorData,
+  withHistory,
+  withItems,
+  pickItems,
+} from '#node/shop/orders/ledger/state-machine.ts'
+import { splitMetadata } from '#node/shop/orders/metadata.ts'
+import { omitPersonalData, type OrderItems, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { insert, reportChange, toCustomer } from '#node/shop/orders/placing/apply.ts'
+import { omitUndefined, orderIdSchema, text } from '#util/id-schemas.ts'
+import { createGuestId, type LogIndex, type OrderId } from '#util/ids.ts'
+import { draftSchema, type Draft, type Subject } from './draft.ts'
+import { planDraft, type DraftPlan } from './plan.ts'
+import { toStoredItems } from './pricing.ts'
+import { findMethodProblem, findRequestProblem } from './problems.ts'
+
+/** `hash` identifies the request, so that a retry finds what its first attempt has done. */
+const editBody = z.object({ draft: draftSchema, hash: text().max(64), by: transitionBody.shape.by })
+const createBody = editBody.extend({ id: orderIdSchema })
+
+type Outcome = ApplyOutcome<OrderRecord>
+
+/**
+ * Returns a draft with its order and its customer, or null if that order is unknown. A new customer is a
+ * guest without a session.
+ */
+export function loadSubject(tables: OrderRows, draft: Draft, id?: OrderId): Subject | null {
+  const named = draft.edit ?? draft.exchange
+  const base = named === undefined ? null : tables.orders.get(named.order)
+  if (base !== null) return { draft, base, user: base.user, contact: base.contact }
+  const user = createGuestId(tables.clusterTimeMs(), Buffer.from(id?.slice(1) ?? '', 'hex'))
+  return named === undefined ? { draft, base, user, contact: draft.contact } : null
+}
+
+/** Runs `apply` with the plan of a draft, unless the draft is refused. */
+function applyDraft(
+  tables: OrderRows,
+  subject: Subject | null,
+  apply: (subject: Subject, plan: DraftPlan) => Outcome,
+): Outcome {
+  if (subject === null) return failed('not-found', 'no such order')
+  const { draft, base } = subject
+  const { revision } = draft.edit ?? draft.exchange ?? {}
+  const status = base?.status ?? 'pending'
+  if (revision !== undefined && revision !== base?.history.length)
+    return failed('precondition-failed', 'the order has changed since', { status })
+  const plan = planDraft(tables, subject, formatInstant(tables.calendarMs()))
+  if (plan.rejection !== null)
+    return failed('conflict', plan.rejection.problem, toErrorData(plan.rejection, status))
+  if (![undefined, plan.current.total, plan.items.total].includes(draft.total))
+    return failed('total-changed', 'the total has changed')
+  return apply(subject, plan)
+}
+
+/** Moves the stock of a plan, and counts its code instead of the one that the order has had. */
+function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: LogIndex): void {
+  const { stock, discounts } = tables
+  for (const [variant, units] of plan.units) if (units !== 0) stock.add(variant, -units, index)
+  const held = order.quote?.discountCode
+  const code = plan.items.quote.discountCode
+  if (held?.id === code?.id) return
+  if (held) discounts.release(held, order.id)
+  if (code === null) return
+  discounts.use(
+    code,
+    order.id,
+    discounts.get(code.code)!.isOncePerCustomer ? toCustomer(tables, order) : null,
+  )
+  // Staff vouch for the e-mail address.
+  discounts.confirm(order.id)
+}
+
+/** Returns the metadata of the order's lines from now on, or undefined if none has any. */
+function toLineMetadata({ base }: Subject, plan: DraftPlan): OrderRecord['lineMetadata'] {
+  const { items, parts, targets, keepsLines } = plan
+  const list = items.lines.map((_line, index) => (keepsLines && base!.lineMetadata?.[index]) || null)
+  for (const [index, { metadata = null }] of parts.entries()) list[targets[index]!] = metadata
+  return list.some(Boolean) ? list : undefined
+}
+
+function toNewOrder(
+  tables: OrderRows,
+  { id, hash, by: name }: z.infer<typeof createBody>,
+  { draft, base, user, contact }: Subject,
+  items: OrderItems,
+  atMs: number,
+): OrderRecord {
+  const at = formatInstant(atMs)
+  const entry = { at, by: 'admin', ...omitUndefined({ name }) } as const
+  return {
+    id,
+    number: tables.orders.nextNumber(),
+    user,
+    status: 'placed',
+    bodyHash: hash,
+    currency: tables.currency.code() ?? 'USD',
+    ...items,
+    catalogVersion: tables.versions.current().version,
+    createdAt: at,
+    placedAt: at,
+    history: [
+      { ...entry, status: 'pending' },
+      { ...entry, status: 'placed' },
+    ],
+    ...omitUndefined({
+      contact,
+      note: draft.note,
+      ...splitMetadata({}, draft.metadata, draft.personalKeys),
+      paymentMethod: items.total > 0 ? draft.paymentMethod : undefined,
+    }),
+    ...(base !== null && { exchangeFor: { order: base.id, number: base.number! } }),
+  }
+}
+
+/**
+ * Credits the returned items, and returns the exchange with its offset. A withdrawal holds it like the first
+ * order.
+ */
+function payByReturn(
+  tables: OrderRows,
+  placed: OrderRecord,
+  { draft, base }: Subject,
+  { credit, repriced }: DraftPlan,
+  position: EntryPosition,
+): OrderRecord {
+  const first = base!
+  const order = withHold(placed, 'withdrawn', hasHold(first, 'withdrawn'))
+  const { status: _status, ...entry } = order.history.at(-1)!
+  const isReturn = isOpenStatus(first.status) || undefined
+  const exchange = { order: order.id, number: order.number! }
+  const goods = {
+    ...entry,
+    credit,
+    ...omitUndefined({ restock: draft.exchange!.restock, isReturn }),
+    exchange,
+  }
+  const { read } = tables.orders
+  const withReturn = (amount: number): OrderRecord => {
+    const before = withRepricing(read(first.id), repriced, position.atMs)
+    const money = amount > 0 ? ({ status: 'refunded', amount } as const) : ({ status: 'credited' } as const)
+    return withHistory(before, [...before.history, { ...goods, ...money }])
+  }
+  settleAhead(tables, [withReturn(0), order], repriced, position)
+  const offsets = planOffsets(withVersions(read, [order, withReturn(0)]), order)
+  const amount = offsets.find((change) => change.exchange === order.id)?.amount ?? 0
+  const isRepriced = repriced.some(({ id }) => id === first.id)
+  const before = read(first.id)
+  const after = withReturn(amount)
+  storeChange(tables, before, isRepriced ? reissueInvoice(tables, after, position) : after, position)
+  if (amount <= 0) return order
+  return withHistory(order, [
+    ...order.history,
+    { ...entry, status: 'paid', amount, exchange: order.exchangeFor },
+  ])
+}
+
+/** Creates an order, or an exchange. It is idempotent per order id, forever. */
+export const createOrder = command('order.create', {
+  level: 1,
+  body: createBody,
+  apply(tables: OrderRows, body, position): Outcome {
+    const known = tables.orders.get(body.id)
+    if (known?.bodyHash === body.hash) return succeeded(omitPersonalData(known))
+    if (known !== null)
+      return failed('key-reused', 'this Idempotency-Key was used for another order', { order: known.id })
+    const draft = { ...body.draft, edit: undefined }
+    return applyDraft(tables, loadSubject(tables, draft, body.id), (subject, plan) => {
+      const items = {
+        ...toStoredItems(tables, plan.items),
+        ...omitUndefined({ lineMetadata: toLineMetadata(subject, plan) }),
+      }
+      const placed = toNewOrder(tables, body, subject, items, position.atMs)
+      const settled = subject.base === null ? placed : payByReturn(tables, placed, subject, plan, position)
+      const order = restartDeadline(tables, settled, position.atMs)
+      // The confirmation must not ask for money that the return has paid.
+      insert(tables, order, position.index, [])
+      reserve(tables, { ...order, quote: undefined }, plan, position.index)
+      if (order.history.length > placed.history.length) storeChange(tables, placed, order, position)
+      else completeIfReady(tables, order, position)
+      settleExchanges(tables, order, position)
+      const stored = tables.orders.get(order.id)!
+      return succeeded(omitPersonalData(stored), reportChange(stored))
+    })
+  },
+  ...resultByReference,
+  audit(rows, { id, draft: { exchange } }) {
+    const watched = [
+      watchOrder(rows, id, 'created'),
+      exchange && watchOrder(rows, exchange.order, 'exchanged'),
+    ]
+    return () => watched.flatMap((describe) => describe?.() ?? [])
+  },
+})
+
+function hasOtherItems(before: OrderRecord, items: OrderItems): boolean {
+  const describe = ({ lines, total, quote }: OrderItems): string =>
+    JSON.stringify([
+      lines.map(({ variant, quantity, unitPrice }, line) => [
+        variant,
+        quantity,
+        unitPrice,
+        quote?.lines[line]!.discount ?? 0,
+      ]),
+      [total, quote?.discountCode?.id, quote?.shippingMethod?.name],
+    ])
+  return describe(before) !== describe(items)
+}
+
+const packedProblem = 'the order is being packed; make sure that its parcel has not left, and confirm that'
+
+function applyEdit(
+  tables: OrderRows,
+  { hash: reference, by: name, draft }: z.infer<typeof editBody>,
+  subject: Subject,
+  plan: DraftPlan,
+  position: EntryPosition,
+): Outcome {
+  const before = subject.base!
+  const lineMetadata = toLineMetadata(subject, plan)
+  const { credit } = plan
+  const isRestated = hasOtherItems(before, plan.items)
+  if (
+    !isRestated &&
+    credit === undefined &&
+    JSON.stringify(lineMetadata) === JSON.stringify(before.lineMetadata)
+  )
+    return succeeded(omitPersonalData(before))
+  if (before.packedAt !== undefined && draft.ignorePacking !== true)
+    return failed(
+      'conflict',
+      packedProblem,
+      toErrorData({ problem: packedProblem, path: 'ignorePacking' }, before.status),
+    )
+  const entry = { status: 'edited', at: formatInstant(position.atMs), by: 'admin', reference } as const
+  const keepsLines = plan.keepsLines || undefined
+  const edit = { ...entry, ...omitUndefined({ name, credit, keepsLines }), previous: pickItems(before) }
+  const {
+    payBy,
+    confirmBy,
+    paymentMethod = draft.paymentMethod,
+    ...rest
+  } = withItems(before, toStoredItems(tables, plan.items))
+  const terms = rest.total === 0 ? {} : omitUndefined({ payBy, paymentMethod })
+  const toEdited = (): OrderRecord =>
+    withHistory({ ...rest, ...terms, lineMetadata }, [...tables.orders.get(before.id)!.history, edit])
+  settleAhead(tables, [toEdited()], plan.repriced, position)
+  const edited = toEdited()
+  tables.orders.setMetadata(edited)
+  reserve(tables, before, plan, position.index)
+  // Staff have decided what the order takes, so it no longer counts toward its client's limits.
+  tables.unpaid.delete(before.id)
+  if (edited.total === 0 || confirmBy !== undefined) tables.deadlines.delete(before.id)
+  const after = isRestated ? reissueInvoice(tables, edited, position) : edited
+  // `reserve` has moved the stock, so only the status may differ.
+  return update(tables, { ...after, status: before.status }, after, position)
+}
+
+/**
+ * Changes the items of an order that have not shipped, and its documents. It is idempotent per `hash`,
+ * forever.
+ */
+export const editOrder = command('order.edit', {
+  level: 1,
+  body: editBody,
+  apply(tables: OrderRows, body, position): Outcome {
+    const draft = { ...body.draft, exchange: undefined }
+    const subject = draft.edit === undefined ? null : loadSubject(tables, draft)
+    const history = subject?.base?.history ?? []
+    const known = history.findIndex(({ status, reference }) => status === 'edited' && reference === body.hash)
+    if (known >= 0) return succeeded(getOrderAtRevision(subject!.base!, known + 1))
+    return applyDraft(tables, subject, (found, plan) => applyEdit(tables, body, found, plan, position))
+  },
+  ...resultByReference,
+  audit: (rows, { draft: { edit } }) => (edit === undefined ? () => [] : watchOrder(rows, edit.order)),
+})
+
+/** Publishes `order.payment-requested`, whose e-mail has the link to pay. */
+export const requestPayment = command('order.request-payment', {
+  level: 1,
+  body: z.object({ order: orderIdSchema }),
+  apply({ orders }: OrderRows, body): ApplyOutcome<null> {
+    const order = orders.get(body.order)
+    if (order === null) return failed('not-found', 'no such order')
+    const problem = findRequestProblem(order)
+    if (problem !== null) return failed('conflict', problem, { status: order.status })
+    orders.appendEvent(order, 'payment-requested')
+    return succeeded(null)
+  },
+  audit: (rows, { order }) => watchOrder(rows, order, 'payment-requested'),
+})
+
+/**
+ * Changes how an order's amount due will be paid, unless it has that method. The order gets a new deadline,
+ * and its customer an e-mail. An invoice that asks for the money is issued anew.
+ */
+export const setPaymentMethod = command('order.set-payment-method', {
+  level: 1,
+  body: transitionBody
+    .pick({ order: true, by: true, revision: true })
+    .extend({ paymentMethod: paymentMethodSchema }),
+  apply(tables: OrderRows, body, position): Outcome {
+    const { order: id, paymentMethod, revision } = body
+    const before = tables.orders.get(id)
+    if (before === null) return failed('not-found', 'no such order')
+    if (before.paymentMethod === paymentMethod) return succeeded(omitPersonalData(before))
+    if (revision !== undefined && revision !== before.history.length)
+      return failed('precondition-failed', 'the order has changed since', { status: before.status })
+    const [invoice] = listDocuments(tables, before)
+    const isAsking = invoice !== undefined && tables.invoices.get(invoice)!.amountDue > 0
+    const problem =
+      findMethodProblem(before, paymentMethod) ??
+      (isAsking ? findReissueProblem(tables, before, invoice) : null)
+    if (problem !== null) return reject({ problem }, before)
+    // Staff vouch for the order, so it needs no confirmation, and leaves its client's limits.
+    const { confirmBy: _confirmBy, ...confirmed } = before
+    tables.unpaid.delete(id)
+    tables.deadlines.delete(id)
+    const history = [...before.history, { ...createEntry('changed', body, position.atMs), paymentMethod }]
+    const changed = restartDeadline(
+      tables,
+      withHistory({ ...confirmed, paymentMethod }, history),
+      position.atMs,
+    )
+    const outcome = update(
+      tables,
+      before,
+      isAsking ? reissueInvoice(tables, changed, position) : changed,
+      position,
+    )
+    if (findRequestProblem(changed) === null) tables.orders.appendEvent(changed, 'payment-requested')
+    return outcome
+  },
+  ...resultByReference,
+  audit: (rows, { order }) => watchOrder(rows, order),
+})

@@ -1,0 +1,299 @@
+/** Prices and checks a draft. The same function serves its preview and the state machine. */
+
+import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { checkConditions, type AppliedDiscount, type DiscountRefusal } from '#node/shop/discounts/discount.ts'
+import { findReissueProblem, checkRepricing } from '#node/shop/orders/changes/reissue.ts'
+import { getCurrent, withCredit } from '#node/shop/orders/ledger/current.ts'
+import {
+  listExchanges,
+  listRelated,
+  relatedOrdersMax,
+  withVersions,
+} from '#node/shop/orders/ledger/exchanges.ts'
+import {
+  countReturnable,
+  getExpectedLedger,
+  getRemainder,
+  isSale,
+  getQuote,
+  sumCredits,
+  getCashLedger,
+} from '#node/shop/orders/ledger/ledger.ts'
+import { alignTax, sumTotals, withShares } from '#node/shop/orders/ledger/repricing.ts'
+import { planTransition, type Rejection, withItems } from '#node/shop/orders/ledger/state-machine.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { isErased, toCustomer } from '#node/shop/orders/placing/apply.ts'
+import { canSell } from '#node/shop/stock/stock.ts'
+import type { OrderId, VariantId } from '#util/ids.ts'
+import { sum, sumBy } from '#util/lists.ts'
+import { withValues } from '#util/message.ts'
+import { orderTotalMax } from '#util/money.ts'
+import { findInheritedCode } from './discount.ts'
+import type { Draft, Preview, Subject } from './draft.ts'
+import { getEdited, priceDraft, type PricedDraft, deductShortfall } from './pricing.ts'
+import { findEditProblem, findExchangeProblem, findEditLimit } from './problems.ts'
+
+/**
+ * A priced draft, with what the state machine needs to apply it. Of an exchange, `credit` is for the returned
+ * items.
+ */
+export type DraftPlan = PricedDraft &
+  Pick<Preview, 'current' | 'credited' | 'balance'> & {
+    readonly rejection: Rejection | null
+    /** The related orders whose prices change with it. */
+    readonly repriced: readonly OrderRecord[]
+    /** The units of each variant to take from stock. Below 0, they go back. */
+    readonly units: ReadonlyMap<VariantId, number>
+  }
+
+const tooLarge = {
+  problem: withValues('the total of an order is at most {max} minor units', { max: orderTotalMax }),
+  path: 'lines',
+}
+
+function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
+  const { base } = subject
+  if (base === null) return null
+  const isFull = (): boolean => listRelated(tables.orders.read, base).length >= relatedOrdersMax
+  const problem =
+    base.erasure !== undefined || isErased(tables, base.user)
+      ? 'the customer was erased'
+      : getEdited(subject) === null
+        ? (findExchangeProblem(base) ??
+          (isFull()
+            ? withValues('an order has at most {count} exchanges', { count: relatedOrdersMax - 1 })
+            : null))
+        : (findEditProblem(base) ?? findReissueProblem(tables, base))
+  return problem === null ? null : { problem }
+}
+
+/** Returns why a draft's lines don't fit what has shipped of the order that it edits, or null. */
+function checkShipped(order: OrderRecord, { lines }: Draft, { parts }: PricedDraft): Rejection | null {
+  for (const [index, { unitPrice }] of lines.entries()) {
+    if (
+      unitPrice !== undefined &&
+      !parts.some((part) => part.row === index && part.unitPrice === unitPrice)
+    ) {
+      const old = order.lines[parts[index]!.origin]!
+      const problem = withValues('{title} has shipped; keep its price here, and refund or credit an amount', {
+        title: old.title,
+      })
+      return { problem, path: `lines.${index}.unitPrice` }
+    }
+  }
+  for (const [line, shipped] of countReturnable(order).entries())
+    if (shipped > 0 && !parts.some(({ origin, staying }) => origin === line && staying >= shipped)) {
+      const problem = withValues('{count} × {title} has shipped; keep it here, and exchange or refund it', {
+        count: shipped,
+        title: order.lines[line]!.title,
+      })
+      return { problem, path: 'lines' }
+    }
+  return null
+}
+
+/** Refuses another code for an order whose exchanges were priced with the one that it has. */
+function checkCodeChange(
+  { orders }: OrderRows,
+  order: OrderRecord,
+  { items }: PricedDraft,
+): Rejection | null {
+  const isShared = listExchanges(order).some((one) => !one.isVoided || isSale(orders.get(one.order)!.status))
+  return isShared && order.quote?.discountCode?.id !== items.quote.discountCode?.id
+    ? { problem: 'an order with an exchange keeps its code; credit an amount instead', path: 'discountCode' }
+    : null
+}
+
+function checkLines(
+  tables: OrderRows,
+  { base }: Subject,
+  { lines, parts, items }: PricedDraft,
+  units: DraftPlan['units'],
+) {
+  if (lines.length === 0) return { problem: 'an order needs at least one item', path: 'lines' }
+  if (items.lines.length > orderLinesMax)
+    return {
+      problem: withValues('an order has at most {count} lines', { count: orderLinesMax }),
+      path: 'lines',
+    }
+  for (const [index, { variant, title }] of lines.entries()) {
+    const { row, origin: line } = parts[index]!
+    const path = `lines.${row}`
+    if (line >= (base?.lines.length ?? 0))
+      return { problem: withValues('the order has no line {line}', { line }), path: `${path}.line` }
+    const needed = units.get(variant)!
+    if ((needed > 0 || base?.lines[line]?.variant !== variant) && tables.variants.get(variant) === null)
+      return { problem: withValues('{title} is not in the catalog', { title }), path: `${path}.variant` }
+    const level = tables.stock.get(variant)
+    if (needed > 0 && !canSell(level, needed)) {
+      const max = Math.max(0, level!.quantity)
+      return {
+        problem: withValues('the order needs {count} × {title}, and the stock is {stock}', {
+          count: needed,
+          title,
+          stock: max,
+        }),
+        path: `${path}.quantity`,
+      }
+    }
+  }
+  return null
+}
+
+function sumPrices({ lines }: PricedDraft): number {
+  return sumBy(lines, ({ unitPrice, quantity }) => unitPrice * quantity)
+}
+
+const refusalMessages: Record<DiscountRefusal['reason'], string> = {
+  unknown: 'there is no such discount code',
+  'not-started': 'the code is not valid yet',
+  expired: 'the code is no longer valid',
+  'used-up': 'the code is used up',
+  'below-minimum': 'the subtotal is below the minimum of the code',
+  'already-used': 'the customer has used the code already',
+  'no-eligible-items': 'the code covers none of these items',
+  'email-required': 'the code needs the email address of the customer',
+}
+
+/** Returns the discount of a draft. A code that the edited order holds stays as it was agreed. */
+function findDiscount(
+  tables: OrderRows,
+  subject: Subject,
+  at: string,
+): AppliedDiscount | DiscountRefusal | undefined {
+  const { discounts } = tables
+  const held = getEdited(subject)?.quote?.discountCode
+  const { discountCode: code = held?.code ?? null } = subject.draft
+  if (code === null) return undefined
+  if (code === held?.code) return held
+  if (code === findInheritedCode(tables, subject)?.code) return undefined
+  const stored = discounts.get(code)
+  if (stored === null) return { reason: 'unknown' }
+  // A code that an edit has removed comes back as it was agreed, if a use is left.
+  const earlier = getEdited(subject)?.history.map(({ previous }) => previous?.quote?.discountCode)
+  const agreed = earlier?.findLast((one) => one?.id === stored.id)
+  const discount = agreed
+    ? { ...stored, ...agreed, isEnabled: true, endsAt: null, subtotalMin: null }
+    : stored
+  const refusal = checkConditions(discount, sumPrices(priceDraft(tables, subject, undefined)), at)
+  if (refusal !== null || !discount.isOncePerCustomer) return refusal ?? discount
+  const customer = toCustomer(tables, subject)
+  if (customer.email === undefined) return { reason: 'email-required' }
+  const isUsed = discounts.hasUsed(discount, customer.user) || discounts.hasEmailUsed(discount, customer)
+  return isUsed ? { reason: 'already-used' } : discount
+}
+
+/** Refuses a new code that covers no line. A code that the order holds stays when its last item goes. */
+function checkCoverage(subject: Subject, { items, lines }: PricedDraft): 'no-eligible-items' | null {
+  const { id, excluded } = items.quote.discountCode ?? {}
+  if (excluded === undefined || id === getEdited(subject)?.quote?.discountCode?.id) return null
+  return lines.every(({ variant }) => excluded.includes(variant)) ? 'no-eligible-items' : null
+}
+
+type Settlement = Omit<DraftPlan, 'units'>
+
+/**
+ * Prices the draft's order together with those that share its balance.
+ * @param versions The draft's order as it would be, and of an exchange the order with the return.
+ * @param quote Replaces that of the draft's order, without changing what the draft costs.
+ */
+function settle(
+  tables: OrderRows,
+  base: OrderRecord,
+  priced: PricedDraft,
+  versions: readonly OrderRecord[],
+  quote = priced.items.quote,
+) {
+  const { read } = tables.orders
+  const own = versions[0]!
+  const before = listRelated(read, base).filter(({ id, status }) => isSale(status) || id === base.id)
+  const others = before.flatMap(({ id }) => (id === own.id ? [] : withVersions(read, versions)(id)))
+  const shared = others.map((order) => withShares(order, priced.beside))
+  const after = alignTax(read, before, [{ ...own, quote, total: quote.total }, ...shared], [own, ...shared])
+  const repriced = after.slice(1).filter((order) => !others.includes(order))
+  const balances = listRelated(read, base).map((order) => getExpectedLedger(order).balance)
+  return {
+    ...priced,
+    items: { ...priced.items, quote: getQuote(after[0]!), total: after[0]!.total },
+    current: getCurrent(after[0]!).quote,
+    balance: sum(balances) + sumTotals(after) - sumTotals(before),
+    repriced,
+    rejection: checkRepricing(tables, repriced),
+  }
+}
+
+function settleAlone(priced: PricedDraft, rejection: Rejection | null = null): Settlement {
+  const { quote, total } = priced.items
+  return { ...priced, current: quote, credited: 0, balance: total, repriced: [], rejection }
+}
+
+function settleEdit(tables: OrderRows, order: OrderRecord, priced: PricedDraft): Settlement {
+  const edited = withCredit(withItems(order, priced.items), priced.credit)
+  const settled = { ...settle(tables, order, priced, [edited]), credited: sumCredits(edited) }
+  const { paid, refunded } = getCashLedger(order, getExpectedLedger(order))
+  // The ledger ends an order of which nothing is owed and everything is refunded.
+  if (settled.current.total === 0 && (settled.credited > 0 || paid > refunded))
+    return { ...settled, rejection: { problem: 'an order with a payment or a credit can’t become free' } }
+  const problem = findEditLimit(order, getCurrent(edited))
+  return problem === null ? settled : { ...settled, rejection: { problem } }
+}
+
+function settleExchange(
+  tables: OrderRows,
+  order: OrderRecord,
+  { exchange }: Draft,
+  priced: PricedDraft,
+): Settlement {
+  const { lines = [] } = exchange!
+  const plan = lines.some(({ quantity }) => quantity > 0)
+    ? planTransition({ to: 'credited', lines, isReturn: true }, order)
+    : { problem: 'select the items that come back', path: 'lines' }
+  if ('problem' in plan)
+    return settleAlone(priced, { ...plan, path: plan.path?.replace(/^lines/, 'returns') ?? 'returns' })
+  const credit = plan.credit!
+  const created = withItems({ ...order, id: '' as OrderId, history: [] }, priced.items)
+  const quote = deductShortfall(priced.items.quote, credit)
+  const settled = settle(tables, order, priced, [created, withCredit(order, credit)], quote)
+  return { ...settled, credit, credited: credit.total }
+}
+
+/** Returns the units of each variant that lines need beyond those that the edited order has. */
+function countUnits({ lines }: Draft, edited: OrderRecord | null): Map<VariantId, number> {
+  const kept = edited === null ? [] : getRemainder(edited).quantities
+  const released = edited?.lines.map(({ variant }, line) => ({ variant, quantity: -kept[line]! })) ?? []
+  const units = new Map<VariantId, number>()
+  for (const { variant, quantity } of [...lines, ...released])
+    units.set(variant, (units.get(variant) ?? 0) + quantity)
+  return units
+}
+
+/**
+ * Returns what a draft becomes at the instant `at`, and the first reason to refuse it. It changes nothing.
+ */
+export function planDraft(tables: OrderRows, subject: Subject, at: string): DraftPlan {
+  const { draft, base } = subject
+  const edited = getEdited(subject)
+  const found = findDiscount(tables, subject, at)
+  const priced = priceDraft(tables, subject, found === undefined || 'reason' in found ? undefined : found)
+  const refusal = found !== undefined && 'reason' in found ? found.reason : checkCoverage(subject, priced)
+  const units = countUnits(draft, edited)
+  const settled: Settlement =
+    base === null
+      ? settleAlone(priced)
+      : edited === null
+        ? settleExchange(tables, base, draft, priced)
+        : settleEdit(tables, base, priced)
+  const { subtotal, total } = settled.items.quote
+  const noRate = 'no shipping rate covers this order; enter a method and a price of your own'
+  const rejection =
+    checkBase(tables, subject) ??
+    (edited === null
+      ? settled.rejection
+      : (checkShipped(edited, draft, priced) ?? checkCodeChange(tables, edited, priced))) ??
+    checkLines(tables, subject, priced, units) ??
+    (refusal && { problem: refusalMessages[refusal], path: 'discountCode' }) ??
+    (priced.shippingProblem && { problem: noRate, path: 'shippingMethod' }) ??
+    (Math.max(subtotal, total) > orderTotalMax ? tooLarge : settled.rejection)
+  return { ...settled, rejection, units }
+}

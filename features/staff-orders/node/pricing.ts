@@ -1,0 +1,346 @@
+/** Prices the lines of a draft, and turns those of an edit into a charge and a credit. */
+
+import { fullTitle } from '#node/shop/catalog/product.ts'
+import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
+import { getQuote, getRemainder, listCredits, listCurrentEntries } from '#node/shop/orders/ledger/ledger.ts'
+import type { HeldLine } from '#node/shop/orders/ledger/shared-code.ts'
+import type { OrderItems, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { hasParcel, planFulfillment } from '#node/shop/orders/shipments/fulfillment.ts'
+import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
+import {
+  addCharge,
+  computeCredit,
+  computeRemainder,
+  restate,
+  valueKept,
+  type Credit,
+} from '#node/shop/quotes/credits.ts'
+import { type Quote, type QuoteResult, getBuyerExemption } from '#node/shop/quotes/quote.ts'
+import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
+import { computeTotals, sumGross, totalsSchema, type Totals } from '#node/shop/quotes/totals.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { sum, sumBy } from '#util/lists.ts'
+import { divideDiscount, findInheritedCode, limitCode } from './discount.ts'
+import type { Subject } from './draft.ts'
+import { dropsTerms, listParts, type Part } from './parts.ts'
+
+/** A draft with its prices. */
+export type PricedDraft = Pick<QuoteResult, 'shippingOptions' | 'shippingProblem'> & {
+  readonly parts: readonly Part[]
+  /** The parts with their names and prices. */
+  readonly lines: OrderRecord['lines']
+  /** What the order charges for from now on. `targets` has the index of each part there. */
+  readonly items: OrderItems & { readonly quote: Quote }
+  readonly targets: readonly number[]
+  /** Whether an edit only adds to its order's lines, and takes the units that go off by `credit`. */
+  readonly keepsLines: boolean
+  readonly credit: Credit | undefined
+  /** The other lines that share the code, with their new shares. */
+  readonly beside: readonly HeldLine[]
+}
+
+/** Returns the order that a draft edits, or null. */
+export const getEdited = ({ draft, base }: Subject): OrderRecord | null =>
+  draft.edit === undefined ? null : base
+
+/**
+ * Returns whether an edit leaves its order's shipping as it is. An order that shipped free without a method
+ * goes on so.
+ */
+function keepsShipping({ pricing }: OrderRows, subject: Subject, code: AppliedDiscount | undefined): boolean {
+  const order = getEdited(subject)
+  const { lines, shippingMethod, shippingPrice } = subject.draft
+  if (order === null || !hasParcel(order)) return false
+  const held = order.quote?.discountCode
+  const isWaiverChanged =
+    held?.id !== code?.id && [held, code].some((one) => one?.value.type === 'free-shipping')
+  if (isWaiverChanged && shippingPrice === undefined) return false
+  const name = order.quote?.shippingMethod?.name
+  const needsParcel = lines.some(({ variant }) => {
+    const old = order.lines.find((line) => line.variant === variant)
+    return old === undefined ? pricing.requiresShipping(variant) : old.requiresShipping !== false
+  })
+  const price = sum(getRemainder(order).shipping)
+  return needsParcel && (shippingMethod ?? name) === name && (shippingPrice ?? price) === price
+}
+
+/**
+ * Quotes all lines of a draft at today's rates. A price for which no method has a name is a
+ * `shippingProblem`.
+ */
+function quoteDraft(
+  tables: OrderRows,
+  subject: Subject,
+  parts: readonly Part[],
+  discount: AppliedDiscount | undefined,
+) {
+  const { draft, base, contact: destination } = subject
+  const { pricing, variants } = tables
+  const lines = parts.map(({ variant, quantity, unitPrice }) => {
+    const listed = variants.get(variant)?.price ?? 0
+    return { variant, quantity, unitPrice: unitPrice ?? listed, isPriceFinal: unitPrice !== undefined }
+  })
+  const placed = base?.quote?.shippingMethod ?? undefined
+  const { shippingMethod = placed?.name } = draft
+  const exemption = getBuyerExemption(base?.quote)
+  // No hook runs for staff, so the order keeps what it was offered.
+  const shipping = placed?.code === undefined ? undefined : [placed]
+  const offer = (exemption ?? shipping) && { exemption, shipping }
+  const choices = { destination, discount, shippingMethod, offer }
+  const rated = pricing.quote(lines, choices)
+  const price = draft.shippingPrice ?? (draft.exchange || keepsShipping(tables, subject, discount) ? 0 : null)
+  if (price === null) return rated
+  const own = shippingMethod === undefined ? null : { name: shippingMethod, deliveryDays: null }
+  const listed = rated.shippingProblem === null && rated.quote.shippingMethod
+  const method = placed !== undefined && placed.name === shippingMethod ? placed : listed || own
+  if (method === null) return price === 0 ? rated : { ...rated, shippingProblem: 'no-rate' as const }
+  return pricing.quote(lines, { ...choices, ownShipping: { ...method, price } })
+}
+
+/** Returns the totals that a draft adds to. Their prices include tax as those of a taxed order did. */
+function getStart(subject: Subject, { pricesIncludeTax: isGrossNow }: Totals): Totals {
+  const quote = subject.base && getQuote(subject.base)
+  const pricesIncludeTax = quote?.taxes.some(({ rate }) => rate !== '0') ? quote.pricesIncludeTax : isGrossNow
+  const totals = getEdited(subject)
+    ? totalsSchema.parse(quote)
+    : computeTotals({ pricesIncludeTax, lines: [] })
+  return { ...totals, pricesIncludeTax }
+}
+
+/** Returns the edited order's line that a part continues with the same variant. */
+function findContinued(subject: Subject, { origin, variant }: Part) {
+  const old = getEdited(subject)?.lines[origin]
+  return old?.variant === variant ? old : undefined
+}
+
+/** Returns a draft's parts with their names, and what needs no parcel or must wait for stock. */
+function describeLines(
+  tables: OrderRows,
+  subject: Subject,
+  parts: readonly Part[],
+  prices: readonly number[],
+) {
+  const edited = getEdited(subject)
+  const kept = edited === null ? [] : getRemainder(edited).quantities
+  const added = parts.map((part, index) => {
+    const { variant, quantity, origin, taken } = part
+    const old = findContinued(subject, part)
+    const info = tables.variants.get(variant)
+    const { sku, title } = old ?? { sku: info?.sku ?? null, title: info === null ? variant : fullTitle(info) }
+    const reserved = old === undefined ? 0 : Math.min(taken, kept[origin]!)
+    return { variant, sku, title, quantity: quantity - reserved, unitPrice: prices[index]! }
+  })
+  return planFulfillment(tables, added).lines.map(
+    ({ backordered: late = 0, requiresShipping, ...line }, index) => {
+      const { quantity, origin, taken } = parts[index]!
+      const old = findContinued(subject, parts[index]!)
+      const waiting = Math.max(0, (old?.backordered ?? 0) - Math.max(0, (kept[origin] ?? 0) - taken))
+      const backordered = Math.min(quantity, late + waiting) || undefined
+      return {
+        ...line,
+        quantity,
+        ...omitUndefined({ requiresShipping: old ? old.requiresShipping : requiresShipping, backordered }),
+      }
+    },
+  )
+}
+
+/** Returns an order's lines with those that an edit adds or lets grow. */
+function appendLines(
+  order: OrderRecord,
+  { lines: charged }: Totals,
+  targets: readonly number[],
+  lines: OrderRecord['lines'],
+) {
+  return charged.map(({ quantity, amount }, index) => {
+    const { backordered = 0, ...line } = lines[targets.indexOf(index)] ?? order.lines[index]!
+    const waiting = Math.min(backordered, quantity)
+    return { ...line, quantity, unitPrice: amount / quantity, ...(waiting > 0 && { backordered: waiting }) }
+  })
+}
+
+const isPickup = (quote: Quote | undefined): boolean => quote?.shippingMethod?.pickup !== undefined
+
+/**
+ * Returns a draft's parts and today's quote of it. `isMoved` says that it changes between pickup and
+ * delivery.
+ */
+function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount | undefined) {
+  const edited = getEdited(subject)
+  const plan = (isMoved: boolean) => {
+    const parts = listParts(tables, subject.draft, subject.base, isMoved)
+    return {
+      parts,
+      isMoved,
+      ...quoteDraft(tables, subject, parts, code && limitCode(tables, subject, parts, code)),
+    }
+  }
+  const first = plan(false)
+  // A pickup is taxed at the shop's location.
+  const isMoved =
+    edited !== null &&
+    !keepsShipping(tables, subject, code) &&
+    isPickup(first.quote) !== isPickup(edited.quote)
+  return isMoved ? plan(true) : first
+}
+
+/**
+ * Returns what a draft's order is to have: the amounts of all its parts, and its shipping unless that stays.
+ * `start` has the order's amounts so far, with its new code and method.
+ */
+function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | undefined) {
+  const edited = getEdited(subject)
+  const code = own ?? findInheritedCode(tables, subject)
+  const { quote: rated, isMoved, parts, ...offered } = planAndQuote(tables, subject, code)
+  const totals = getStart(subject, rated)
+  const convert = (amount: number, rate: string): number => {
+    const net = wholePercent
+    const gross = wholePercent + parsePercent(rate)
+    if (totals.pricesIncludeTax === rated.pricesIncludeTax) return amount
+    return totals.pricesIncludeTax ? scale(amount, gross, net) : scale(amount, net, gross)
+  }
+  const prices = rated.lines.map(
+    ({ amount, quantity, rate }, index) => parts[index]!.unitPrice ?? convert(amount / quantity, rate),
+  )
+  const priced = parts.map((part, index) => {
+    const { variant, quantity, origin, staying } = part
+    const isTaxedAnew =
+      !findContinued(subject, part) || (isMoved && staying === 0 && tables.variants.get(variant) !== null)
+    const { rate } = isTaxedAnew ? rated.lines[index]! : totals.lines[origin]!
+    const amount = quantity * prices[index]!
+    return { ...part, amount, rate, reduction: Math.min(amount, part.reduction) }
+  })
+  const { shares, beside } = divideDiscount(tables, subject, priced, { ...rated, ...totals })
+  const lines = priced.map(({ quantity, amount, rate, reduction }, index) => {
+    return {
+      quantity,
+      amount,
+      discount: shares[index]! + reduction,
+      rate,
+      ...(reduction > 0 && { reduction }),
+    }
+  })
+  const isShippingKept = keepsShipping(tables, subject, code)
+  const shipping = rated.shipping.map(({ rate, amount }) => {
+    return { rate, amount: subject.draft.shippingPrice === undefined ? convert(amount, rate) : amount }
+  })
+  const method = rated.shippingMethod && {
+    ...rated.shippingMethod,
+    price: sumBy(shipping, ({ amount }) => amount),
+  }
+  const { inheritedCode: _before, ...facts } = edited?.quote === undefined || isMoved ? rated : edited.quote
+  const start: Quote = {
+    ...facts,
+    ...totals,
+    discountCode: own === undefined ? null : rated.discountCode,
+    ...(own === undefined && rated.discountCode !== null && { inheritedCode: rated.discountCode }),
+    shippingMethod: isShippingKept ? (edited!.quote?.shippingMethod ?? null) : method,
+  }
+  return {
+    parts,
+    beside,
+    shippingOptions: offered.shippingOptions,
+    shippingProblem: isShippingKept ? null : offered.shippingProblem,
+    lines: describeLines(tables, subject, parts, prices),
+    start,
+    wanted: { lines, shipping: isShippingKept ? null : shipping, taxes: rated.taxes },
+  }
+}
+
+function toItems(quote: Quote, lines: OrderRecord['lines']): PricedDraft['items'] {
+  const hasNoParcel = lines.every((line) => line.requiresShipping === false)
+  return { lines, ...(hasNoParcel && { requiresShipping: false }), total: quote.total, quote }
+}
+
+/**
+ * Returns the charge and the credit that leave an order with the wanted lines. The units that go are credited
+ * at what they were worth, and those that stay get their new share of the code.
+ */
+function amend(order: OrderRecord, { parts, lines, start, wanted }: ReturnType<typeof priceParts>) {
+  const credits = listCredits(order)
+  const before = computeRemainder(start, credits)
+  let count = start.lines.length
+  const targets = parts.map(({ origin, staying }) => (staying > 0 ? origin : count++))
+  const going = before.quantities.map((units, line) => units - (parts[targets.indexOf(line)]?.staying ?? 0))
+  const stayingValues = valueKept(start, before, going)
+  const values = wanted.lines.map(({ amount, discount }) => amount - discount)
+  const charges = wanted.lines.map((priced, index) => {
+    const line = targets[index]!
+    const { staying } = parts[index]!
+    if (staying === 0) return { ...priced, line }
+    const quantity = priced.quantity - staying
+    const amount = quantity * lines[index]!.unitPrice
+    return {
+      line,
+      quantity,
+      amount,
+      discount: stayingValues[line]! + amount - values[index]!,
+      rate: priced.rate,
+    }
+  })
+  const totals = addCharge(start, credits, { ...wanted, lines: charges, shipping: wanted.shipping ?? [] })
+  const shippingShares = totals.shipping.map(
+    (_share, index) => (wanted.shipping && before.shipping[index]) ?? 0,
+  )
+  const credit = computeCredit(totals, computeRemainder(totals, credits), {
+    quantities: going,
+    values: totals.lines.map((_line, line) => values[targets.indexOf(line)] ?? 0),
+    shipping: sum(shippingShares) || null,
+    shippingShares,
+    amount: 0,
+  })
+  const shippingMethod = start.shippingMethod ?? order.quote?.shippingMethod ?? null
+  const items = toItems({ ...start, ...totals, shippingMethod }, appendLines(order, totals, targets, lines))
+  const isEmpty = credit.lines.length === 0 && credit.shipping === null && credit.unassigned === undefined
+  return { items, targets, keepsLines: true, credit: isEmpty ? undefined : credit }
+}
+
+/**
+ * Prices a draft with a code of its own. It changes nothing. An edit replaces its order's lines, unless a
+ * credit, a shipment or a parcel that is being packed refers to them, or its undo would. It costs the same
+ * either way.
+ */
+export function priceDraft(
+  tables: OrderRows,
+  subject: Subject,
+  code: AppliedDiscount | undefined,
+): PricedDraft {
+  const priced = priceParts(tables, subject, code)
+  const { start, wanted, ...rest } = priced
+  const edited = getEdited(subject)
+  const isNamed =
+    edited && listCurrentEntries(edited).some((entry) => (entry.credit ?? entry.lines) !== undefined)
+  if (edited !== null && (isNamed || edited.packedAt !== undefined || dropsTerms(edited, rest.parts)))
+    return { ...rest, ...amend(edited, priced) }
+  const added = wanted.taxes.filter(({ rate }) => start.taxes.every((one) => one.rate !== rate))
+  const totals = restate(
+    { ...start, taxes: [...start.taxes, ...added] },
+    { lines: wanted.lines, shipping: wanted.shipping ?? start.shipping },
+  )
+  const items = toItems({ ...start, ...totals }, rest.lines)
+  return { ...rest, items, targets: [...rest.lines.keys()], keepsLines: false, credit: undefined }
+}
+
+/** Returns an exchange's quote, less the earlier refunds that have shortened its return's `credit`. */
+export function deductShortfall(totals: Quote, credit: Credit): Quote {
+  const goods = restate(totals, { lines: totals.lines, shipping: [] })
+  const values = totals.lines.map(({ amount, discount }) => amount - discount)
+  const shortfall = Math.max(0, -sumGross(credit.unassigned ?? []))
+  const shares = allocate(Math.min(sum(values), scale(shortfall, sum(values), goods.total)), values)
+  const lines = totals.lines.map((line, index) => {
+    const share = shares[index]!
+    return share === 0
+      ? line
+      : { ...line, discount: line.discount + share, reduction: (line.reduction ?? 0) + share }
+  })
+  return { ...totals, ...restate(totals, { lines, shipping: totals.shipping }) }
+}
+
+/** Returns items as an order stores them: without a quote if that says nothing but the sum of the lines. */
+export function toStoredItems({ pricing }: OrderRows, { quote, ...items }: PricedDraft['items']): OrderItems {
+  const isSum =
+    quote.discount === 0 && quote.shipping.length === 0 && quote.taxes.every(({ rate }) => rate === '0')
+  const isPlain = isSum && !hasRates(pricing.settings().value) && !quote.discountCode && !quote.shippingMethod
+  return isPlain && !quote.isBuyerExempt ? items : { ...items, quote }
+}

@@ -1,0 +1,101 @@
+import { hash } from 'node:crypto'
+import type { Core } from '#node/core/core.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import { query } from '#node/core/module.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
+import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
+import { SoukError } from '#util/errors.ts'
+import type { CommandId, OrderId, UserId } from '#util/ids.ts'
+import { createOrder, editOrder, loadSubject, requestPayment, setPaymentMethod } from './commands.ts'
+import { draftSchema, previewSchema, type Draft, type Preview } from './draft.ts'
+import { planDraft } from './plan.ts'
+
+const previewQuery = query('order-preview', {
+  level: 1,
+  request: draftSchema,
+  response: previewSchema.nullable(),
+})
+
+/**
+ * Hashes a draft in the order of its schema. The default payment method is left out, because it may change
+ * between retries.
+ */
+function hashDraft({
+  paymentMethod: _paymentMethod,
+  ignorePacking: _ignorePacking,
+  ...draft
+}: Draft): string {
+  return hash('sha256', JSON.stringify(draftSchema.parse(draft))).slice(0, 32)
+}
+
+/** Creates, edits and exchanges orders for staff. The returned orders have no personal data. */
+export class StaffOrderService {
+  readonly #log: Core['log']
+
+  constructor({ log, stores, clusterTime }: Core<OrderRows>) {
+    this.#log = log
+    log.handleQuery(previewQuery, (draft) => {
+      const subject = loadSubject(stores.shop, draft)
+      if (subject === null) return null
+      const plan = planDraft(stores.shop, subject, formatInstant(clusterTime.calendarMs()))
+      const { lines, parts, items, current, shippingOptions, credited, balance, rejection } = plan
+      return {
+        lines,
+        origins: parts.map(({ origin }) => origin),
+        quote: items.quote,
+        current,
+        shippingOptions: [...shippingOptions],
+        credited,
+        balance,
+        rejection,
+      }
+    })
+  }
+
+  /**
+   * Prices and checks a draft, and changes nothing.
+   * @throws `not-found` for an unknown order, `no-primary`
+   */
+  async preview(draft: Draft): Promise<Preview> {
+    const preview = await this.#log.query(previewQuery, draft, { prefersPrimary: true })
+    if (preview === null) throw new SoukError('not-found', 'there is no such order')
+    return preview
+  }
+
+  /**
+   * Creates an order or an exchange, once per idempotency `key` of the staff member `by`.
+   * @throws `conflict` with `errors` by field, `total-changed`, `key-reused` with the `order` of that key,
+   * `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
+   */
+  async create(draft: Draft, key: string, by: string): Promise<OrderRecord> {
+    const id = computeOrderId(`staff ${by}` as UserId, key)
+    return await this.#log.submit(createOrder, { id, draft, hash: hashDraft(draft), by })
+  }
+
+  /** Replaces the items of the order `draft.edit`, once per revision and content. Throws like `create`. */
+  async edit(draft: Draft & { edit: { revision: number } }, by: string): Promise<OrderRecord> {
+    return await this.#log.submit(editOrder, { draft, hash: hashDraft(draft), by })
+  }
+
+  /**
+   * Changes how an unpaid order will be paid. Idempotent.
+   * @throws `conflict`, `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
+   */
+  async setPaymentMethod(
+    base: NonNullable<Draft['edit']>,
+    paymentMethod: PaymentMethod,
+    by: string,
+  ): Promise<OrderRecord> {
+    return await this.#log.submit(setPaymentMethod, { ...base, paymentMethod, by })
+  }
+
+  /**
+   * E-mails the customer how to pay what is due, once per `command`.
+   * @throws `conflict`, `not-found`, `no-primary`
+   */
+  async requestPayment(order: OrderId, command?: CommandId): Promise<void> {
+    await this.#log.propose(requestPayment, command ?? this.#log.freshCommandId(), { order })
+  }
+}

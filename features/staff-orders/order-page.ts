@@ -1,0 +1,113 @@
+/** What staff orders add to the admin page of an order. */
+
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { buttonLink, hidden, notice, quietNotice } from '#http/core/ui/components.ts'
+import { formatEmail } from '#http/core/ui/email.ts'
+import { field, type Choice } from '#http/core/ui/forms/fields.ts'
+import { buttonForm } from '#http/core/ui/forms/form-page.ts'
+import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { actionMenu, orderHref } from '#http/shop/orders/admin/components.ts'
+import { getOrderLinks, isLinkable } from '#http/shop/orders/order-links.ts'
+import { listWaysToPay } from '#http/shop/orders/payment/provider.ts'
+import { formatRevision } from '#http/shop/orders/serializers.ts'
+import type { AdminOrder } from '#http/shop/orders/slots.ts'
+import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { listOfferedMethods } from './actions.ts'
+import {
+  findEditProblem,
+  findExchangeProblem,
+  findMethodProblem,
+  findRequestProblem,
+} from './node/problems.ts'
+
+function link(href: string, label: string): Html {
+  return buttonLink(href, label, 'secondary outline')
+}
+
+/**
+ * Returns the link that pays online, or else the page with the details of the transfer. Only a provider's
+ * own page may show the recipient.
+ */
+function findLinkToPay(shop: AppContext, order: OrderRecord): string | null {
+  const ways = isLinkable(order) ? listWaysToPay(shop, order) : []
+  const online = ways.find(({ url }) => url !== null)?.url ?? null
+  if (online !== null || !ways.some(({ method }) => method === 'bank-transfer')) return online
+  return `${shop.shopUrl}/orders/${order.id}?token=${getOrderLinks(shop).sign('payment', order)}`
+}
+
+/** Renders the link to pay, and the button that e-mails the customer how to pay. */
+function requestMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
+  const url = findLinkToPay(shop, order)
+  const copy = { name: 'link', label: t('Link to pay'), attributes: html`readonly` }
+  const email = formatEmail(order.contact?.email ?? '')
+  const content = [
+    hidden({ key: randomUUID() }),
+    html`<p>${t('Emails {email} what is due, and how to pay.', { email })}</p>`,
+  ]
+  const canMail = shop.node.mail.isConfigured() && findRequestProblem(order) === null
+  return actionMenu(t('Request payment'), [
+    canMail
+      ? buttonForm(`${orderHref(order.id)}/request-payment`, t('Send email'), 'secondary', content)
+      : '',
+    url ? field({ typed: { link: url }, optional: '' }, copy) : '',
+  ])
+}
+
+/** Renders the form that changes how an unpaid order will be paid, if there is another way. */
+function methodMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
+  const choices = listOfferedMethods(shop, order)
+    .filter((method) => method !== order.paymentMethod && findMethodProblem(order, method) === null)
+    .map((method): Choice => [method, shop.branding.admin.t(`pay.method.${method}`)])
+  if (choices.length === 0) return ''
+  const hint = t('The customer is told how to pay. If the parcel has a label, check the amount to collect.')
+  const content = [
+    hidden({ revision: formatRevision(shop, order) }),
+    field({ typed: {}, optional: '' }, { name: 'paymentMethod', label: t('Payment method'), choices, hint }),
+  ]
+  return actionMenu(t('Change payment method'), [
+    buttonForm(`${orderHref(order.id)}/payment-method`, t('Save changes'), 'secondary', content),
+  ])
+}
+
+/**
+ * Renders the actions that edit an order, exchange its items, or ask for its payment, as far as they are
+ * possible.
+ */
+export function staffOrderActions(visit: AdminVisit, { order }: AdminOrder): (Html | '')[] {
+  const href = orderHref(order.id)
+  return [
+    findEditProblem(order) === null ? link(`${href}/edit`, t('Edit items')) : '',
+    findExchangeProblem(order) === null ? link(`${href}/exchange`, t('Exchange items')) : '',
+    requestMenu(visit, order),
+    methodMenu(visit, order),
+  ]
+}
+
+/** Renders the links between the orders of an exchange, and the confirmation of a request to pay. */
+export function staffOrderNotices({ context }: AdminVisit, { order: shown }: AdminOrder): (Html | '')[] {
+  const { exchangeFor } = shown
+  const toValues = ({ order, number }: NonNullable<typeof exchangeFor>) => ({
+    number,
+    a: linkTo(orderHref(order)),
+  })
+  const exchanges = listExchanges(shown).flatMap((exchange) => (exchange.isVoided ? [] : toValues(exchange)))
+  return [
+    context.req.query('done') === 'payment-requested' ? notice(t('The email is on its way.')) : '',
+    exchangeFor
+      ? quietNotice(
+          tHtml(
+            'This order replaces items of <a>{number}</a>. If money is left over, you refund it there.',
+            toValues(exchangeFor),
+          ),
+        )
+      : '',
+    ...exchanges.map((values) =>
+      quietNotice(tHtml('Items of this order were exchanged for <a>{number}</a>.', values)),
+    ),
+  ]
+}

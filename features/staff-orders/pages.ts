@@ -1,0 +1,227 @@
+/** The admin pages that create, edit and exchange orders, and that ask for a payment. */
+
+import type { Customer } from '#features/customers/node/customer.ts'
+import { customersModule } from '#features/customers/node/module.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { queryTextLengthMax } from '#http/core/limits.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { check, computeCommandId } from '#http/core/routes/input.ts'
+import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { problemKinds } from '#http/core/routes/problems.ts'
+import { keyField } from '#http/core/routes/request-schemas.ts'
+import { describeError } from '#http/core/ui/admin-components.ts'
+import { hasErrors, type Errors, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { correctFields } from '#http/core/ui/forms/submission.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { View } from '#http/core/ui/layouts/layout.ts'
+import { orderHref, readRevision, staleMessage } from '#http/shop/orders/admin/components.ts'
+import { orderButtonPage } from '#http/shop/orders/admin/page.ts'
+import { pathOrder } from '#http/shop/orders/schemas.ts'
+import { listStock } from '#http/shop/stock/actions.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import type { StockItem } from '#node/shop/stock/stock.ts'
+import { SoukError, ignoreNotFound, isSoukError } from '#util/errors.ts'
+import { type OrderId, type Sku } from '#util/ids.ts'
+import { descending } from '#util/lists.ts'
+import { changePaymentMethod, withPaymentMethod, requireDraftFields } from './actions.ts'
+import { applyButton, createValues, readDraftForm, type ReadForm, type Task, withCustomer } from './form.ts'
+import type { Draft, Preview } from './node/draft.ts'
+import { staffOrdersModule } from './node/module.ts'
+import { findEditProblem, findExchangeProblem } from './node/problems.ts'
+import { draftView } from './view.ts'
+
+const resultsMax = 12
+const customersMax = 5
+/** The variants of the best products among which a search picks its results. */
+const candidatesMax = 200
+
+type Failure = { readonly message: string; readonly status: number; readonly errors?: Errors }
+
+/**
+ * Returns the variants that fit a search best. Without one, an exchange offers those of the order's first
+ * product.
+ */
+async function findVariants(
+  shop: AppContext,
+  { kind, order }: Task,
+  typed: FormValues,
+): Promise<StockItem[]> {
+  const q = (typed['q'] ?? '').trim().slice(0, queryTextLengthMax)
+  if (q === '') {
+    const line =
+      order?.lines.find((_, index) => Number(typed[`returned-${index}`]) > 0) ??
+      (order && getCurrent(order).lines[0])
+    const handle = kind === 'exchange' && line ? shop.node.catalog.variant(line.variant)?.handle : undefined
+    return handle === undefined ? [] : (await listStock(shop, { handle, limit: resultsMax })).items
+  }
+  const named = await listStock(shop, { sku: q as Sku, limit: resultsMax })
+  const { items } = named.items.length > 0 ? named : await listStock(shop, { q, limit: candidatesMax })
+  const words = q.toLowerCase().split(/\s+/)
+  const countWords = ({ title }: StockItem): number =>
+    new Set(title.toLowerCase().split(/[^\p{L}\p{N}]+/u)).intersection(new Set(words)).size
+  return items
+    .filter(({ status }) => status !== 'archived')
+    .sort(descending(countWords))
+    .slice(0, resultsMax)
+}
+
+async function findCustomers({ node }: AppContext, typed: FormValues): Promise<readonly Customer[]> {
+  const q = (typed['customerQuery'] ?? '').trim().slice(0, queryTextLengthMax)
+  return q === ''
+    ? []
+    : (await node.servicesOf(customersModule).customers.list({ q, limit: customersMax })).items
+}
+
+function explain({ rejection }: Preview): string | null {
+  return rejection && describeError(new SoukError('conflict', rejection.problem))
+}
+
+async function show(
+  shop: AppContext,
+  task: Task,
+  typed: FormValues,
+  failure?: Failure,
+  isUnsaved = true,
+): Promise<View> {
+  const { draft, rows, errors } = readDraftForm(shop, task, typed)
+  let preview = await shop.node.servicesOf(staffOrdersModule).staffOrders.preview(draft)
+  // The chosen method may not go to the address that was entered since.
+  if (preview.rejection?.path === 'shippingMethod' && preview.shippingOptions.length > 0)
+    preview = await shop.node.servicesOf(staffOrdersModule).staffOrders.preview({
+      ...draft,
+      shippingMethod: preview.shippingOptions[0]!.name,
+    })
+  const view = draftView({
+    shop,
+    task,
+    form: { typed, errors: { ...errors, ...failure?.errors }, optional: t('(optional)') },
+    rows,
+    preview,
+    results: await findVariants(shop, task, typed),
+    customers: await findCustomers(shop, typed),
+    isUnsaved,
+    obstacle: Object.values(errors)[0] ?? explain(preview),
+    message: failure?.message ?? null,
+  })
+  return { ...view, status: failure?.status ?? 200 }
+}
+
+/** Returns the errors that keep a form from being confirmed. Only a parcel needs a whole address. */
+async function findErrors({ node }: AppContext, form: ReadForm): Promise<Errors> {
+  const { draft, errors, customerErrors, addressErrors } = form
+  if (!hasErrors(addressErrors)) return { ...errors, ...customerErrors }
+  const { quote } = await node.servicesOf(staffOrdersModule).staffOrders.preview(draft)
+  const needsDelivery =
+    quote.shippingMethod?.pickup === undefined && node.quotes.requiresShipping({ items: draft.lines })
+  return { ...errors, ...customerErrors, ...(needsDelivery && addressErrors) }
+}
+
+/** Saves a confirmed draft, and returns its order. A second click finds what the first has done. */
+async function save({ shop, staff }: AdminVisit, given: Draft, typed: FormValues): Promise<OrderId> {
+  const { staffOrders } = shop.node.servicesOf(staffOrdersModule)
+  const total = /^\d{1,15}$/.test(typed['confirm']!) ? Number(typed['confirm']) : 0
+  const draft = withPaymentMethod(shop, { ...given, total })
+  requireDraftFields(shop, draft)
+  if (draft.edit === undefined)
+    return (await staffOrders.create(draft, check(keyField, typed['key'], 'form'), staff.name)).id
+  return (
+    await staffOrders.edit({ ...draft, edit: { ...draft.edit, revision: draft.edit.revision! } }, staff.name)
+  ).id
+}
+
+function describeFailure(error: SoukError): string {
+  if (error.code === 'total-changed') return t('The total has changed. Check it, and confirm again.')
+  if (error.code === 'outcome-unknown')
+    return t('The request timed out. Confirm again: it takes effect only once.')
+  if (error.code !== 'key-reused') return describeError(error)
+  return t(
+    'This form has already created an order, which is in the list of orders. Confirm again to create another.',
+  )
+}
+
+async function submit(visit: AdminVisit, task: Task): Promise<View | Response> {
+  const { shop, context } = visit
+  const { customer, ...sent } = applyButton(shop, task, await readForm(context))
+  const isChoice = customer !== undefined && task.kind === 'create'
+  const typed = isChoice
+    ? withCustomer(sent, (await shop.node.servicesOf(customersModule).customers.get(customer)).contact)
+    : sent
+  const form = readDraftForm(shop, task, typed)
+  const startOver = async (): Promise<View> => {
+    const current = await loadTask(visit, task.kind)
+    return await show(
+      shop,
+      current,
+      createValues(shop, current),
+      { message: t(staleMessage), status: 409 },
+      false,
+    )
+  }
+  const { revision } = form.draft.edit ?? form.draft.exchange ?? {}
+  if (typed['confirm'] === undefined)
+    return revision === task.order?.history.length ? await show(shop, task, typed) : await startOver()
+  const errors = await findErrors(shop, form)
+  if (hasErrors(errors))
+    return await show(shop, task, typed, { message: t(correctFields), status: 400, errors })
+  try {
+    return seeOther(shop, orderHref(await save(visit, form.draft, typed)))
+  } catch (error) {
+    if (!isSoukError(error) || error.code === 'internal') throw error
+    if (error.code === 'precondition-failed') return await startOver()
+    const fresh = error.code === 'key-reused' ? { key: createValues(shop, task)['key']! } : {}
+    const failure = { message: describeFailure(error), status: problemKinds[error.code].status }
+    return await show(shop, task, { ...typed, ...fresh }, failure)
+  }
+}
+
+async function loadTask({ shop, context }: AdminVisit, kind: Task['kind']): Promise<Task> {
+  if (kind === 'create') return { kind, order: null }
+  return { kind, order: (await shop.node.orders.get(pathOrder(context))).order }
+}
+
+/** Shows a new form. `?from=ID` fills in the customer of that order or account. */
+async function start(visit: AdminVisit, task: Task): Promise<View> {
+  const { shop, context } = visit
+  const problem = task.order && (task.kind === 'edit' ? findEditProblem : findExchangeProblem)(task.order)
+  if (problem !== null) throw new SoukError('conflict', problem)
+  const from = context.req.query('from')
+  const customer =
+    from === undefined
+      ? null
+      : await shop.node.servicesOf(customersModule).customers.get(from).catch(ignoreNotFound)
+  return await show(shop, task, createValues(shop, task, customer?.contact), undefined, false)
+}
+
+const paths = {
+  create: '/admin/orders/new',
+  edit: '/admin/orders/:id/edit',
+  exchange: '/admin/orders/:id/exchange',
+}
+
+/** The pages that create, edit and exchange orders. */
+export const staffOrderPages = [
+  ...(['create', 'edit', 'exchange'] as const).flatMap((kind) => [
+    adminPage('orders:write').get(
+      paths[kind],
+      async (visit) => await start(visit, await loadTask(visit, kind)),
+    ),
+    adminPage('orders:write').post(
+      paths[kind],
+      async (visit) => await submit(visit, await loadTask(visit, kind)),
+    ),
+  ]),
+  orderButtonPage('orders:write', 'payment-method', async ({ shop, context, staff }, order) => {
+    const typed = await readForm(context)
+    const method = check(paymentMethodSchema, typed['paymentMethod'], 'form')
+    await changePaymentMethod(shop, { order, revision: readRevision(shop, typed) }, method, staff.name)
+  }),
+  adminPage('orders:write').post('/admin/orders/:id/request-payment', async ({ shop, context }) => {
+    const id = pathOrder(context)
+    const { key } = await readForm(context)
+    await shop.node
+      .servicesOf(staffOrdersModule)
+      .staffOrders.requestPayment(id, computeCommandId('pay', [id, key]))
+    return seeOther(shop, `${orderHref(id)}?done=payment-requested`)
+  }),
+]

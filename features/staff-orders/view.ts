@@ -1,0 +1,320 @@
+/** Renders the form with which staff create, edit or exchange an order. */
+
+import { html } from 'hono/html'
+import type { Customer } from '#features/customers/node/customer.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { queryTextLengthMax } from '#http/core/limits.ts'
+import { breadcrumb } from '#http/core/ui/admin-components.ts'
+import { alert, factList, hidden, itemList } from '#http/core/ui/components.ts'
+import { formatEmail } from '#http/core/ui/email.ts'
+import { formatSignedMoney } from '#http/core/ui/format.ts'
+import {
+  checkable,
+  disclosure,
+  field,
+  section,
+  type Choice,
+  type Content,
+  type FormState,
+} from '#http/core/ui/forms/fields.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { productImage } from '#http/core/ui/image.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { addressFields } from '#http/shop/addresses/address.ts'
+import { billingInput } from '#http/shop/addresses/billing.ts'
+import { describeField } from '#http/shop/carts/fields.ts'
+import { formatOrderNumber, orderHref, restockCheckbox } from '#http/shop/orders/admin/components.ts'
+import { packingNotice } from '#http/shop/orders/admin/holds.ts'
+import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
+import { totalsHtml } from '#http/shop/quotes/totals.ts'
+import { getExpectedLedger } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { hasParcel } from '#node/shop/orders/shipments/fulfillment.ts'
+import { canSell, type StockItem } from '#node/shop/stock/stock.ts'
+import type { VariantId } from '#util/ids.ts'
+import { metadataValueLengthMax } from '#util/metadata.ts'
+import { createDraftInputs, formatPriceField, listTextFields, type Task } from './form.ts'
+import type { Preview } from './node/draft.ts'
+import { countExchangeable } from './node/problems.ts'
+
+/** What the form shows. */
+export type DraftPage = {
+  readonly shop: AppContext
+  readonly task: Task
+  readonly form: FormState
+  readonly rows: readonly number[]
+  readonly preview: Preview
+  /** The variants that can be added. */
+  readonly results: readonly StockItem[]
+  /** The customers that fit the search for one. */
+  readonly customers: readonly Customer[]
+  /** Whether the form holds input from an earlier step. */
+  readonly isUnsaved: boolean
+  /** Why the form can't be confirmed yet. */
+  readonly obstacle: string | null
+  readonly message: string | null
+}
+
+/**
+ * Returns the attributes with which an event inside an element renders the element `id` again. The latest
+ * event for `id` wins.
+ */
+function refreshes(id: string, trigger = 'input delay:200ms'): Html {
+  return html`hx-post="" hx-trigger="${trigger}" hx-sync="#${id}:replace" hx-target="#${id}"
+  hx-select="#${id}" hx-swap="outerMorph"`
+}
+
+const searchField = { type: 'search', isOptional: true, marker: '', lengthMax: queryTextLengthMax } as const
+
+function photo({ node }: AppContext, variant: VariantId): Html {
+  return html`<div class="thumb">${productImage(node.catalog.variant(variant)?.image, '', 'thumbnail')}</div>`
+}
+
+function returnsHtml({ shop, form }: DraftPage, order: OrderRecord): Html {
+  const quantities = countExchangeable(order)
+  const rows = order.lines.flatMap(({ variant, title, sku }, line) => {
+    const max = quantities[line]!
+    const input = createDraftInputs(shop).returned(t('Returned, of {max}', { max }), max)
+    const name = html`<span>${title}<small>${sku}</small>${lineMetadataHtml(shop, order, line)}</span>`
+    return max === 0
+      ? []
+      : [html`${photo(shop, variant)}${name}${input.definition.render(form, `returned-${line}`)}`]
+  })
+  return section(
+    t('Items that come back'),
+    html`${itemList(rows, 'draft-lines')} ${restockCheckbox(form.typed)}`,
+  )
+}
+
+/** Renders the warning about an order that is being packed, with the confirmation that its edit needs. */
+function packingHtml({ shop, form }: DraftPage, order: OrderRecord): Html | '' {
+  if (order.packedAt === undefined) return ''
+  const label = t('The parcel has not left, and I will pack it anew')
+  return html`<section class="box">
+    ${packingNotice(shop, order)}
+    ${checkable('checkbox', 'ignorePacking', ['true', label], form.typed['ignorePacking'] === 'true')}
+  </section>`
+}
+
+/** The most variants that a line offers. The search finds those of a larger product. */
+const variantChoicesMax = 100
+
+/** Renders the choice of another size or color for a row, which keeps its line and its texts. */
+function variantField({ shop, task, form }: DraftPage, variant: VariantId, row: number): Content {
+  const { catalog } = shop.node
+  const name = `variant-${row}`
+  const handle = task.kind === 'edit' ? catalog.variant(variant)?.handle : undefined
+  const variants = (handle && catalog.product(handle)?.variants) || []
+  if (variants.length < 2 || variants.length > variantChoicesMax) return hidden({ [name]: variant })
+  const choices = variants.map(({ id, title }): Choice => [id, title])
+  return html`<div ${refreshes('lines', 'change')}>
+    ${field(form, { name, label: t('Variant'), choices })}
+  </div>`
+}
+
+/** Renders the fields for what the shopper wrote on the line that a row continues, such as an engraving. */
+function textFields({ shop, task, form }: DraftPage, origin: number, row: number): Html | '' {
+  const fields = listTextFields(task.order, origin, row).map(({ name, key, stored }) => {
+    const { label } = describeField(shop, 'line', key, stored)
+    const spec = { name, label, lengthMax: metadataValueLengthMax, isOptional: true, marker: '' }
+    const typed = { [name]: form.typed[name] ?? stored }
+    return field({ ...form, typed }, /[\r\n]/.test(stored) ? { ...spec, rows: 2 } : spec)
+  })
+  return fields.length === 0
+    ? ''
+    : html`<div class="texts">${hidden({ [`texts-${row}`]: String(origin) })}${fields}</div>`
+}
+
+function linesHtml(page: DraftPage): Html {
+  const { shop, form, rows, preview } = page
+  const inputs = createDraftInputs(shop)
+  const items = rows.map((row, index) => {
+    const { variant, title, sku, unitPrice } = preview.lines[index]!
+    const price = inputs.price(formatPriceField(shop, unitPrice))
+    return html`${photo(shop, variant)}<span>${title}<small>${sku}</small></span>
+      ${hidden({ [`line-${row}`]: form.typed[`line-${row}`] })} ${variantField(page, variant, row)}
+      ${inputs.quantity.definition.render(form, `quantity-${row}`)}
+      ${price.definition.render(form, `price-${row}`)}
+      <button class="link" name="remove" value="${row}" aria-label="${t('Remove {title}', { title })}">
+        ${t('Remove')}
+      </button>
+      ${textFields(page, preview.origins[index]!, row)}`
+  })
+  return html`<div id="lines">${items.length === 0 ? '' : itemList(items, 'draft-lines')}</div>`
+}
+
+function searchHtml({ shop, form, results }: DraftPage): Html {
+  const { catalog } = shop.node
+  const items = results.map(({ variant, title, sku, level }) => {
+    const price = shop.i18n.money(catalog.variant(variant)?.price ?? 0, catalog.currency().code)
+    const stock = level && (canSell(level) ? t('{count} in stock', { count: level.quantity }) : t('Sold out'))
+    return html`${photo(shop, variant)}<span
+        >${title}<small>${[sku, price, stock].filter(Boolean).join(' · ')}</small></span
+      >
+      <button
+        class="secondary outline"
+        name="add"
+        value="${variant}"
+        aria-label="${t('Add {title}', { title })}"
+      >
+        ${t('Add')}
+      </button>`
+  })
+  const isEmpty = items.length === 0 && Boolean(form.typed['q']?.trim())
+  const texts = { label: t('Add an item'), placeholder: t('Search by title or SKU') }
+  return html`<div ${refreshes('results')}>${field(form, { ...searchField, ...texts, name: 'q' })}</div>
+    <div id="results" aria-live="polite">
+      ${isEmpty ? html`<p class="muted">${t('No products found.')}</p>` : itemList(items, 'draft-results')}
+    </div>`
+}
+
+function customerSearchHtml({ form, customers }: DraftPage): Html {
+  const items = customers.map(({ id, name, email, addresses }) => {
+    const details = [name && formatEmail(email), addresses[0]?.city].filter(Boolean).join(' · ')
+    const title = name ?? formatEmail(email)
+    return html`<span>${title}<small>${details}</small></span>
+      <button
+        class="secondary outline"
+        name="customer"
+        value="${id}"
+        aria-label="${t('Choose {title}', { title })}"
+      >
+        ${t('Choose')}
+      </button>`
+  })
+  const isEmpty = items.length === 0 && Boolean(form.typed['customerQuery']?.trim())
+  const texts = { label: t('Find a customer'), placeholder: t('Search by name or email') }
+  return html`<div ${refreshes('customers')}>
+      ${field(form, { ...searchField, ...texts, name: 'customerQuery' })}
+    </div>
+    <div id="customers" aria-live="polite">
+      ${isEmpty ? html`<p class="muted">${t('No customers found.')}</p>` : itemList(items, 'draft-results')}
+    </div>`
+}
+
+function customerHtml(page: DraftPage): Html {
+  const { shop, form } = page
+  const { admin } = shop.branding
+  const { email, note } = createDraftInputs(shop)
+  const hasBilling = ['company', 'vatId', 'hasBilling'].some((name) => form.typed[name])
+  return section(t('Customer'), [
+    customerSearchHtml(page),
+    email.definition.render(form, 'email'),
+    html`<div id="customer" ${refreshes('customer', 'change from:#country')}>
+      ${addressFields(admin, form)}
+    </div>`,
+    disclosure(t('Company and billing address'), billingInput(admin).definition.render(form, ''), hasBilling),
+    note.definition.render(form, 'note'),
+  ])
+}
+
+/** Renders the shipping methods that cover the draft. Without any, staff name their own. */
+function shippingHtml({ shop, task, form, preview }: DraftPage): Content {
+  const { shippingOptions, quote } = preview
+  const placed = task.order?.quote?.shippingMethod?.name
+  const names = [
+    ...new Set([...(placed === undefined ? [] : [placed]), ...shippingOptions.map(({ name }) => name)]),
+  ]
+  if (names.length === 0)
+    return createDraftInputs(shop).shippingMethod.definition.render(form, 'shippingMethod')
+  const typed = { shippingMethod: quote.shippingMethod?.name ?? '' }
+  // An order that was placed without shipping rates stays without.
+  const none: Choice[] =
+    task.kind === 'edit' && placed === undefined && hasParcel(task.order) ? [['', t('None')]] : []
+  const choices = [...none, ...names.map((name): Choice => [name, name])]
+  return field({ ...form, typed }, { name: 'shippingMethod', label: t('Shipping method'), choices })
+}
+
+function termsHtml(page: DraftPage): Html {
+  const { shop, task, form } = page
+  const { shippingPrice, discountCode } = createDraftInputs(shop)
+  const methods = task.kind === 'edit' ? [] : shop.node.payments.listMethods()
+  const choices = methods.map((method): Choice => [method, shop.branding.admin.t(`pay.method.${method}`)])
+  const fields = [
+    shippingPrice.definition.render(form, 'shippingPrice'),
+    discountCode.definition.render(form, 'discountCode'),
+    choices.length > 1 ? field(form, { name: 'paymentMethod', label: t('Payment method'), choices }) : '',
+  ]
+  return section(t('Shipping and payment'), fields)
+}
+
+function balanceHtml({ shop, task, preview }: DraftPage): Html | '' {
+  if (task.order === null) return ''
+  const { current, balance } = preview
+  const money = (amount: number): string => formatSignedMoney(shop.i18n, amount, task.order.currency)
+  const isEdit = task.kind === 'edit'
+  const credited = isEdit ? 0 : preview.credited
+  const rest = balance - current.total + credited
+  return html`${factList('totals', [
+      credited !== 0 && [t('Returned items'), money(-credited)],
+      rest !== 0 && [isEdit ? t('Paid') : t('Open balance of the order'), money(rest)],
+    ])}
+    <p class="total" role="status">
+      ${balance < 0 ? t('Refund due') : t('The customer owes')} <strong>${money(Math.abs(balance))}</strong>
+    </p>`
+}
+
+function describeOutcome({ kind, order }: Task): { warning: string; action: string } {
+  if (order === null)
+    return { warning: t('This takes the stock, and emails the confirmation.'), action: t('Create order') }
+  if (kind === 'exchange')
+    return {
+      warning: t('This credits the returned items, and creates a new order. Cancel that to undo it.'),
+      action: t('Confirm exchange'),
+    }
+  const warning =
+    getExpectedLedger(order).paid > 0
+      ? t('This emails the customer, and corrects the invoice. No money moves.')
+      : t('This emails the customer the changed order.')
+  return { warning, action: t('Save changes') }
+}
+
+function summaryHtml(page: DraftPage): Html {
+  const { shop, task, preview, obstacle } = page
+  const { admin } = shop.branding
+  const { warning, action } = describeOutcome(task)
+  const formats = {
+    t: admin.t.bind(admin),
+    money: shop.i18n.money.bind(shop.i18n),
+    percent: admin.percent.bind(admin),
+  }
+  const totals = html`${shippingHtml(page)}
+  ${totalsHtml(formats, preview.current, shop.node.catalog.currency().code)} ${balanceHtml(page)}`
+  const confirm = html`<p><small>${warning}</small></p>
+    <button name="confirm" value="${preview.current.total}">${action}</button>`
+  return html`<section id="summary" class="box" ${refreshes('summary', 'change')}>
+    <h2>${t('Summary')}</h2>
+    ${preview.lines.length === 0 ? '' : totals}
+    ${obstacle === null ? confirm : html`<p role="status">${obstacle}</p>`}
+  </section>`
+}
+
+/** Renders the page of the form. */
+export function draftView(page: DraftPage): View {
+  const { task, form, message } = page
+  const { kind, order } = task
+  const title = { create: t('Create order'), edit: t('Edit items'), exchange: t('Exchange items') }[kind]
+  const back =
+    order === null
+      ? breadcrumb('/admin/orders', t('Orders'))
+      : breadcrumb(orderHref(order.id), t('Order {number}', { number: formatOrderNumber(order) }))
+  const priced = (content: Content): Html => html`<div ${refreshes('summary')}>${content}</div>`
+  const itemsTitle = kind === 'exchange' ? t('New items') : t('Items')
+  const body = html`${back}
+    <h1>${title}</h1>
+    ${alert(message)}
+    <form class="draft" method="post" autocomplete="off" novalidate data-unsaved="${String(page.isUnsaved)}">
+      ${hidden({ key: form.typed['key'], revision: form.typed['revision'] })}
+      <button class="visually-hidden" tabindex="-1" aria-hidden="true">${t('Update summary')}</button>
+      <div class="columns">
+        <div>
+          ${kind === 'edit' ? packingHtml(page, order) : ''}
+          ${kind === 'exchange' ? priced(returnsHtml(page, order)) : ''}
+          ${section(itemsTitle, [priced(linesHtml(page)), searchHtml(page)])}
+          ${priced([order === null ? customerHtml(page) : '', termsHtml(page)])}
+        </div>
+        ${summaryHtml(page)}
+      </div>
+    </form>`
+  return { title, body }
+}

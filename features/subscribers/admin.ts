@@ -1,0 +1,108 @@
+/** The list of subscribers and its switch. */
+
+import { html } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { check } from '#http/core/routes/input.ts'
+import { seeOther } from '#http/core/routes/page.ts'
+import { breadcrumb } from '#http/core/ui/admin-components.ts'
+import { filterTabs, listTable, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
+import { nextPageLink, notice } from '#http/core/ui/components.ts'
+import { formatEmail } from '#http/core/ui/email.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { section } from '#http/core/ui/forms/fields.ts'
+import { buttonForm, doneNotice } from '#http/core/ui/forms/form-page.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { getWording, isListOffered } from './actions.ts'
+import { listSubscribers, subscribersQuery } from './api.ts'
+import { exportQuery, exportSubscribers } from './export.ts'
+import { subscribersModule } from './node/module.ts'
+import type { Subscriber } from './node/subscriber.ts'
+import { mailingListSetting } from './schemas.ts'
+
+const path = '/admin/subscribers'
+const sources = { checkout: msg('Checkout'), footer: msg('Footer'), api: msg('API'), import: msg('Imported') }
+const statuses = {
+  subscribed: msg('Subscribed'),
+  unsubscribed: msg('Unsubscribed'),
+  pending: msg('Unconfirmed'),
+}
+
+function subscriberRow({ branding }: AppContext, subscriber: Subscriber): (Html | string)[] {
+  const { id, email, status, source, wording, requestedAt, confirmedAt, unsubscribedAt } = subscriber
+  const time = branding.admin.time(unsubscribedAt ?? confirmedAt ?? requestedAt)
+  const leave = buttonForm(`${path}/${id}/unsubscribe`, t('Unsubscribe'), 'link')
+  return [
+    html`<span class="breakable">${formatEmail(email)}</span
+      ><small>${t(statuses[status])} · ${time}</small>
+      ${status === 'subscribed' ? html`<div class="needs-write">${leave}</div>` : ''}`,
+    html`${t(sources[source])}<small translate="no">${wording}</small>`,
+  ]
+}
+
+async function listView(visit: AdminVisit): Promise<View> {
+  const { shop, context } = visit
+  const { q = '', status, cursor } = context.req.query()
+  const query = check(subscribersQuery, { email: q, status, cursor, limit: '100' }, 'query')
+  const { items, next } = await listSubscribers(shop, query)
+  const exported = query.status === 'pending' ? 'subscribed' : query.status
+  const actions = html`<div class="toolbar">
+    <a role="button" class="secondary outline" href="${path}/settings">${t('Settings')}</a>
+    <a role="button" class="secondary outline needs-write" href="${path}/import"
+      >${t('Import subscribers')}</a
+    >
+    <a role="button" class="secondary outline" href="${path}/export?status=${exported}"
+      >${exported === 'subscribed' ? t('Export subscribers') : t('Export those who left')}</a
+    >
+  </div>`
+  const tabs = Object.entries(statuses).map(([value, label]) => [value, t(label)] as const)
+  const search = searchInput(q, { placeholder: t('Whole email address'), label: t('Email'), lengthMax: 254 })
+  const rows = items.map((one) => subscriberRow(shop, one))
+  const off = t('Shoppers can’t subscribe. Turn the list on in its settings, and set up email.')
+  const body = html`${pageHead(t('Mailing list'), actions)}
+  ${doneNotice(visit, msg('Subscriber'), { left: msg('The address was unsubscribed.') })}
+  ${isListOffered(shop) ? '' : notice(off)}
+  ${filterTabs(t('Status'), path, { status: q === '' ? query.status : undefined }, 'status', tabs)}
+  ${searchForm(path, t('Mailing list'), search)}
+  ${listTable('list subscribers', [t('Email'), t('Consent')], rows, t('No addresses found.'))}
+  ${nextPageLink(path, { status: query.status }, next)}`
+  return { title: t('Mailing list'), body }
+}
+
+const settingPages = editPages({
+  route: { path: `${path}/settings`, read: 'settings:read', write: 'settings:write' },
+  noun: msg('mailing list'),
+  load: ({ shop }) => shop.node.settings.read(mailingListSetting),
+  inputs: (input) => ({
+    enabled: input.checkbox(t('Offer the list in the footer and at the checkout'), {
+      hint: t('It appears once email is set up. Souk sends the link that confirms, but no campaigns.'),
+    }),
+  }),
+  save: (values, { shop, revision }) => shop.node.settings.write(mailingListSetting, values, revision),
+  layout: ({ enabled }, { shop }) => ({
+    title: t('Mailing list'),
+    head: html`${breadcrumb(path, t('Mailing list'))} ${pageHead(t('Settings'))}`,
+    fields: [
+      section(t('Sign-up'), enabled),
+      section(
+        t('Consent'),
+        html`<p translate="no">${getWording(shop)}</p>
+          <p><a href="/admin/texts?q=subscribe.consent">${t('Change this text')}</a></p>`,
+      ),
+    ],
+  }),
+})
+
+/** The admin pages of the mailing list. */
+export const adminSubscriberPages = [
+  adminPage('customers:read').get(path, listView),
+  adminPage('customers:read').get(`${path}/export`, (visit) =>
+    exportSubscribers(visit, check(exportQuery, visit.context.req.query(), 'query').status),
+  ),
+  adminPage('customers:write').post(`${path}/:id/unsubscribe`, async ({ shop, context }) => {
+    await shop.node.servicesOf(subscribersModule).subscribers.unsubscribe(context.req.param('id') ?? '')
+    return seeOther(shop, `${path}?done=left`)
+  }),
+  ...settingPages,
+]

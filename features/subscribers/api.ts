@@ -1,0 +1,121 @@
+import { z } from '@hono/zod-openapi'
+import type { AppContext } from '#http/core/context.ts'
+import { administrator, anybody, tagged } from '#http/core/routes/endpoint.ts'
+import { writeProblems } from '#http/core/routes/problems.ts'
+import { emailField, pageQuery, requestObject } from '#http/core/routes/request-schemas.ts'
+import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
+import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { getWording, isListOffered, requestSubscription } from './actions.ts'
+import { exportQuery, exportSubscribers } from './export.ts'
+import { subscribersModule } from './node/module.ts'
+import { subscriberStatuses, subscribersPerPageMax, wordingLengthMax } from './node/subscriber.ts'
+import { mailingListSchema, mailingListSetting, serializeSubscriber, subscriberResponse } from './schemas.ts'
+
+const path = '/api/admin/subscribers'
+
+/** The query of the list of subscribers. */
+export const subscribersQuery = pageQuery.extend({
+  status: z.enum(subscriberStatuses).default('subscribed'),
+  email: z.string().max(254).optional().describe('Finds one address, whatever its status'),
+  cursor: z
+    .string()
+    .regex(/^\d{1,15}$/)
+    .optional(),
+})
+
+/** Returns a page of subscribers, newest first. */
+export async function listSubscribers({ node }: AppContext, query: z.output<typeof subscribersQuery>) {
+  const { status, email, cursor, limit } = query
+  if (email)
+    return {
+      items: [(await node.servicesOf(subscribersModule).subscribers.find(email)) ?? []].flat(),
+      next: null,
+    }
+  const { items, next } = await node.servicesOf(subscribersModule).subscribers.list({
+    status,
+    limit,
+    cursor: cursor ? Number(cursor) : undefined,
+  })
+  return { items, next: next === null ? null : String(next) }
+}
+
+const importBody = requestObject('SubscriberImport', {
+  wording: z.string().trim().min(1).max(wordingLengthMax).describe('How these people have agreed'),
+  subscribers: z
+    .array(
+      z.strictObject({
+        email: emailField,
+        status: exportQuery.shape.status,
+        confirmedAt: z.iso.datetime({ offset: true }).nullable().default(null),
+      }),
+    )
+    .max(subscribersPerPageMax),
+})
+const importResponse = responseObject('SubscriberImportResult', {
+  subscribed: z.int(),
+  unsubscribed: z.int(),
+  unchanged: z.int(),
+  left: z.int().describe('Not subscribed, because they have unsubscribed earlier'),
+})
+
+/** The endpoints of the mailing list. */
+export const subscriberRoutes = [
+  ...tagged('users', [
+    anybody.get('/api/mailing-list', {
+      summary: 'Get whether the shop offers a mailing list, and the text to show with its form',
+      cost: costs.local,
+      responses: { 200: responseObject('MailingListOffer', { isOffered: z.boolean(), wording: z.string() }) },
+      handler: ({ shop }) => ({ isOffered: isListOffered(shop), wording: getWording(shop) }),
+    }),
+    anybody.post('/api/subscriptions', {
+      summary: 'Email an address the link that subscribes it. The response is the same for every address',
+      cost: costs.remote,
+      body: requestObject('Subscription', { email: emailField }),
+      responses: { 204: 'Accepted' },
+      problems: ['not-found', 'too-many-requests', ...writeProblems],
+      handler: (request) => requestSubscription(request, request.body.email, 'api'),
+    }),
+  ]),
+  ...settingEndpoints('/api/admin/mailing-list', mailingListSetting, {
+    get: { permission: 'settings:read', summary: 'Get whether the mailing list is on' },
+    put: { permission: 'settings:write', summary: 'Turn the mailing list on or off' },
+    name: 'MailingList',
+    fields: mailingListSchema.shape,
+  }),
+  administrator('customers:read').get(path, {
+    summary: 'List the subscribers of one status, newest first',
+    query: subscribersQuery,
+    responses: { 200: createListSchema(subscriberResponse) },
+    problems: ['no-primary'],
+    handler: async ({ shop, query }) => {
+      const { items, next } = await listSubscribers(shop, query)
+      return { items: items.map(serializeSubscriber), next }
+    },
+  }),
+  administrator('customers:read').get(`${path}/export`, {
+    summary: 'Export the subscribers as CSV, each with the link that unsubscribes it',
+    query: exportQuery,
+    responses: { 200: { 'text/csv': z.string() } },
+    problems: ['no-primary'],
+    handler: (request) => exportSubscribers(request, request.query.status),
+  }),
+  administrator('customers:write').post(`${path}/import`, {
+    summary: 'Import addresses without emailing them. One that has left is never subscribed. Idempotent',
+    body: importBody,
+    responses: { 200: importResponse },
+    handler: ({ shop, body }) => {
+      const addresses = body.subscribers.map(({ email, status, confirmedAt: at }) => {
+        return { email, isSubscribed: status === 'subscribed', confirmedAt: at && new Date(at).toISOString() }
+      })
+      return shop.node.servicesOf(subscribersModule).subscribers.import(addresses, body.wording)
+    },
+  }),
+  administrator('customers:write').post(`${path}/{id}/unsubscribe`, {
+    summary: 'Unsubscribe an address. Idempotent',
+    responses: { 204: 'Unsubscribed' },
+    problems: ['not-found', ...writeProblems],
+    handler: ({ shop, context }) =>
+      shop.node.servicesOf(subscribersModule).subscribers.unsubscribe(context.req.param('id') ?? ''),
+  }),
+]

@@ -1,0 +1,37 @@
+/** Exports the mailing list as CSV. */
+
+import { z } from 'zod'
+import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
+import type { AppRequest } from '#http/core/context.ts'
+import { formatHeader, formatRows, type Columns } from '#http/core/csv/report.ts'
+import { formatPages } from '#http/core/routes/responses.ts'
+import { subscribersModule } from './node/module.ts'
+import { subscribersPerPageMax, type Subscriber } from './node/subscriber.ts'
+import { toLinkPath } from './schemas.ts'
+
+/** The query of an export. It has one status, so that nobody mails those who have left by mistake. */
+export const exportQuery = z.object({ status: z.enum(['subscribed', 'unsubscribed']).default('subscribed') })
+
+/** Responds with the subscribers of one status. Staff who may unsubscribe them get the links that do. */
+export async function exportSubscribers(
+  { shop, context, staff }: AppRequest & { readonly staff: Staff },
+  status: Subscriber['status'],
+) {
+  const hasLinks = hasPermission(staff, 'customers:write')
+  const columns: Columns<Subscriber> = {
+    // Listmonk finds this title only in lower case.
+    email: ({ email }) => email,
+    Status: (one) => one.status,
+    Source: ({ source }) => source,
+    Wording: ({ wording }) => wording,
+    'Requested At': ({ requestedAt }) => ({ code: requestedAt }),
+    'Confirmed At': ({ confirmedAt }) => ({ code: confirmedAt ?? '' }),
+    'Unsubscribed At': ({ unsubscribedAt }) => ({ code: unsubscribedAt ?? '' }),
+    'Unsubscribe URL': (one) => (hasLinks ? shop.shopUrl + toLinkPath(one, 'unsubscribe') : null),
+  }
+  const read = (cursor?: number) =>
+    shop.node.servicesOf(subscribersModule).subscribers.list({ status, cursor, limit: subscribersPerPageMax })
+  const format = (one: Subscriber): string => formatRows(columns, [one], 'point')
+  const texts = formatPages(await read(), read, format, formatHeader(columns, 'point'))
+  return shop.responses.file(context, status, 'csv', texts)
+}

@@ -1,0 +1,168 @@
+import { z } from 'zod'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import { command, failed, succeeded } from '#node/core/module.ts'
+import { describeBatch, named } from '#util/audit.ts'
+import { hourMs } from '#util/durations.ts'
+import { text } from '#util/id-schemas.ts'
+import {
+  consentSchema,
+  isOpen,
+  requestLifetimeMs,
+  requestsMax,
+  secretSchema,
+  subscriberIdSchema,
+  subscriberSchema,
+  subscribersPerPageMax,
+  type Subscriber,
+} from './subscriber.ts'
+import type { SubscriberRows, SubscriberTable } from './subscribers-table.ts'
+
+/** A request that is repeated sooner causes no e-mail. */
+const repeatAfterMs = hourMs
+
+/**
+ * The proposer computes `emailKey`, which depends on the Unicode version. `id` and `unsubscribeSecret` are
+ * used if the address is new.
+ */
+const addressSchema = subscriberSchema
+  .pick({ id: true, email: true, unsubscribeSecret: true })
+  .extend({ emailKey: text().max(1_000) })
+const unconfirmed = { confirmedAt: null, unsubscribedAt: null, confirmSecret: null, request: null }
+
+/** Deletes a request, and its address unless that has been on the list. */
+function dropRequest(subscribers: SubscriberTable, one: Subscriber): void {
+  if (one.status === 'pending') subscribers.delete(one.id, null)
+  else subscribers.update({ ...one, confirmSecret: null, request: null }, null)
+}
+
+/**
+ * Records a request to subscribe, in place of the oldest if there are too many. Its result never depends on
+ * the address.
+ */
+export const requestSubscription = command('subscriber.request', {
+  level: 1,
+  body: consentSchema.omit({ requestedAt: true }).extend({
+    address: addressSchema,
+    confirmSecret: secretSchema,
+    client: text().max(100),
+  }),
+  apply({ subscribers }: SubscriberRows, { address: { emailKey, ...address }, ...body }, { atMs }) {
+    const before = subscribers.find(emailKey)
+    const earlier = before?.request ?? null
+    const isRepeated = earlier !== null && atMs < earlier.atMs + repeatAfterMs
+    if (before?.status === 'subscribed' || isRepeated) return succeeded(null)
+    const consent = { source: body.source, wording: body.wording, requestedAt: formatInstant(atMs) }
+    // The link in an earlier e-mail keeps working.
+    const confirmSecret = isOpen(earlier, atMs) ? before!.confirmSecret : body.confirmSecret
+    const asked = { confirmSecret, request: { ...consent, client: body.client, atMs } }
+    const event = 'subscriber.requested'
+    if (before !== null) subscribers.update({ ...before, ...asked }, event)
+    else
+      subscribers.insert(
+        { ...address, status: 'pending', ...consent, ...unconfirmed, ...asked },
+        emailKey,
+        event,
+      )
+    // A refusal would let a few clients close the list for days. The other requests expire, and that starts
+    // the purge for this one.
+    if (subscribers.countRequests() > requestsMax) dropRequest(subscribers, subscribers.getOldestRequest()!)
+    return succeeded(null)
+  },
+})
+
+/** Confirms an open request, and returns whether the address is then subscribed by it. Idempotent. */
+export const confirmSubscription = command('subscriber.confirm', {
+  level: 1,
+  body: z.object({ id: subscriberIdSchema, secret: secretSchema }),
+  result: z.boolean(),
+  apply({ subscribers }: SubscriberRows, { id, secret }, { atMs }) {
+    const before = subscribers.get(id)
+    if (before?.confirmSecret !== secret) return succeeded(false)
+    if (!isOpen(before.request, atMs)) return succeeded(before.status === 'subscribed')
+    const { client: _client, atMs: _atMs, ...consent } = before.request
+    const times = { confirmedAt: formatInstant(atMs), unsubscribedAt: null }
+    subscribers.update(
+      { ...before, ...consent, ...times, status: 'subscribed', request: null },
+      'subscriber.subscribed',
+    )
+    return succeeded(true)
+  },
+})
+
+/** Ends a subscription and any open request. Returns whether the status has changed. */
+function leave(subscribers: SubscriberTable, before: Subscriber, at: string): boolean {
+  const isChanged = before.status !== 'unsubscribed'
+  const ended = { unsubscribedAt: before.unsubscribedAt ?? at, confirmSecret: null, request: null }
+  subscribers.update(
+    { ...before, ...ended, status: 'unsubscribed' },
+    isChanged ? 'subscriber.unsubscribed' : null,
+  )
+  return isChanged
+}
+
+/** Takes an address off the list, and remembers that it has left. Idempotent. */
+export const unsubscribe = command('subscriber.unsubscribe', {
+  level: 1,
+  body: z.object({ id: subscriberIdSchema }),
+  apply({ subscribers }: SubscriberRows, { id }, { atMs }) {
+    const before = subscribers.get(id)
+    if (before === null) return failed('not-found', 'there is no such subscriber')
+    leave(subscribers, before, formatInstant(atMs))
+    return succeeded(null)
+  },
+  audit: (_rows, { id }) => named('subscriber.unsubscribed', id),
+})
+
+const outcomeSchema = z.enum(['subscribed', 'unsubscribed', 'unchanged', 'left'])
+/** What an import did with an address. `left` has unsubscribed earlier, and stays so. */
+export type ImportOutcome = z.infer<typeof outcomeSchema>
+
+/** Imports addresses. It can unsubscribe any, but never subscribes one that has left. */
+export const importSubscribers = command('subscribers.import', {
+  level: 1,
+  body: z.object({
+    wording: consentSchema.shape.wording,
+    addresses: z
+      .array(addressSchema.extend({ isSubscribed: z.boolean(), confirmedAt: text().max(40).nullable() }))
+      .max(subscribersPerPageMax),
+  }),
+  result: z.array(outcomeSchema),
+  apply({ subscribers }: SubscriberRows, { wording, addresses }, { atMs }) {
+    const at = formatInstant(atMs)
+    const outcomes = addresses.map(({ emailKey, isSubscribed, confirmedAt, ...address }): ImportOutcome => {
+      const before = subscribers.find(emailKey)
+      if (before !== null && !isSubscribed)
+        return leave(subscribers, before, at) ? 'unsubscribed' : 'unchanged'
+      if (before !== null && before.status !== 'pending')
+        return before.status === 'subscribed' ? 'unchanged' : 'left'
+      const status = isSubscribed ? 'subscribed' : 'unsubscribed'
+      const consent = { source: 'import', wording, requestedAt: at, confirmedAt } as const
+      const fields = { ...unconfirmed, ...consent, status, unsubscribedAt: isSubscribed ? null : at } as const
+      if (before === null) subscribers.insert({ ...address, ...fields }, emailKey, `subscriber.${status}`)
+      else
+        subscribers.update(
+          { ...before, ...fields, confirmSecret: before.confirmSecret },
+          `subscriber.${status}`,
+        )
+      return status
+    })
+    return succeeded(outcomes)
+  },
+  audit: () => (result) => {
+    const changed = (result as ImportOutcome[]).filter((outcome) => outcome.endsWith('subscribed'))
+    return describeBatch('subscriber.imported', 'subscribers', changed.length)
+  },
+})
+
+/** Deletes expired requests, and starts the purge that takes their addresses out of every file. */
+export const expireRequests = command('subscriber-requests.expire', {
+  level: 1,
+  body: z.object({}),
+  apply({ subscribers, erasures }: SubscriberRows, _body, { atMs, index }) {
+    const before = formatInstant(Math.max(0, atMs - requestLifetimeMs))
+    const expired = subscribers.listRequestedBefore(before, requestsMax)
+    for (const one of expired) dropRequest(subscribers, one)
+    if (expired.length > 0) erasures.append({ index, guests: [], orders: [] })
+    return succeeded(null)
+  },
+})

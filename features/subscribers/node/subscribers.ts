@@ -1,0 +1,187 @@
+import { timingSafeEqual } from 'node:crypto'
+import { z } from 'zod'
+import type { Core } from '#node/core/core.ts'
+import { getTrustedMs } from '#node/core/log/calendar.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import { query } from '#node/core/module.ts'
+import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
+import { toComparableEmail } from '#util/email.ts'
+import { SoukError, isSoukError } from '#util/errors.ts'
+import { text } from '#util/id-schemas.ts'
+import type { OrderId } from '#util/ids.ts'
+import { backoffMs, pause, repeatingTask } from '#util/timing.ts'
+import {
+  confirmSubscription,
+  expireRequests,
+  importSubscribers,
+  requestSubscription,
+  unsubscribe,
+  type ImportOutcome,
+} from './commands.ts'
+import {
+  isOpen,
+  requestLifetimeMs,
+  subscriberIdSchema,
+  subscriberQuerySchema,
+  subscriberSchema,
+  toLinkToken,
+  type ImportedAddress,
+  type LinkKind,
+  type Subscriber,
+  type SubscriberPage,
+} from './subscriber.ts'
+import type { SubscriberRows } from './subscribers-table.ts'
+
+/** How long a request is retried. It is shorter than the time in which a repetition sends no e-mail. */
+const retryTimeMs = 30 * minuteMs
+const retryDelays = { minMs: 1_000, maxMs: 30_000 }
+/** The most requests that one node retries at a time. */
+const retriesMax = 1_000
+const transientCodes = new Set(['no-primary', 'outcome-unknown', 'overloaded'])
+
+type Consent = Pick<NonNullable<Subscriber['request']>, 'source' | 'wording' | 'client'>
+
+const response = subscriberSchema.nullable()
+const getQuery = query('subscriber', { level: 1, request: z.object({ id: subscriberIdSchema }), response })
+/** Finds the subscriber with an address. `emailKey` comes from `toComparableEmail`. */
+export const findQuery = query('subscriber-by-email', {
+  level: 1,
+  request: z.object({ emailKey: text() }),
+  response,
+})
+const pageQuery = query('subscribers', {
+  level: 1,
+  request: z.object({ query: subscriberQuerySchema }),
+  response: z.object({ items: z.array(subscriberSchema), next: z.int().nullable() }),
+})
+
+/**
+ * Reads and changes the mailing list, which only voters store. Every read throws `no-primary`, and every
+ * change also `outcome-unknown`.
+ */
+export class SubscriberService {
+  readonly #context: Core<SubscriberRows>
+  #retryCount = 0
+
+  constructor(context: Core<SubscriberRows>) {
+    this.#context = context
+    const { log, shop } = context
+    log.handleQuery(getQuery, ({ id }) => shop.subscribers.get(id))
+    log.handleQuery(findQuery, ({ emailKey }) => shop.subscribers.find(emailKey))
+    log.handleQuery(pageQuery, (request) => shop.subscribers.page(request.query))
+  }
+
+  start(): void {
+    repeatingTask(
+      this.#context,
+      hourMs,
+      () => this.#expire(),
+      'failed to delete expired requests to subscribe',
+    )
+  }
+
+  /** Returns the subscriber with any spelling of an address, or null. */
+  async find(email: string): Promise<Subscriber | null> {
+    return await this.#context.log.query(findQuery, { emailKey: toComparableEmail(email) })
+  }
+
+  async list(wanted: z.infer<typeof subscriberQuerySchema>): Promise<SubscriberPage> {
+    return await this.#context.log.query(pageQuery, { query: wanted })
+  }
+
+  /** Returns the subscriber of a link's token, or null if it is wrong or has expired. It changes nothing. */
+  async findByToken(token: string, kind: LinkKind): Promise<Subscriber | null> {
+    const { log, clusterTime } = this.#context
+    const id = subscriberIdSchema.safeParse(token.split('.')[0]).data
+    const found = id === undefined ? null : await log.query(getQuery, { id })
+    if (found === null || found[`${kind}Secret`] === null) return null
+    const given = Buffer.from(token)
+    const own = Buffer.from(toLinkToken(found, kind))
+    if (given.length !== own.length || !timingSafeEqual(given, own)) return null
+    const isCurrent = found.status === 'subscribed' || isOpen(found.request, clusterTime.calendarMs())
+    return kind === 'unsubscribe' || isCurrent ? found : null
+  }
+
+  /**
+   * Asks an address to confirm, unless it is subscribed or was just asked. The result does not tell which.
+   */
+  async request(email: string, consent: Consent): Promise<void> {
+    const body = { ...consent, address: this.#toAddress(email), confirmSecret: this.#createSecret() }
+    await this.#context.log.submit(requestSubscription, body)
+  }
+
+  /**
+   * Like `request`, for a caller that does not wait. While there is no primary, it retries from memory.
+   * @throws the last error, after half an hour or while 1,000 others are retried
+   */
+  async requestWithRetries(email: string, consent: Consent): Promise<void> {
+    const { clock, random } = this.#context
+    const deadlineMs = clock.monotonicMs() + (this.#retryCount < retriesMax ? retryTimeMs : 0)
+    this.#retryCount += 1
+    try {
+      for (let failures = 1; ; failures += 1) {
+        try {
+          return await this.request(email, consent)
+        } catch (error) {
+          const isTransient = isSoukError(error) && transientCodes.has(error.code)
+          if (!isTransient || clock.monotonicMs() >= deadlineMs) throw error
+        }
+        await pause(clock, backoffMs(failures, random.next(), retryDelays))
+      }
+    } finally {
+      this.#retryCount -= 1
+    }
+  }
+
+  /** Confirms the request of a token. Returns false if it is wrong or has expired. */
+  async confirm(token: string): Promise<boolean> {
+    const found = await this.findByToken(token, 'confirm')
+    if (found === null) return false
+    return await this.#context.log.submit(confirmSubscription, { id: found.id, secret: found.confirmSecret! })
+  }
+
+  /** @throws `not-found` */
+  async unsubscribe(given: string): Promise<void> {
+    const id = subscriberIdSchema.safeParse(given).data
+    if (id === undefined) throw new SoukError('not-found', 'there is no such subscriber')
+    await this.#context.log.submit(unsubscribe, { id })
+  }
+
+  /**
+   * Imports up to `subscribersPerPageMax` addresses in one command, and returns the outcome of each.
+   * Repeating it changes nothing.
+   */
+  async importBatch(batch: readonly ImportedAddress[], wording: string): Promise<ImportOutcome[]> {
+    const addresses = batch.map((one) => ({ ...one, ...this.#toAddress(one.email) }))
+    return await this.#context.log.submit(importSubscribers, { wording, addresses })
+  }
+
+  /** Like `importBatch`, for addresses that may occur in both states. Returns the count of each outcome. */
+  async import(all: readonly ImportedAddress[], wording: string): Promise<Record<ImportOutcome, number>> {
+    const counts = { subscribed: 0, unsubscribed: 0, unchanged: 0, left: 0 }
+    // Those who left come first, so that an address in both states is never subscribed, even for a moment.
+    const sorted = all.toSorted((one, other) => Number(one.isSubscribed) - Number(other.isSubscribed))
+    for (const outcome of await this.importBatch(sorted, wording)) counts[outcome] += 1
+    return counts
+  }
+
+  #createSecret(): string {
+    return Buffer.from(this.#context.random.bytes(16)).toString('hex')
+  }
+
+  #toAddress(email: string) {
+    const id = `o${this.#createSecret()}` as OrderId
+    return { id, email, emailKey: toComparableEmail(email), unsubscribeSecret: this.#createSecret() }
+  }
+
+  /** Waits until a request has been expired for a day, so that there is at most one purge a day. */
+  async #expire(): Promise<void> {
+    const { log, shop, clusterTime, logger } = this.#context
+    const before = formatInstant(Math.max(0, getTrustedMs(clusterTime) - requestLifetimeMs - dayMs))
+    if (!log.mayRunJobs() || shop.subscribers.listRequestedBefore(before, 1).length === 0) return
+    await log.submit(expireRequests, {}).catch((error: unknown) => {
+      if (!isSoukError(error)) throw error
+      logger.debug({ code: error.code }, 'failed to delete expired requests to subscribe; retrying')
+    })
+  }
+}

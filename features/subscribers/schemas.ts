@@ -1,0 +1,73 @@
+import { z } from '@hono/zod-openapi'
+import type { EventFormat } from '#http/core/events.ts'
+import { responseObject, timeField } from '#http/core/routes/response-schemas.ts'
+import type { ShopEvent } from '#node/api.ts'
+import type { Setting } from '#node/shop/settings/setting.ts'
+import type { subscribersModule } from './node/module.ts'
+import { consentSchema, subscriberStatuses, type Subscriber, toLinkToken } from './node/subscriber.ts'
+import { subscriberEventTypes } from './node/subscribers-table.ts'
+
+/** Whether shoppers can subscribe. */
+export const mailingListSchema = z.object({
+  enabled: z.boolean().describe('Whether the footer and the checkout offer the list, once email is set up'),
+})
+/** The switch of the mailing list. */
+export const mailingListSetting: Setting<z.output<typeof mailingListSchema>> = {
+  name: 'mailing-list',
+  schema: mailingListSchema,
+  initial: { enabled: false },
+}
+
+/** The response schema of a subscriber. */
+export const subscriberResponse = responseObject('Subscriber', {
+  id: z.string(),
+  email: z.string(),
+  status: z.enum(subscriberStatuses).describe('Send campaigns only to `subscribed`'),
+  source: z.enum(consentSchema.shape.source.options),
+  wording: z
+    .string()
+    .describe('The text that was agreed to. For an import, what staff said about the consent'),
+  requestedAt: timeField,
+  confirmedAt: timeField.nullable(),
+  unsubscribedAt: timeField.nullable(),
+})
+
+/** Serializes a subscriber without its secrets. */
+export function serializeSubscriber(subscriber: Subscriber): z.output<typeof subscriberResponse> {
+  const { id, email, status, source, wording, requestedAt, confirmedAt, unsubscribedAt } = subscriber
+  return { id, email, status, source, wording, requestedAt, confirmedAt, unsubscribedAt }
+}
+
+/** The `data` of the `subscriber.*` events. */
+export const subscriberEvents: EventFormat<ShopEvent<typeof subscribersModule>> = {
+  subject: 'subscriber',
+  types: subscriberEventTypes,
+  fields: {
+    subscriber: z
+      .object({
+        id: z.string(),
+        now: z.union([subscriberResponse, z.null()]),
+        unsubscribePath: z
+          .string()
+          .nullable()
+          .describe('Follows the shop’s URL in the link that unsubscribes. Null for roles that only read'),
+      })
+      .optional()
+      .describe('`now` is the current subscriber, or null if it was erased or its request has expired'),
+  },
+  serialize: ({ subject: id, subscriber }, _currency, _links, isReadOnly) => ({
+    subscriber: {
+      id,
+      now: subscriber ? serializeSubscriber(subscriber) : null,
+      unsubscribePath: subscriber && !isReadOnly ? toLinkPath(subscriber, 'unsubscribe') : null,
+    },
+  }),
+}
+
+/** The pages that the links open. */
+export const linkPaths = { confirm: '/subscribe/confirm', unsubscribe: '/unsubscribe' } as const
+
+/** Returns the path and query of a subscriber's link. */
+export function toLinkPath(subscriber: Subscriber, kind: keyof typeof linkPaths): string {
+  return `${linkPaths[kind]}?token=${toLinkToken(subscriber, kind)}`
+}

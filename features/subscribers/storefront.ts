@@ -1,0 +1,157 @@
+/** The forms that ask to subscribe, the e-mail that follows, and the pages of the two links. */
+
+import { html } from 'hono/html'
+import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { readLink } from '#http/core/routes/link-tokens.ts'
+import { readForm, visitors, type Visit } from '#http/core/routes/page.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { hidden, narrowView } from '#http/core/ui/components.ts'
+import { formatEmail } from '#http/core/ui/email.ts'
+import { checkbox, type Content } from '#http/core/ui/forms/fields.ts'
+import { buttonForm } from '#http/core/ui/forms/form-page.ts'
+import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
+import { opening, paragraph, type MailRule } from '#http/core/ui/mail/content.ts'
+import { ownEmail } from '#http/shop/accounts/storefront/components.ts'
+import { checkoutContactFields, checkoutOrders } from '#http/shop/checkout/slots.ts'
+import { contentPageHref } from '#http/shop/content/storefront.ts'
+import type { ShopEvent } from '#node/api.ts'
+import { isSoukError } from '#util/errors.ts'
+import { getWording, isListOffered, requestSubscription } from './actions.ts'
+import { subscribersModule } from './node/module.ts'
+import { isOpen } from './node/subscriber.ts'
+import { linkPaths, toLinkPath } from './schemas.ts'
+
+const path = '/subscribe'
+
+function consentHtml(shop: SharedContext): Html {
+  const privacy = shop.node.content.findLegalPage('privacy')
+  const link = privacy && html`<a href="${contentPageHref(privacy)}">${privacy.title}</a>`
+  return html`<p><small>${getWording(shop)} ${link}</small></p>`
+}
+
+function footerForm(shop: SharedContext): Html {
+  const { i18n } = shop
+  return html`<form class="subscribe" method="post" action="${path}" novalidate>
+    <label for="subscribe-email">${i18n.t('subscribe.title')}</label>
+    <div class="subscribe-entry">
+      <input
+        id="subscribe-email"
+        type="email"
+        name="email"
+        autocomplete="email"
+        maxlength="254"
+        placeholder="${i18n.t('entry.email')}"
+      />
+      <button>${i18n.t('subscribe.do')}</button>
+    </div>
+    ${consentHtml(shop)}
+  </form>`
+}
+
+/** The field in the footer, and the box at the checkout. */
+export const subscriberFills = [
+  storefrontNavigation.fill({
+    read: (shop) => (isListOffered(shop) ? { footerBlock: footerForm(shop) } : {}),
+  }),
+  checkoutContactFields.fill({
+    render: (shop, form) => (isListOffered(shop) ? checkbox(form, 'subscribe', getWording(shop)) : ''),
+  }),
+  checkoutOrders.fill({
+    report(request, { typed, contact: { email } }) {
+      if (!typed['subscribe'] || email === undefined) return
+      requestSubscription(request, email, 'checkout').catch((error: unknown) => {
+        const reason = isSoukError(error) ? error.code : String(error)
+        request.shop.logger.warn({ reason }, 'failed to record a request to subscribe at the checkout')
+      })
+    },
+  }),
+]
+
+function withShopLink({ i18n }: AppContext, text: Content): Html {
+  return html`<p>${text}</p>
+    <p><a href="/">${i18n.t('cart.look')}</a></p>`
+}
+
+const requestForm = shopperForm({
+  inputs: (input, i18n, _visit: Visit) => ({ email: input.email(i18n.t('entry.email'), ownEmail(i18n)) }),
+  async run({ email }, visit) {
+    const { i18n } = visit.shop
+    await requestSubscription(visit, email, 'footer')
+    const text = i18n.write('subscribe.sentText', { email: html`<strong>${formatEmail(email)}</strong>` })
+    return narrowView(i18n.t('subscribe.sent'), withShopLink(visit.shop, text))
+  },
+  errors: { 'too-many-requests': 'find.often' },
+  view: ({ email }, { shop, message }) =>
+    narrowView(
+      shop.i18n.t('subscribe.title'),
+      html`${message} ${shopperFormHtml(path, shop.i18n.t('subscribe.do'), email, consentHtml(shop))}`,
+    ),
+})
+
+type Result = 'confirmed' | 'expired' | 'left' | 'unknown'
+
+function resultView(shop: AppContext, result: Result, status = 200): View {
+  const { i18n } = shop
+  const body = withShopLink(shop, i18n.t(`subscribe.${result}`))
+  return { ...narrowView(i18n.t('subscribe.title'), body), status }
+}
+
+/** Renders the button that a link leads to. Only that changes anything, because mail scanners open links. */
+async function linkView(visit: Visit, kind: keyof typeof linkPaths): Promise<View> {
+  const { shop } = visit
+  const token = readLink(visit)?.token ?? ''
+  const found = await shop.node.servicesOf(subscribersModule).subscribers.findByToken(token, kind)
+  if (found === null) return resultView(shop, kind === 'confirm' ? 'expired' : 'unknown', 410)
+  if (kind === 'confirm' && found.request === null) return resultView(shop, 'confirmed')
+  const content = html`<p><strong>${formatEmail(found.email)}</strong></p>
+    ${kind === 'confirm' ? html`<p>${found.request?.wording}</p>` : ''} ${hidden({ token })}`
+  const form = buttonForm(linkPaths[kind], shop.i18n.t(`subscribe.${kind}`), '', content)
+  return narrowView(shop.i18n.t('subscribe.title'), form)
+}
+
+const linkFacts = { cost: costs.remote, hasLinkToken: true }
+
+/** The pages that subscribe and unsubscribe. The links also work while the list is off. */
+export const subscriberPages = [
+  visitors.post(path, { cost: costs.remote }, (visit) => requestForm.submit(visit)),
+  visitors.get(linkPaths.confirm, linkFacts, (visit) => linkView(visit, 'confirm')),
+  visitors.post(linkPaths.confirm, { cost: costs.accountChange }, async ({ shop, context }) => {
+    const isConfirmed = await shop.node
+      .servicesOf(subscribersModule)
+      .subscribers.confirm((await readForm(context))['token'] ?? '')
+    return isConfirmed ? resultView(shop, 'confirmed') : resultView(shop, 'expired', 410)
+  }),
+  visitors.get(linkPaths.unsubscribe, linkFacts, (visit) => linkView(visit, 'unsubscribe')),
+  // A mail provider posts to the link itself (RFC 8058), for many of its users from one IP address.
+  visitors.post(linkPaths.unsubscribe, { cost: costs.remote }, async ({ shop, context }) => {
+    const token = context.req.query('token') ?? (await readForm(context))['token'] ?? ''
+    const found = await shop.node.servicesOf(subscribersModule).subscribers.findByToken(token, 'unsubscribe')
+    if (found === null) return resultView(shop, 'unknown', 410)
+    if (found.status !== 'unsubscribed' || found.request !== null)
+      await shop.node.servicesOf(subscribersModule).subscribers.unsubscribe(found.id)
+    return resultView(shop, 'left')
+  }),
+]
+
+/** The e-mail with the link that confirms. It has no text that the requester has typed. */
+export const confirmationMail: MailRule<ShopEvent<typeof subscribersModule>> = {
+  on: 'subscriber.requested',
+  to: 'customer',
+  draft({ i18n, branding, node, shopUrl }, { subscriber }) {
+    if (!subscriber || !isOpen(subscriber.request, node.clusterTime.calendarMs())) return null
+    return {
+      customer: subscriber.email,
+      ...opening(i18n, 'subscribe', { shop: branding.brand.name }),
+      blocks: [
+        {
+          kind: 'button',
+          label: i18n.t('subscribe.confirm'),
+          url: shopUrl + toLinkPath(subscriber, 'confirm'),
+        },
+        ...paragraph(i18n.t('mail.subscribe.ignore')),
+      ],
+    }
+  },
+}

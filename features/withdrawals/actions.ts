@@ -1,0 +1,90 @@
+import { hash, randomUUID } from 'node:crypto'
+import { z } from '@hono/zod-openapi'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { formatPages } from '#http/core/routes/responses.ts'
+import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
+import { legalSetting } from '#node/shop/content/legal.ts'
+import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
+import { invalidField } from '#util/field-errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { isGuest, type OrderId } from '#util/ids.ts'
+import { withdrawalsModule } from './node/module.ts'
+import { type Statement, withdrawalsPerPageMax } from './node/withdrawal.ts'
+import { statementBody, serializeWithdrawal, withdrawalPatchBody } from './schemas.ts'
+
+/** The acknowledgment of a withdrawal. */
+export type Receipt = { readonly id: string; readonly receivedAt: string; readonly statement: Statement }
+
+/**
+ * How people name an order in a longer text, the surest way first. A bare number there may be a date or a
+ * size.
+ */
+const numberPatterns = [
+  /\bs ?- ?(\d+)/i,
+  /(?:\bs ?(?=\d{6})|#)(\d+)/i,
+  /(?:\bno|nr|number|nummer|order|bestellung)[.: ]*(\d+)(?=$|[\s,;)])/i,
+]
+
+/**
+ * Returns the order number in a text such as `123`, `Order no. 123` or `Order S-000123 of May 3`, or null.
+ */
+export function findOrderNumber(typed: string): string | null {
+  const text = toPlainText(typed)
+  const digits = numberPatterns.map((pattern) => pattern.exec(text)?.[1]).find(Boolean)
+  return parseOrderNumber(digits ?? text)
+}
+
+/**
+ * Records a withdrawal, once per `key` and statement.
+ * @throws `too-many-requests`, and what `WithdrawalService.receive` throws
+ */
+export async function submitWithdrawal(
+  { shop, context }: AppRequest,
+  { items, ...required }: z.output<typeof statementBody>,
+  key: string = randomUUID(),
+): Promise<Receipt> {
+  shop.attempts.count('withdrawalsPerHour', shop.clientIps.of(context))
+  const statement = items ? { ...required, items } : required
+  const id = `o${hash('sha256', JSON.stringify(['withdrawal', key, statement])).slice(0, 32)}`
+  const credentials = shop.auth.tryAuthenticate(context)
+  const user = credentials.kind === 'session' ? credentials.claims.user : null
+  const receivedAt = await shop.node.servicesOf(withdrawalsModule).withdrawals.receive({
+    id,
+    statement,
+    orderNumber: findOrderNumber(statement.order),
+    account: user === null || isGuest(user) ? null : user,
+    periodDays: shop.node.settings.read(legalSetting).value.withdrawalDays,
+  })
+  return { id, receivedAt, statement }
+}
+
+async function requireOrderId({ node }: AppContext, typed: string): Promise<OrderId> {
+  const number = findOrderNumber(typed)
+  const [order] = number === null ? [] : (await node.orders.list({ number, limit: 1 })).items
+  if (order === undefined) throw invalidField('orderNumber', 'there is no order with this number')
+  return order.id
+}
+
+/**
+ * Changes a withdrawal.
+ * @throws `invalid-request` for an unknown order, and what `WithdrawalService.update` throws
+ */
+export async function changeWithdrawal(
+  shop: AppContext,
+  id: string,
+  { status, orderNumber }: z.output<typeof withdrawalPatchBody>,
+): Promise<void> {
+  const order = typeof orderNumber === 'string' ? await requireOrderId(shop, orderNumber) : orderNumber
+  await shop.node.servicesOf(withdrawalsModule).withdrawals.update(id, {
+    ...omitUndefined({ order, isResolved: status && status === 'resolved' }),
+    periodDays: shop.node.settings.read(legalSetting).value.withdrawalDays,
+  })
+}
+
+/** Streams all withdrawals as JSON Lines, newest first. */
+export async function exportWithdrawals({ shop, context }: AppRequest): Promise<Response> {
+  const read = (cursor?: string) =>
+    shop.node.servicesOf(withdrawalsModule).withdrawals.list({ limit: withdrawalsPerPageMax, cursor })
+  const texts = formatPages(await read(), read, (item) => `${JSON.stringify(serializeWithdrawal(item))}\n`)
+  return shop.responses.file(context, 'withdrawals', 'jsonl', texts)
+}

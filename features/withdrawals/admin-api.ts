@@ -1,0 +1,56 @@
+import { z } from '@hono/zod-openapi'
+import { administrator } from '#http/core/routes/endpoint.ts'
+import { createListSchema } from '#http/core/routes/response-schemas.ts'
+import { parseOrderId } from '#util/ids.ts'
+import { exportWithdrawals, changeWithdrawal } from './actions.ts'
+import { withdrawalsModule } from './node/module.ts'
+import {
+  serializeWithdrawal,
+  withdrawalResponse,
+  withdrawalsQuery,
+  pathWithdrawal,
+  withdrawalPatchBody,
+} from './schemas.ts'
+
+/** The admin endpoints for withdrawals. */
+export const adminWithdrawalRoutes = [
+  administrator('customers:read').get('/api/admin/withdrawals', {
+    summary: 'List withdrawals, newest first',
+    query: withdrawalsQuery,
+    responses: { 200: createListSchema(withdrawalResponse) },
+    problems: ['no-primary'],
+    handler: async ({ shop, query }) => {
+      const order = query.order === undefined ? undefined : parseOrderId(query.order)
+      const { items, next } = await shop.node
+        .servicesOf(withdrawalsModule)
+        .withdrawals.list({ ...query, order })
+      return { items: items.map(serializeWithdrawal), next }
+    },
+  }),
+  // This route must precede `/api/admin/withdrawals/{id}`, which would otherwise treat `export` as an id.
+  administrator('customers:read').get('/api/admin/withdrawals/export', {
+    summary: 'Export all withdrawals as JSON Lines',
+    responses: { 200: { 'application/jsonl': z.string() } },
+    problems: ['no-primary'],
+    handler: exportWithdrawals,
+  }),
+  administrator('customers:read').get('/api/admin/withdrawals/{id}', {
+    summary: 'Get a withdrawal',
+    responses: { 200: withdrawalResponse },
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, context }) =>
+      serializeWithdrawal(
+        await shop.node.servicesOf(withdrawalsModule).withdrawals.get(pathWithdrawal(context)),
+      ),
+  }),
+  administrator('orders:write').patch('/api/admin/withdrawals/{id}', {
+    summary: 'Resolve or reopen a withdrawal, or assign its order. Idempotent',
+    body: withdrawalPatchBody,
+    responses: { 200: withdrawalResponse },
+    handler: async ({ shop, context, body }) => {
+      const id = pathWithdrawal(context)
+      await changeWithdrawal(shop, id, body)
+      return serializeWithdrawal(await shop.node.servicesOf(withdrawalsModule).withdrawals.get(id))
+    },
+  }),
+]

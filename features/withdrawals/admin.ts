@@ -1,0 +1,244 @@
+/** The admin pages of withdrawals, and their notices on the dashboard and on an order. */
+
+import { html } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
+import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { check, checkQuery } from '#http/core/routes/input.ts'
+import { bestEffort, readForm, seeOther } from '#http/core/routes/page.ts'
+import { breadcrumb, relativeTime, tabs } from '#http/core/ui/admin-components.ts'
+import { rowCheckbox, selectAllCheckbox, selectedIds, pageHead } from '#http/core/ui/admin-lists.ts'
+import {
+  badge,
+  hidden,
+  nextPageLink,
+  quietNotice,
+  table,
+  definitions,
+  textLink,
+  warningNotice,
+} from '#http/core/ui/components.ts'
+import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { section } from '#http/core/ui/forms/fields.ts'
+import { buttonForm } from '#http/core/ui/forms/form-page.ts'
+import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { orderHref } from '#http/shop/orders/admin/components.ts'
+import type { AdminOrder } from '#http/shop/orders/slots.ts'
+import { ignoreExpected } from '#util/errors.ts'
+import { changeWithdrawal, exportWithdrawals, findOrderNumber } from './actions.ts'
+import { withdrawalsModule } from './node/module.ts'
+import { openCountMax, withdrawalIdSchema, type Withdrawal } from './node/withdrawal.ts'
+import { pathWithdrawal, withdrawalPatchBody, withdrawalsQuery } from './schemas.ts'
+import { formatReceipt } from './storefront.ts'
+
+const path = '/admin/withdrawals'
+const pageLength = 50
+const listQuery = withdrawalsQuery.pick({ status: true, cursor: true })
+const shownPerOrder = 5
+const exactTime = { dateStyle: 'long', timeStyle: 'long' } as const
+
+function badges({ resolvedAt, order, isLate }: Withdrawal): Html {
+  const status = resolvedAt === null ? badge(t('withdrawal|Open'), 'placed') : badge(t('Resolved'))
+  return html`${status} ${order === null ? badge(t('Unmatched'), 'pending') : ''}
+  ${isLate ? badge(t('Possibly late'), 'pending') : ''}`
+}
+
+/** Renders the dashboard's line about open withdrawals, if there are any. */
+export async function openWithdrawalItems({ shop }: AdminVisit): Promise<Html[]> {
+  const count =
+    (await shop.node.servicesOf(withdrawalsModule).withdrawals.countOpen().catch(ignoreExpected)) ?? 0
+  if (count === 0) return []
+  const values = { count, a: linkTo(path) }
+  const text =
+    count === openCountMax
+      ? tHtml('<a>At least {count, number} withdrawals</a> are open', values)
+      : tHtml('{count, plural, one {<a># withdrawal</a> is} other {<a># withdrawals</a> are}} open', values)
+  return [html`<li>${text}</li>`]
+}
+
+function describeWithdrawal(shop: AppContext, { statement, receivedAt }: Withdrawal): Html {
+  const time = relativeTime(shop, receivedAt)
+  return statement?.items === undefined
+    ? tHtml('The customer withdrew from this order {time}.', { time })
+    : tHtml('The customer withdrew from part of this order {time}.', { time })
+}
+
+/** Renders the notices about an order's withdrawals. */
+export async function withdrawalNotices({ shop }: AdminVisit, { order: { id } }: AdminOrder): Promise<Html> {
+  const read = shop.node
+    .servicesOf(withdrawalsModule)
+    .withdrawals.list({ order: id, limit: shownPerOrder }, { stale: true })
+  const page = await bestEffort(read, 2_000)
+  if (page === null) return quietNotice(t('Withdrawals are temporarily unavailable.'))
+  return html`${page.items.map(
+    (withdrawal) =>
+      html`<p class="notice ${withdrawal.resolvedAt === null ? 'warning' : ''}">
+        ${describeWithdrawal(shop, withdrawal)} ${textLink(`${path}/${withdrawal.id}`, t('View withdrawal'))}
+        ${badges(withdrawal)}
+      </p>`,
+  )}`
+}
+
+function row(shop: AppContext, withdrawal: Withdrawal): (Html | string)[] {
+  const { id, receivedAt, statement, order } = withdrawal
+  const name = statement?.name ?? t('Erased customer')
+  const orderCell = order === null ? (statement?.order ?? '') : textLink(orderHref(order.id), order.number)
+  return [
+    rowCheckbox(id, t('the withdrawal of {name}', { name })),
+    html`${textLink(`${path}/${id}`, name)}<small>${relativeTime(shop, receivedAt)}</small>`,
+    html`${orderCell} ${statement?.items === undefined ? '' : html`<small>${t('Some items')}</small>`}`,
+    badges(withdrawal),
+  ]
+}
+
+async function listView({ shop, context }: AdminVisit): Promise<View> {
+  const { status = 'open', cursor } = checkQuery(nonEmptyQuery(context), listQuery)
+  const { items, next } = await shop.node
+    .servicesOf(withdrawalsModule)
+    .withdrawals.list({ status, cursor, limit: pageLength })
+  const links = [
+    { href: path, text: t('withdrawal|Open'), isCurrent: status === 'open' },
+    { href: `${path}?status=resolved`, text: t('Resolved'), isCurrent: status === 'resolved' },
+  ]
+  const rows = items.map((item) => row(shop, item))
+  const heads = [selectAllCheckbox(), t('Customer'), t('Order'), t('Status')]
+  const list = html`<form method="post" class="selectable" action="${path}">
+    ${hidden({ status: status === 'open' ? 'resolved' : 'open' })}
+    ${table('list withdrawals breakable', heads, rows)}
+    <div class="toolbar">
+      <button class="secondary">
+        ${status === 'open' ? t('Mark selected as resolved') : t('Reopen selected')}
+      </button>
+    </div>
+  </form>`
+  const legal = { a: linkTo('/admin/legal') }
+  const empty = html`<p class="empty-state">
+    ${status === 'open' ? t('No open withdrawals.') : t('No resolved withdrawals.')}
+    ${tHtml('Customers send them through the <a>withdrawal function</a>.', legal)}
+  </p>`
+  const exportLink = tHtml('Export <a>JSON Lines</a>', { a: linkTo(`${path}/export`) })
+  const body = html`${pageHead(t('Withdrawals'), html`<p>${exportLink}</p>`)} ${tabs(t('Status'), links)}
+  ${items.length === 0 ? empty : list} ${nextPageLink(path, { status }, next)}`
+  return { title: t('Withdrawals'), body }
+}
+
+const receiptTexts: Readonly<Record<Withdrawal['receipt'], string>> = {
+  full: msg('Shown on screen. The email repeats the statement.'),
+  short: msg(
+    'Shown on screen. The email leaves out the statement, because the address matched no order. If the withdrawal is genuine, confirm it yourself.',
+  ),
+  none: msg(
+    'Shown on screen only, because the limit on emails was reached. If the withdrawal is genuine, confirm it yourself.',
+  ),
+}
+
+/** Renders a link that drafts the full receipt in the clerk's mail program, unless the shop mails it. */
+function receiptLink(shop: AppContext, { id, receivedAt, statement, receipt }: Withdrawal): Html | '' {
+  if (statement === undefined || receipt === 'full') return ''
+  const subject = shop.i18n.t('mail.withdrawal.subject')
+  const body = formatReceipt(shop, { id, receivedAt, statement })
+  return textLink(toMailtoUrl(statement.email, { subject, body }), t('Email the full receipt'))
+}
+
+function statementCard(shop: AppContext, withdrawal: Withdrawal): Html {
+  const { receivedAt, statement, receipt } = withdrawal
+  const facts: { readonly [label: string]: Html | string } = {
+    [t('withdrawal|Received')]: shop.branding.admin.date(receivedAt, exactTime),
+    ...(statement && {
+      [t('Name')]: statement.name,
+      [t('Email')]: textLink(toMailtoUrl(statement.email), formatEmail(statement.email)),
+      [t('Order')]: statement.order,
+      [t('Items')]: statement.items ?? t('Entire order'),
+    }),
+    [t('withdrawal|Receipt')]: html`${t(receiptTexts[receipt])} ${receiptLink(shop, withdrawal)}`,
+  }
+  const card = html`${statement === undefined ? html`<p>${t('The customer’s data was erased.')}</p>` : ''}
+    <dl class="statement">${definitions(Object.entries(facts))}</dl>`
+  return section(t('withdrawal|Statement'), card)
+}
+
+function orderCard({ order, statement, isLate }: Withdrawal, form: Html): Html {
+  const search = (q: string, text: string): Html =>
+    html`<li>${textLink(`/admin/orders${toQueryString({ status: '', q })}`, text)}</li>`
+  const number = findOrderNumber(statement?.order ?? '')
+  const searches =
+    statement &&
+    html`<ul>
+      ${number && search(number, t('Find order {number}', { number }))}
+      ${search(statement.name, t('Find orders with this name'))}
+    </ul>`
+  const unmatched = html`<p>
+      ${t('No order has both this number and this email address. Check who sent it before you act.')}
+    </p>
+    ${searches}`
+  const match =
+    order === null
+      ? unmatched
+      : html`<p>${textLink(orderHref(order.id), t('Order {number}', { number: order.number }))}</p>`
+  const lateWarning = t('This may have arrived after the withdrawal period. Check the day of delivery.')
+  const card = html`${match} ${isLate ? warningNotice(lateWarning) : ''} ${form}`
+  return section(t('Order'), card)
+}
+
+function statusCard(shop: AppContext, { id, resolvedAt }: Withdrawal): Html {
+  const button = (status: string, label: string, style = '') =>
+    buttonForm(`${path}/${id}`, label, style, hidden({ status }))
+  const text =
+    resolvedAt === null
+      ? t('Its order is on hold while this is open. Cancel or refund the order, then mark this as resolved.')
+      : tHtml('Resolved {time}.', { time: relativeTime(shop, resolvedAt) })
+  const action =
+    resolvedAt === null ? button('resolved', t('Mark as resolved')) : button('open', t('Reopen'), 'secondary')
+  const card = html`<p>${text}</p>
+    ${action}`
+  return section(t('Status'), card)
+}
+
+/** The form of the order number. The button of the status posts to the same route, without that input. */
+const withdrawalPages = editPages({
+  route: { path: `${path}/:id`, donePath: `${path}/:id`, read: 'customers:read', write: 'orders:write' },
+  noun: msg('withdrawal'),
+  load: async ({ shop, context }) => {
+    const withdrawal = await shop.node.servicesOf(withdrawalsModule).withdrawals.get(pathWithdrawal(context))
+    return { withdrawal, value: { orderNumber: withdrawal.order?.number ?? null } }
+  },
+  inputs: (input) => ({
+    orderNumber: input.text(t('Order number'), { lengthMax: 40, marker: '' }).optional(),
+  }),
+  save: (values, { shop, stored, typed }) => {
+    const patch = { status: typed['status'], ...('orderNumber' in typed && values) }
+    return changeWithdrawal(shop, stored.withdrawal.id, check(withdrawalPatchBody, patch, 'form'))
+  },
+  layout: ({ orderNumber }, { shop, stored: { withdrawal } }) => ({
+    fields: html`${orderNumber}
+      <button class="secondary">
+        ${withdrawal.order ? t('withdrawal|Change order') : t('Assign order')}
+      </button>`,
+    buttons: '',
+    body: (form, message) =>
+      html`${breadcrumb(path, t('Withdrawals'))} ${pageHead(html`${t('Withdrawal')} ${badges(withdrawal)}`)}
+        ${message}
+        <div class="columns">
+          <div>${statementCard(shop, withdrawal)}</div>
+          <div>${orderCard(withdrawal, form)} ${statusCard(shop, withdrawal)}</div>
+        </div>`,
+  }),
+})
+
+async function changeSelected({ shop, context }: AdminVisit): Promise<Response> {
+  const typed = await readForm(context)
+  const patch = check(withdrawalPatchBody, { status: typed['status'] }, 'form')
+  const ids = check(withdrawalIdSchema.array().max(pageLength), selectedIds(typed), 'selection')
+  await Promise.all(ids.map((id) => changeWithdrawal(shop, id, patch)))
+  return seeOther(shop, patch.status === 'open' ? `${path}?status=resolved` : path)
+}
+
+/** The admin list of withdrawals, its export, and the page of one withdrawal. */
+export const adminWithdrawalPages = [
+  adminPage('customers:read').get(path, listView),
+  adminPage('orders:write').post(path, changeSelected),
+  adminPage('customers:read').get(`${path}/export`, exportWithdrawals),
+  ...withdrawalPages,
+]

@@ -1,0 +1,45 @@
+import { defineFeature } from '#http/core/feature.ts'
+import { tagged } from '#http/core/routes/endpoint.ts'
+import { appendTo } from '#http/core/ui/assets/sources.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
+import { accountsFeature } from '#http/shop/accounts/feature.ts'
+import { addressesFeature } from '#http/shop/addresses/feature.ts'
+import { contentFeature } from '#http/shop/content/feature.ts'
+import { mailFooterLinks } from '#http/shop/content/slots.ts'
+import { dashboardFeature } from '#http/shop/dashboard/feature.ts'
+import { dashboardProblems } from '#http/shop/dashboard/slots.ts'
+import { ordersFeature } from '#http/shop/orders/feature.ts'
+import { shopperOrderBlocks, orderNotices } from '#http/shop/orders/slots.ts'
+import { adminWithdrawalRoutes } from './admin-api.ts'
+import { adminWithdrawalPages, withdrawalNotices, openWithdrawalItems } from './admin.ts'
+import { withdrawalMails } from './mail.ts'
+import { withdrawalsModule } from './node/module.ts'
+import { withdrawalEvents } from './schemas.ts'
+import { withdrawalRoutes } from './store-api.ts'
+import { withdrawalPages, withdrawalButton, orderWithdrawalHtml, listWithdrawalLinks } from './storefront.ts'
+
+/** The withdrawal function of EU consumer law. */
+export const withdrawalsFeature = defineFeature({
+  needs: [accountsFeature, addressesFeature, contentFeature, dashboardFeature, ordersFeature],
+  routes: [tagged('orders', withdrawalRoutes), adminWithdrawalRoutes, withdrawalPages, adminWithdrawalPages],
+  menu: [
+    {
+      section: 'orders',
+      position: 20,
+      href: '/admin/withdrawals',
+      label: msg('Withdrawals'),
+      count: (node) => node.servicesOf(withdrawalsModule).withdrawals.countOpen(),
+    },
+  ],
+  assets: [appendTo('shop.css', new URL('./storefront.css', import.meta.url))],
+  events: withdrawalEvents,
+  mails: withdrawalMails,
+  fills: [
+    storefrontNavigation.fill({ read: withdrawalButton }),
+    shopperOrderBlocks.fill({ render: orderWithdrawalHtml }),
+    mailFooterLinks.fill({ list: listWithdrawalLinks }),
+    orderNotices.fill({ position: 20, permission: 'orders:read', render: withdrawalNotices }),
+    dashboardProblems.fill({ position: 20, permission: 'orders:read', render: openWithdrawalItems }),
+  ],
+})

@@ -1,0 +1,131 @@
+import { z } from 'zod'
+import { command } from '#node/core/log/commands.ts'
+import { failed, formatInstant, succeeded } from '#node/core/log/outcome.ts'
+import { updateHold } from '#node/shop/orders/changes/marks.ts'
+import { isPaidOrShipped } from '#node/shop/orders/ledger/ledger.ts'
+import { findShippedAt } from '#node/shop/orders/shipments/shipments.ts'
+import { named } from '#util/audit.ts'
+import { dayMs, hourMs } from '#util/durations.ts'
+import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import type { LogIndex, OrderId } from '#util/ids.ts'
+import { statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
+import type { WithdrawalRow, WithdrawalRows } from './withdrawals-table.ts'
+
+/** The most receipts of each kind that one address gets in a day. */
+const dailyReceiptsMax = { full: 5, short: 2 } as const
+/** The most receipts in an hour to all addresses that belong to no paid or shipped order. */
+const hourlyShortReceiptsMax = 20
+/** The most withdrawals that are linked to one order or account, which bounds its reads and its erasure. */
+const linkedMax = 100
+
+/**
+ * The withdrawal period. It is in the body, because the state machine does not read the merchant's settings.
+ */
+const periodDaysSchema = z.int().min(0).max(365)
+
+type Link = Pick<WithdrawalRow, 'order' | 'orderNumber' | 'isLate'>
+
+/**
+ * Returns the columns that link a withdrawal to an order. The period begins on the day after delivery, which
+ * is estimated from the day of the last shipment and the method's longest delivery time.
+ */
+function linkOrder(rows: WithdrawalRows, id: OrderId | null, receivedAtMs: number, periodDays: number): Link {
+  const order = id === null ? null : rows.orders.get(id)
+  if (order === null || order.number === null || rows.withdrawals.countOfOrder(order.id) >= linkedMax)
+    return { order: null, orderNumber: null, isLate: 0 }
+  const shippedAt = findShippedAt(order)
+  const days = (order.quote?.shippingMethod?.deliveryDays?.max ?? 0) + 1 + periodDays
+  const isLate = shippedAt !== null && shippedAt < formatInstant(Math.max(0, receivedAtMs - days * dayMs))
+  return { order: order.id, orderNumber: order.number, isLate: Number(isLate) }
+}
+
+/** Each kind has its own limit, so that anonymous statements never suppress the receipt for an order. */
+function limitReceipt(
+  { withdrawals }: WithdrawalRows,
+  kind: 'full' | 'short',
+  emailKey: string,
+  atMs: number,
+): Withdrawal['receipt'] {
+  const isBelow = (key: string | null, periodMs: number, max: number): boolean =>
+    withdrawals.countReceipts(kind, key, atMs - periodMs) < max
+  if (!isBelow(emailKey, dayMs, dailyReceiptsMax[kind])) return 'none'
+  return kind === 'full' || isBelow(null, hourMs, hourlyShortReceiptsMax) ? kind : 'none'
+}
+
+/** Holds an order and its exchanges for as long as it has an open withdrawal. */
+function holdWithdrawn(rows: WithdrawalRows, id: OrderId | null, index: LogIndex): void {
+  const isWithdrawn = (order: OrderId): boolean =>
+    rows.withdrawals.page({ order, status: 'open', limit: 1 }).items.length > 0
+  if (id !== null) updateHold(rows, id, 'withdrawn', isWithdrawn, index)
+}
+
+/** Records a withdrawal once per id, and returns the time of receipt. It never fails. */
+export const receiveWithdrawal = command('withdrawal.receive', {
+  level: 1,
+  /**
+   * The proposer computes `emailKey` and `order`, because comparing addresses depends on the Unicode version.
+   */
+  body: z.object({
+    id: withdrawalIdSchema,
+    statement: statementSchema,
+    emailKey: text().max(1_000),
+    order: orderIdSchema.nullable(),
+    account: userIdSchema.nullable(),
+    periodDays: periodDaysSchema,
+  }),
+  result: z.object({ receivedAt: text() }),
+  apply(rows: WithdrawalRows, { id, statement, emailKey, order, account, periodDays }, { atMs, index }) {
+    const { withdrawals, accounts } = rows
+    const earlier = withdrawals.get(id)
+    if (earlier !== null) return succeeded({ receivedAt: earlier.receivedAt })
+    const receivedAtMs = Math.floor(atMs)
+    const link = linkOrder(rows, order, receivedAtMs, periodDays)
+    const isOfAccount =
+      link.order === null &&
+      account !== null &&
+      accounts.get(account) !== null &&
+      withdrawals.countOfAccount(account) < linkedMax
+    const matched = link.order === null ? null : rows.orders.get(link.order)
+    const isVerified = matched !== null && isPaidOrShipped(matched)
+    withdrawals.insert({
+      id,
+      receivedAtMs,
+      statement: JSON.stringify(statement),
+      emailKey,
+      account: isOfAccount ? account : null,
+      ...link,
+      receipt: limitReceipt(rows, isVerified ? 'full' : 'short', emailKey, receivedAtMs),
+      resolvedAtMs: null,
+    })
+    holdWithdrawn(rows, link.order, index)
+    return succeeded({ receivedAt: formatInstant(receivedAtMs) })
+  },
+})
+
+/** Resolves or reopens a withdrawal, or assigns its order. Absent fields stay as they are. */
+export const updateWithdrawal = command('withdrawal.update', {
+  level: 1,
+  body: z.object({
+    id: withdrawalIdSchema,
+    isResolved: z.boolean().optional(),
+    order: orderIdSchema.nullable().optional(),
+    periodDays: periodDaysSchema,
+  }),
+  apply(rows: WithdrawalRows, { id, isResolved, order, periodDays }, { atMs, index }) {
+    const before = rows.withdrawals.getRow(id)
+    if (before === null) return failed('not-found', 'there is no such withdrawal')
+    let after = before
+    if (order !== undefined && order !== before.order) {
+      after = { ...after, ...linkOrder(rows, order, before.receivedAtMs, periodDays) }
+      if (after.order !== order) return failed('conflict', 'this order cannot take another withdrawal')
+    }
+    if (isResolved !== undefined && isResolved !== (before.resolvedAtMs !== null))
+      after = { ...after, resolvedAtMs: isResolved ? Math.floor(atMs) : null }
+    if (after !== before) rows.withdrawals.update(after)
+    // Members page through changed orders by log index, and may skip one of two. A hold changes no cart, so
+    // that is harmless.
+    for (const linked of new Set([before.order, after.order])) holdWithdrawn(rows, linked, index)
+    return succeeded(null)
+  },
+  audit: (_rows, { id }) => named('withdrawal.updated', id),
+})

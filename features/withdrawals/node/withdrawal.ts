@@ -1,0 +1,66 @@
+import { z } from 'zod'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
+
+/** The longest fields of a statement, in characters. */
+export const statementLengthsMax = { name: 200, email: 254, order: 200, items: 2_000 } as const
+
+/** A withdrawal's id. It has the form of an order's id, so that an erasure records both in one list. */
+export const withdrawalIdSchema = text().regex(/^o[0-9a-f]{32}$/)
+
+/** What the consumer declared. Anybody can submit one, so none of it is verified. */
+export const statementSchema = z.object({
+  name: text().min(1).max(statementLengthsMax.name),
+  /** Where the receipt goes. */
+  email: text().min(1).max(statementLengthsMax.email),
+  /** The order number, or any other text that identifies the contract. */
+  order: text().min(1).max(statementLengthsMax.order),
+  /** The part of the order that is withdrawn. Absent for all of it. */
+  items: text().min(1).max(statementLengthsMax.items).optional(),
+})
+/** What the consumer declared. It is personal data. */
+export type Statement = z.infer<typeof statementSchema>
+
+export const withdrawalSchema = z.object({
+  id: withdrawalIdSchema,
+  receivedAt: text(),
+  /** Absent if it was erased. */
+  statement: statementSchema.optional(),
+  /**
+   * The order with the statement's number and e-mail address, or the one that staff assigned. For staff only.
+   */
+  order: z.object({ id: orderIdSchema, number: text() }).nullable(),
+  /**
+   * Whether it arrived after the withdrawal period, as far as the shop can tell without the day of delivery.
+   * For staff only.
+   */
+  isLate: z.boolean(),
+  /**
+   * The receipt to mail, so that the form can't be used to send spam. `full` repeats the statement, and goes
+   * to the address of an order. `short` goes to any other address, and must contain no text that the sender
+   * typed, except for an order number (`parseOrderNumber`). `none` means that a limit was reached: neither
+   * the consumer nor the merchant gets a mail.
+   */
+  receipt: z.enum(['full', 'short', 'none']),
+  /** When staff marked it as resolved, or null while it is open. */
+  resolvedAt: text().nullable(),
+})
+/** A consumer's withdrawal from a contract (Directive 2011/83/EU, article 11a). */
+export type Withdrawal = z.infer<typeof withdrawalSchema>
+
+/** The most withdrawals in a page, and in one erasure command. */
+export const withdrawalsPerPageMax = 200
+/** Open withdrawals are counted up to this number. */
+export const openCountMax = 1_000
+
+/** A query for withdrawals, newest first. Filters are combined with AND. */
+export const withdrawalQuerySchema = z.object({
+  status: z.enum(['open', 'resolved']).optional(),
+  order: orderIdSchema.optional(),
+  limit: z.int().min(1).max(withdrawalsPerPageMax),
+  /** The id of the last withdrawal of the previous page. */
+  cursor: withdrawalIdSchema.optional(),
+})
+/** A query for a page of withdrawals. */
+export type WithdrawalQuery = z.infer<typeof withdrawalQuerySchema>
+/** A page of withdrawals. `next` is the cursor of the next page. */
+export type WithdrawalPage = { items: Withdrawal[]; next: string | null }

@@ -1,0 +1,161 @@
+import { formatInstant } from '#node/core/log/outcome.ts'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { SoukError } from '#util/errors.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
+import type { Statement, Withdrawal, WithdrawalPage, WithdrawalQuery } from './withdrawal.ts'
+
+/** The events about a withdrawal. Their subject is its id. */
+export const withdrawalEventTypes = ['withdrawal.received', 'withdrawal.updated'] as const
+
+/** The tables of `shop.db` that withdrawal commands read and write. */
+export type WithdrawalRows = OrderRows & { readonly withdrawals: WithdrawalTable }
+
+/** A row of `withdrawals`. `statement`, `emailKey` and `account` are personal data, and null once erased. */
+export type WithdrawalRow = {
+  readonly id: string
+  readonly receivedAtMs: number
+  readonly statement: string | null
+  /** The statement's address, from `toComparableEmail`. */
+  readonly emailKey: string | null
+  /** The account that submitted it, if it has no order. */
+  readonly account: UserId | null
+  readonly order: OrderId | null
+  readonly orderNumber: string | null
+  readonly isLate: number
+  readonly receipt: Withdrawal['receipt']
+  readonly resolvedAtMs: number | null
+}
+
+const select = `SELECT id, received_at_ms AS receivedAtMs, statement, email_key AS emailKey, account, "order",
+  order_number AS orderNumber, is_late AS isLate, receipt, resolved_at_ms AS resolvedAtMs FROM withdrawals`
+const pageSql = {
+  any: `${select} WHERE number < ? ORDER BY number DESC LIMIT ?`,
+  open: `${select} INDEXED BY open_withdrawals WHERE resolved_at_ms IS NULL AND number < ?
+    ORDER BY number DESC LIMIT ?`,
+  resolved: `${select} INDEXED BY resolved_withdrawals WHERE resolved_at_ms IS NOT NULL AND number < ?
+    ORDER BY number DESC LIMIT ?`,
+}
+const erase = 'UPDATE withdrawals SET statement = NULL, email_key = NULL, account = NULL'
+
+function toWithdrawal(row: WithdrawalRow): Withdrawal {
+  return {
+    id: row.id,
+    receivedAt: formatInstant(row.receivedAtMs),
+    ...(row.statement === null ? {} : { statement: JSON.parse(row.statement) as Statement }),
+    order: row.order === null ? null : { id: row.order, number: row.orderNumber ?? '' },
+    isLate: row.isLate === 1,
+    receipt: row.receipt,
+    resolvedAt: row.resolvedAtMs === null ? null : formatInstant(row.resolvedAtMs),
+  }
+}
+
+/** The `withdrawals` table. A SQL trigger erases a statement with the contact of its order. */
+export class WithdrawalTable {
+  readonly #connection: Connection
+  readonly #appendEvent: AppendEvent<typeof withdrawalEventTypes>
+
+  constructor(connection: Connection, appendEvent: AppendEvent<typeof withdrawalEventTypes>) {
+    this.#connection = connection
+    this.#appendEvent = appendEvent
+  }
+
+  getRow(id: string): WithdrawalRow | null {
+    return this.#connection.one<WithdrawalRow>(`${select} WHERE id = ?`, id) ?? null
+  }
+
+  get(id: string): Withdrawal | null {
+    const row = this.getRow(id)
+    return row === null ? null : toWithdrawal(row)
+  }
+
+  /** Stores a new withdrawal, and publishes `withdrawal.received`. */
+  insert(row: WithdrawalRow): void {
+    this.#connection.run(
+      `INSERT INTO withdrawals (id, received_at_ms, statement, email_key, account, "order", order_number,
+        is_late, receipt)
+        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
+      row.id,
+      row.receivedAtMs,
+      row.statement,
+      row.emailKey,
+      row.account,
+      row.order,
+      row.orderNumber,
+      row.isLate,
+      row.receipt,
+    )
+    this.#appendEvent('withdrawal.received', row.id)
+  }
+
+  /** Stores what staff can change, and publishes `withdrawal.updated`. */
+  update({ id, order, orderNumber, isLate, resolvedAtMs }: WithdrawalRow): void {
+    const sql =
+      'UPDATE withdrawals SET "order" = ?, order_number = ?, is_late = ?, resolved_at_ms = ? WHERE id = ?'
+    this.#connection.run(sql, order, orderNumber, isLate, resolvedAtMs, id)
+    this.#appendEvent('withdrawal.updated', id)
+  }
+
+  /** @throws `invalid-request` for an unknown cursor */
+  page({ status, order, limit, cursor }: WithdrawalQuery): WithdrawalPage {
+    const [before] =
+      cursor === undefined
+        ? [Number.MAX_SAFE_INTEGER]
+        : this.#connection.numbers('SELECT number FROM withdrawals WHERE id = ?', cursor)
+    if (before === undefined) throw new SoukError('invalid-request', 'cursor: there is no such withdrawal')
+    const rows =
+      order === undefined
+        ? this.#connection.all<WithdrawalRow>(pageSql[status ?? 'any'], before, limit + 1)
+        : this.#connection
+            .all<WithdrawalRow>(
+              `${select} WHERE "order" = ? AND number < ? ORDER BY number DESC`,
+              order,
+              before,
+            )
+            .filter(({ resolvedAtMs }) => status !== (resolvedAtMs === null ? 'resolved' : 'open'))
+    const items = rows.slice(0, limit).map(toWithdrawal)
+    return { items, next: rows.length > limit ? (items.at(-1)?.id ?? null) : null }
+  }
+
+  /** Returns a sorted page of the ids of the withdrawals with this address, as an erasure records them. */
+  listIdsByEmail(emailKey: string, afterId: string, limit: number): OrderId[] {
+    const sql = 'SELECT id FROM withdrawals WHERE email_key = ? AND id > ? ORDER BY id LIMIT ?'
+    return this.#connection.column<OrderId>(sql, emailKey, afterId, limit)
+  }
+
+  countOpen(max: number): number {
+    const sql = `SELECT 1 FROM withdrawals INDEXED BY open_withdrawals
+      WHERE resolved_at_ms IS NULL AND number > 0 LIMIT ?`
+    return this.#connection.numbers(sql, max).length
+  }
+
+  countOfOrder(order: OrderId): number {
+    return this.#connection.numbers('SELECT 1 FROM withdrawals WHERE "order" = ?', order).length
+  }
+
+  countOfAccount(account: UserId): number {
+    return this.#connection.numbers('SELECT 1 FROM withdrawals WHERE account = ?', account).length
+  }
+
+  /** Counts the receipts of one kind since a time: those to one address, or all if `emailKey` is null. */
+  countReceipts(receipt: 'full' | 'short', emailKey: string | null, sinceMs: number): number {
+    const sql = "SELECT 1 FROM withdrawals WHERE receipt != 'none' AND receipt = ? AND received_at_ms > ?"
+    return emailKey === null
+      ? this.#connection.numbers(sql, receipt, sinceMs).length
+      : this.#connection.numbers(`${sql} AND email_key = ?`, receipt, sinceMs, emailKey).length
+  }
+
+  /** Erases a statement, unless it goes with its order's pending erasure. Skips an unknown id. */
+  erase(id: string): void {
+    const sql = `${erase} WHERE id = ? AND NOT EXISTS (SELECT 1
+      FROM orders JOIN order_contacts USING (log_index)
+      WHERE orders.id = withdrawals."order" AND is_erasure_pending = 1)`
+    this.#connection.run(sql, id)
+  }
+
+  /** Erases the statements that an account submitted, and that matched no order. */
+  eraseOfAccount(account: UserId): void {
+    this.#connection.run(`${erase} WHERE account = ?`, account)
+  }
+}

@@ -1,0 +1,118 @@
+import { z } from 'zod'
+import type { Core } from '#node/core/core.ts'
+import { query } from '#node/core/module.ts'
+import type { OrderService } from '#node/shop/orders/orders.ts'
+import { toComparableEmail } from '#util/email.ts'
+import { SoukError } from '#util/errors.ts'
+import { createPageSchema } from '#util/id-schemas.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
+import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
+import { withdrawalsOfPerson } from './erasure.ts'
+import {
+  openCountMax,
+  withdrawalIdSchema,
+  withdrawalQuerySchema,
+  withdrawalSchema,
+  withdrawalsPerPageMax,
+  type Statement,
+  type Withdrawal,
+  type WithdrawalPage,
+  type WithdrawalQuery,
+} from './withdrawal.ts'
+import type { WithdrawalRows } from './withdrawals-table.ts'
+
+const getQuery = query('withdrawal', {
+  level: 1,
+  request: z.object({ id: withdrawalIdSchema }),
+  response: withdrawalSchema.nullable(),
+})
+const pageQuery = query('withdrawals', {
+  level: 1,
+  request: z.object({ query: withdrawalQuerySchema }),
+  response: createPageSchema(withdrawalSchema),
+})
+const openCountQuery = query('open-withdrawals', { level: 1, request: z.object({}), response: z.int() })
+
+type Submission = {
+  /** The same id is recorded once. */
+  readonly id: string
+  readonly statement: Statement
+  /** The order number that the statement names, if any. */
+  readonly orderNumber: string | null
+  /** The account that is logged in, if any. Deleting it erases a statement without an order. */
+  readonly account: UserId | null
+  readonly periodDays: number
+}
+
+type Change = {
+  readonly isResolved?: boolean
+  readonly order?: OrderId | null
+  readonly periodDays: number
+}
+
+/** Records withdrawals in the log, and reads them from the voters. */
+export class WithdrawalService {
+  readonly #context: Core<WithdrawalRows>
+  readonly #orders: OrderService
+
+  constructor(context: Core<WithdrawalRows>, orders: OrderService) {
+    this.#context = context
+    this.#orders = orders
+    const { log, shop } = context
+    log.handleQuery(getQuery, ({ id }) => shop.withdrawals.get(id))
+    log.handleQuery(pageQuery, (request) => shop.withdrawals.page(request.query))
+    log.handleQuery(openCountQuery, () => shop.withdrawals.countOpen(openCountMax))
+    log.handleQuery(withdrawalsOfPerson, ({ emailKey, afterId }) =>
+      shop.withdrawals.listIdsByEmail(emailKey, afterId, withdrawalsPerPageMax),
+    )
+  }
+
+  /**
+   * Records a withdrawal, and returns when it was first received. The result does not tell whether an order
+   * matched.
+   * @throws `no-primary`, `outcome-unknown`
+   */
+  async receive({ orderNumber, ...submission }: Submission): Promise<string> {
+    const emailKey = toComparableEmail(submission.statement.email)
+    const [named] =
+      orderNumber === null ? [] : (await this.#orders.list({ number: orderNumber, limit: 1 })).items
+    const order =
+      named !== undefined && toComparableEmail(named.contact?.email ?? '') === emailKey ? named.id : null
+    const body = { ...submission, emailKey, order }
+    return (await this.#context.log.submit(receiveWithdrawal, body)).receivedAt
+  }
+
+  /**
+   * Resolves or reopens a withdrawal, or assigns its order. Idempotent.
+   * @throws `not-found`, and like `receive`
+   */
+  async update(id: string, change: Change): Promise<void> {
+    await this.#context.log.submit(updateWithdrawal, { id, ...change })
+  }
+
+  /**
+   * Returns a withdrawal.
+   * @throws `not-found`, `no-primary`
+   */
+  async get(id: string): Promise<Withdrawal> {
+    const found = await this.#context.log.query(getQuery, { id })
+    if (found === null) throw new SoukError('not-found', 'there is no such withdrawal')
+    return found
+  }
+
+  /**
+   * Returns a page of withdrawals. A stale read needs no quorum, and may lack the newest.
+   * @throws `no-primary`, or `invalid-request` for an unknown cursor
+   */
+  async list(wanted: WithdrawalQuery, { stale = false } = {}): Promise<WithdrawalPage> {
+    return await this.#context.log.query(pageQuery, { query: wanted }, { isLinearizable: !stale })
+  }
+
+  /**
+   * Returns the number of open withdrawals, at most `openCountMax`.
+   * @throws `no-primary`
+   */
+  async countOpen(): Promise<number> {
+    return await this.#context.log.query(openCountQuery, {})
+  }
+}

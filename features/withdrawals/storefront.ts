@@ -1,0 +1,222 @@
+/** The withdrawal function (Directive 2011/83/EU, article 11a): a form, a confirmation step and a receipt. */
+
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { checkForm } from '#http/core/routes/input.ts'
+import { bestEffort, loadProfile, readForm, visitors, type Visit } from '#http/core/routes/page.ts'
+import { keyField } from '#http/core/routes/request-schemas.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import {
+  alert,
+  buttonLink,
+  hidden,
+  narrowView,
+  definitions,
+  quietNotice,
+  textLink,
+} from '#http/core/ui/components.ts'
+import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import type { FormValues, Content } from '#http/core/ui/forms/fields.ts'
+import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import type { StorefrontParts } from '#http/core/ui/layouts/parts.ts'
+import { withProblemStatus } from '#http/core/ui/problem-view.ts'
+import { ownEmail } from '#http/shop/accounts/storefront/components.ts'
+import { listSellerAddress } from '#http/shop/addresses/seller.ts'
+import type { MailLink } from '#http/shop/content/slots.ts'
+import { contentPageHref } from '#http/shop/content/storefront.ts'
+import type { ShopperOrder } from '#http/shop/orders/slots.ts'
+import { mailSetting } from '#node/shop/mail/mail.ts'
+import { isSoukError } from '#util/errors.ts'
+import { findOrderNumber, submitWithdrawal, type Receipt } from './actions.ts'
+import { withdrawalsModule } from './node/module.ts'
+import { statementLengthsMax, type Statement } from './node/withdrawal.ts'
+import { statementBody } from './schemas.ts'
+
+const withdrawPath = '/withdraw'
+const receiptTime = { dateStyle: 'long', timeStyle: 'long' } as const
+
+function view(title: string, content: Html): View {
+  return { ...narrowView(title, content, 'narrow withdrawal') }
+}
+
+type Sources = Pick<AppContext, 'i18n' | 'node' | 'branding'>
+type Fact = readonly [label: string, value: string]
+
+function listFacts({ i18n, node, branding }: Sources, { name, order, email, items }: Statement): Fact[] {
+  return [
+    [i18n.t('withdraw.to'), node.quotes.settings().value.seller?.name ?? branding.brand.name],
+    [i18n.t('withdraw.statement'), i18n.t('withdraw.declaration')],
+    [i18n.t('withdraw.name'), name],
+    [i18n.t('withdraw.order'), order],
+    [i18n.t('withdraw.items'), items || i18n.t('withdraw.allItems')],
+    [i18n.t('withdraw.email'), formatEmail(email)],
+  ]
+}
+
+/** Returns what a receipt states: when the withdrawal arrived, and its content. */
+export function listReceiptFacts(shop: Sources, { receivedAt, statement }: Receipt): Fact[] {
+  const { i18n } = shop
+  return [[i18n.t('withdraw.receivedAt'), i18n.date(receivedAt, receiptTime)], ...listFacts(shop, statement)]
+}
+
+function factsText({ i18n }: Sources, facts: readonly Fact[]): string {
+  return facts.map(([label, value]) => `${i18n.labeled(label, value)}\n`).join('')
+}
+
+/** Returns a receipt as plain text. */
+export function formatReceipt(shop: Sources, receipt: Receipt): string {
+  return `${shop.i18n.t('withdraw.receiptTitle')}\n\n${factsText(shop, listReceiptFacts(shop, receipt))}`
+}
+
+/** Renders a form that sends the statement again. With the same key, it is the same withdrawal. */
+function repeatForm(statement: Statement, key: string, buttons: Html): Html {
+  return html`<form method="post" action="${withdrawPath}">${hidden({ ...statement, key })} ${buttons}</form>`
+}
+
+function reviewView(shop: AppContext, statement: Statement, key: string, failure: Html | null = null): View {
+  const { i18n } = shop
+  const buttons = html`<button name="step" value="confirm">${i18n.t('withdraw.confirm')}</button>
+    <button class="secondary outline" name="step" value="edit">${i18n.t('withdraw.edit')}</button>`
+  const body = html`${failure === null ? html`<p>${i18n.t('withdraw.review')}</p>` : alert(failure)}
+    <dl>${definitions(listFacts(shop, statement))}</dl>
+    ${repeatForm(statement, key, buttons)}`
+  return view(i18n.t('withdraw.reviewTitle'), body)
+}
+
+/** Renders what to do if the shop can't record a withdrawal. A letter or an e-mail meets the deadline too. */
+function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean): Html {
+  const { i18n, node } = shop
+  const { seller, country } = node.quotes.settings().value
+  const imprint = node.content.findLegalPage('imprint')
+  // Replies to the shop's e-mails go to the same address, so it is no secret.
+  const { merchantAddress, senderAddress } = node.settings.read(mailSetting).value
+  const email = merchantAddress ?? senderAddress
+  const draft = { subject: i18n.t('withdraw.title'), body: factsText(shop, listFacts(shop, statement)) }
+  const mailLink = (to: string): Html =>
+    textLink(toMailtoUrl(to, draft), i18n.t('withdraw.byEmail', { email: formatEmail(to) }))
+  const address = seller && [seller.name, ...listSellerAddress(seller, country)].join('\n')
+  const imprintLink =
+    imprint === null ? '' : html`<a href="${contentPageHref(imprint)}" target="_blank">${imprint.title}</a>`
+  return html`<p><strong>${i18n.t(isUnknown ? 'withdraw.unknown' : 'withdraw.failed')}</strong></p>
+    <p>${i18n.t('withdraw.otherWays')}</p>
+    ${email === null ? '' : html`<p>${mailLink(email)}</p>`}
+    ${address === null ? '' : html`<address>${address}</address>`} ${imprintLink}`
+}
+
+function receiptView(shop: AppContext, receipt: Receipt, key: string): View {
+  const { i18n } = shop
+  const download = html`<button class="secondary" name="step" value="download">
+    ${i18n.t('withdraw.download')}
+  </button>`
+  const body = html`<p role="status">${i18n.t('withdraw.received')}</p>
+    <dl>${definitions(listReceiptFacts(shop, receipt))}</dl>
+    ${repeatForm(receipt.statement, key, download)}`
+  return view(i18n.t('withdraw.receiptTitle'), body)
+}
+
+function receiptFile(shop: AppContext, receipt: Receipt): Response {
+  const headers = {
+    'Content-Type': 'text/plain; charset=utf-8',
+    'Content-Disposition': `attachment; filename="withdrawal-${receipt.receivedAt.slice(0, 10)}.txt"`,
+    'Cache-Control': 'no-store',
+  }
+  return new Response(formatReceipt(shop, receipt), { headers })
+}
+
+async function withdraw({ shop, context }: Visit, statement: Statement, typed: FormValues) {
+  const { step } = typed
+  const { data: key } = keyField.safeParse(typed['key'])
+  if (key === undefined || (step !== 'confirm' && step !== 'download'))
+    return reviewView(shop, statement, randomUUID())
+  try {
+    const receipt = await submitWithdrawal({ shop, context }, statement, key)
+    return step === 'download' ? receiptFile(shop, receipt) : receiptView(shop, receipt, key)
+  } catch (error) {
+    if (!isSoukError(error) || error.code === 'internal' || step === 'download') throw error
+    const failure = failureHtml(shop, statement, error.code === 'outcome-unknown')
+    return withProblemStatus(reviewView(shop, statement, key, failure), error)
+  }
+}
+
+const form = shopperForm({
+  inputs(input, i18n) {
+    const invalid = i18n.t('withdraw.tooLong')
+    const text = (name: 'name' | 'order' | 'items', options: Parameters<typeof input.text>[1]) =>
+      input.text(i18n.t(`withdraw.${name}`), { lengthMax: statementLengthsMax[name], invalid, ...options })
+    const email = ownEmail(i18n, i18n.t('withdraw.emailHint'), i18n.t('checkout.emailWrong'))
+    return {
+      name: text('name', { autocomplete: 'name', missing: i18n.t('withdraw.nameMissing') }),
+      order: text('order', { hint: i18n.t('withdraw.orderHint'), missing: i18n.t('withdraw.orderMissing') }),
+      email: input.email(i18n.t('withdraw.email'), email),
+      items: text('items', { hint: i18n.t('withdraw.itemsHint'), rows: 3 }).default(undefined),
+    }
+  },
+  run: (values, visit) => withdraw(visit, checkForm(statementBody, values), visit.typed),
+  view(fields, { shop: { i18n, node } }) {
+    const policy = node.content.findLegalPage('withdrawal')
+    const body = html`<p>${i18n.t('withdraw.intro')}</p>
+      ${shopperFormHtml(withdrawPath, i18n.t('withdraw.continue'), Object.values(fields))}
+      ${policy === null ? '' : html`<p>${textLink(contentPageHref(policy), policy.title)}</p>`}`
+    return view(i18n.t('withdraw.title'), body)
+  },
+})
+
+/**
+ * Returns the form's initial values. Only the visitor's own account and orders fill in a name and an address.
+ */
+async function prefill({ shop, context, shopper }: Visit): Promise<FormValues> {
+  const number = findOrderNumber(context.req.query('order')?.slice(0, statementLengthsMax.order) ?? '')
+  if (shopper === null) return { order: number ?? '' }
+  const { user } = shopper.claims
+  const own = number === null ? null : await bestEffort(shop.node.orders.list({ user, number, limit: 1 }))
+  const { name = '', email = '' } = own?.items[0]?.contact ?? (await loadProfile(shop, shopper))
+  return { order: number ?? '', name, email }
+}
+
+/** Renders when the shop received a withdrawal from the shopper's own order, and the link to the function. */
+export async function orderWithdrawalHtml(
+  { i18n, node }: AppContext,
+  { found: { order }, wantsConfirmation }: ShopperOrder,
+): Promise<Content> {
+  const { id, number, status } = order
+  if (number === null) return ''
+  const page = wantsConfirmation
+    ? null
+    : await bestEffort(
+        node.servicesOf(withdrawalsModule).withdrawals.list({ order: id, limit: 1 }, { stale: true }),
+      )
+  const [latest] = page?.items ?? []
+  const received = latest && i18n.t('withdraw.ofOrder', { time: i18n.time(latest.receivedAt) })
+  const isOffered = node.content.offersWithdrawal() && status !== 'cancelled' && status !== 'refunded'
+  const href = `${withdrawPath}${toQueryString({ order: number })}`
+  return [
+    received === undefined ? '' : quietNotice(received),
+    isOffered ? html`<p class="no-print">${textLink(href, i18n.t('withdraw.link'))}</p>` : '',
+  ]
+}
+
+/** The withdrawal function. It also works while no page links to it, because earlier e-mails may. */
+export const withdrawalPages = [
+  visitors.get(withdrawPath, { cost: costs.remote }, async (visit) => form.show(visit, await prefill(visit))),
+  visitors.post(withdrawPath, { cost: costs.remote }, async (visit) => {
+    const typed = await readForm(visit.context)
+    return await (typed['step'] === 'edit' ? form.show : form.submit)(visit, typed)
+  }),
+]
+
+/** Renders the button that leads to the withdrawal function from every page, if the shop offers it. */
+export function withdrawalButton({ node, i18n }: SharedContext): StorefrontParts {
+  if (!node.content.offersWithdrawal()) return {}
+  const link = buttonLink(withdrawPath, i18n.t('withdraw.link'), 'secondary')
+  return { footer: link }
+}
+
+/**
+ * Returns the link that leads to the withdrawal function from a customer's e-mails, if the shop offers it.
+ */
+export function listWithdrawalLinks({ node, i18n }: AppContext): MailLink[] {
+  return node.content.offersWithdrawal() ? [{ label: i18n.t('withdraw.link'), path: withdrawPath }] : []
+}

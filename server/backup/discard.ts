@@ -1,0 +1,117 @@
+/** `souk backup discard`: deletes the backups of another cluster or history from the bucket. */
+
+import { type Stored, filterObjects, listObjects, type StoredTimeline } from '#node/ops/backup/bucket/keys.ts'
+import { listBucket } from '#node/ops/backup/bucket/listing.ts'
+import { deleteSegments } from '#node/ops/backup/bucket/log-pruning.ts'
+import { concurrentRequestsMax, isRefused, type Bucket } from '#node/ops/backup/bucket/port.ts'
+import { BucketReader } from '#node/ops/backup/bucket/reader.ts'
+import { findSpan, listCompleteBackups } from '#node/ops/backup/bucket/retention.ts'
+import { belongsTo, formatName, listHistories, type History } from '#node/ops/backup/history/histories.ts'
+import { replayTimeline, type ReplayPorts } from '#node/restore/bucket-replay.ts'
+import { listLostOrders, listUnreplayed } from '#node/restore/bucket-restore.ts'
+import type { RestoringStores } from '#node/restore/restore.ts'
+import { UsageError } from '#server/flags/command-line.ts'
+import { RestoreWorkspace } from '#server/recovery/restore-workspace.ts'
+import { mapConcurrently } from '#util/concurrency.ts'
+import { SoukError, isSoukError } from '#util/errors.ts'
+import { formatCount } from '#util/format-count.ts'
+import { ascending } from '#util/lists.ts'
+import { openBucket, type BackupSource } from './backup-target.ts'
+
+/** Describes the orders that `timeline` has and `live` lacks, one statement per line. */
+async function describeLoss(
+  bucket: Bucket,
+  [timeline, live]: readonly [History, History],
+  { application, identity }: Omit<ReplayPorts, 'createFile'>,
+): Promise<string[]> {
+  using workspace = new RestoreWorkspace(null)
+  using opened = new DisposableStack()
+  const reader = new BucketReader(bucket)
+  const notes: string[] = []
+  const replay = async (which: StoredTimeline, directory: string) => {
+    const onDamage = (damage: string): void => void notes.push(`the list may be wrong: ${damage}`)
+    const ports = { application, identity, createFile: workspace.createFile }
+    const { stores } = await replayTimeline(
+      { reader, timeline: which, toMs: Infinity, directory, onDamage },
+      ports,
+    )
+    return opened.adopt(stores, () => stores.close(false))
+  }
+  const kept = await replay(live, workspace.directory)
+  let given: RestoringStores
+  try {
+    given = await replay(timeline, workspace.headDirectory)
+  } catch (error) {
+    if (!isSoukError(error) || error.code === 'storage-failed') throw error
+    return [`${formatName(timeline)} may have orders that can't be listed: ${error.message}`]
+  }
+  const orders = [
+    ...listLostOrders(given, kept),
+    ...(await listUnreplayed(reader, timeline, given.shop.applied().index)),
+  ]
+  return [
+    `${formatName(timeline)} has ${formatCount(orders.length, 'order')} ` +
+      `that ${formatName(live)} lacks, ` +
+      'and may have other changes, such as payments and shipments',
+    ...orders.map((line) => `  ${line}`),
+    ...notes,
+  ]
+}
+
+/**
+ * Lists the orders that only the cluster whose id starts with `cluster` has, and with `yes` deletes its
+ * backups. `health` is what a running node says of its troubles, or null if none responds. Returns the
+ * report's lines.
+ * @throws `needs-confirmation` without `yes`, `not-found`, or `conflict` if it may be the live shop.
+ */
+export async function discardTimeline(
+  cluster: string,
+  flags: BackupSource & { readonly yes: boolean; readonly health: string | null },
+  ports: Omit<ReplayPorts, 'createFile'>,
+): Promise<string[]> {
+  if (!/^[0-9a-f]{8,32}$/.test(cluster)) throw new UsageError('give at least 8 digits of a cluster id')
+  const bucket = openBucket(flags)
+  const timelines = await listHistories(bucket, (await listBucket(bucket)).timelines)
+  const timeline = timelines.find((one) => one.name.startsWith(cluster))
+  if (timeline === undefined) throw new SoukError('not-found', `${bucket.url} holds no cluster ${cluster}`)
+  const others = timelines.filter((one) => one !== timeline)
+  const live = others
+    .filter((one) => one.origin === timeline.origin && listCompleteBackups(one).length > 0)
+    .toSorted(ascending((one) => findSpan(one).endMs))
+    .at(-1)
+  if (live === undefined)
+    throw new SoukError('conflict', `${formatName(timeline)} has the shop’s only backup`)
+  // Of two histories of one cluster, only a running node can say which is the shop.
+  const seemsLive = timeline.cluster === live.cluster || findSpan(timeline).endMs > findSpan(live).endMs
+  const mayBeLive = flags.health === null ? seemsLive : !flags.health.includes(timeline.name)
+  if (mayBeLive)
+    throw new SoukError(
+      'conflict',
+      `${formatName(timeline)} may be the live shop; run this on a host whose \`souk status\` names it`,
+    )
+  const facts = await describeLoss(bucket, [timeline, live], ports)
+  if (!flags.yes)
+    throw new SoukError(
+      'needs-confirmation',
+      `${facts.join('\n')}\nNothing was changed. To delete its backups for good, repeat with --yes`,
+    )
+  const shared = new Set(others.flatMap(listObjects))
+  const own = filterObjects(timeline, (object) => !shared.has(object))
+  // The listed segments are the ones that show this history, so they stay until its other segments are gone.
+  const listed = new Set(timeline.log.map(({ key }) => key))
+  const isOwn = ({ key, stamp }: Stored<'log'>): boolean =>
+    !listed.has(key) &&
+    belongsTo(timeline.generations, stamp) &&
+    !others.some((other) => other.cluster === timeline.cluster && belongsTo(other.generations, stamp))
+  try {
+    await deleteSegments(bucket, timeline, isOwn)
+    // Manifests go before parts, so that an interruption leaves no backup that lacks a part. Records go last,
+    // because they tell the histories apart.
+    for (const objects of [own.full, listObjects({ ...own, full: [], history: [] }), own.history])
+      await mapConcurrently(objects, concurrentRequestsMax, ({ key }) => bucket.delete(key))
+  } catch (error) {
+    if (!isRefused(error)) throw error
+    throw new UsageError('this key can’t delete; repeat with the --s3-credentials-file of one that can')
+  }
+  return [...facts, 'its backups are deleted; the status notices that within ten minutes']
+}

@@ -1,0 +1,58 @@
+import { buffer } from 'node:stream/consumers'
+import { isFencingKey, plainSuffix } from '#node/ops/backup/bucket/keys.ts'
+import type { Bucket, ListedObject, ListOptions } from '#node/ops/backup/bucket/port.ts'
+import { hasErrorCode } from '#util/errors.ts'
+import { toPlainSize, type BackupKey } from './backup-key.ts'
+
+/** Returns the bucket as the holder of a key sees it. Without a key, that is the bucket itself. */
+export function encryptBucket(bucket: Bucket, key: BackupKey | null): Bucket {
+  return key === null ? bucket : new EncryptedBucket(bucket, key)
+}
+
+/**
+ * Stores each object as `KEY.KEYID.age`. Other objects are listed with a suffix, and can be deleted but not
+ * read: whoever has the bucket's key could have written them. Fencing records stay as they are.
+ */
+class EncryptedBucket implements Bucket {
+  readonly url: string
+  readonly #bucket: Bucket
+  readonly #key: BackupKey
+  readonly #suffix: string
+
+  constructor(bucket: Bucket, key: BackupKey) {
+    this.url = bucket.url
+    this.#bucket = bucket
+    this.#key = key
+    this.#suffix = `.${key.id}.age`
+  }
+
+  async put(key: string, bytes: Uint8Array): Promise<void> {
+    if (isFencingKey(key)) return await this.#bucket.put(key, bytes)
+    await this.#bucket.put(key + this.#suffix, await buffer(this.#key.encrypt([bytes])))
+  }
+
+  /** Returns no bytes for an object that does not decrypt, so that it fails its checksum. */
+  async get(key: string, versionId?: string): Promise<Uint8Array | null> {
+    if (isFencingKey(key)) return await this.#bucket.get(key, versionId)
+    const stored = await this.#bucket.get(key + this.#suffix, versionId)
+    if (stored === null) return null
+    return await buffer(this.#key.decrypt([stored])).catch((error: unknown) => {
+      if (hasErrorCode(error, 'invalid-request')) return new Uint8Array()
+      throw error
+    })
+  }
+
+  async *list(prefix: string, options?: ListOptions): AsyncGenerator<ListedObject> {
+    for await (const object of this.#bucket.list(prefix, options)) {
+      const { key, sizeBytes } = object
+      if (key.endsWith(this.#suffix))
+        yield { ...object, key: key.slice(0, -this.#suffix.length), sizeBytes: toPlainSize(sizeBytes) }
+      else yield isFencingKey(key) || key.endsWith('.age') ? object : { ...object, key: key + plainSuffix }
+    }
+  }
+
+  async delete(key: string): Promise<void> {
+    if (key.endsWith(plainSuffix)) return await this.#bucket.delete(key.slice(0, -plainSuffix.length))
+    await this.#bucket.delete(key.endsWith('.age') ? key : key + this.#suffix)
+  }
+}

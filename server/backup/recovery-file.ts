@@ -1,0 +1,98 @@
+/** The recovery file: all that a restore needs. It is an age identity file, with the settings in comments. */
+
+import { hash } from 'node:crypto'
+import { closeSync, existsSync, openSync, readFileSync, readSync, statSync } from 'node:fs'
+import { UsageError, type Variables } from '#server/flags/command-line.ts'
+import { tryParseJson } from '#util/json.ts'
+import { BackupKey } from './backup-key.ts'
+
+const title = '# Souk recovery file'
+/**
+ * The settings that a restored shop can do without, or that may differ by host. A change of any other gives
+ * the file a new code, because a restore would silently bring its old value back. Add no setting that a
+ * release has, or the codes of stored files would no longer match.
+ */
+const incidentalPattern = /^SOUK_(LOG_LEVEL|HTTP|HTTPS|HTTP_REDIRECT|P2P)$/
+
+function computeCode(settings: Variables): string {
+  const names = Object.keys(settings).filter((name) => !incidentalPattern.test(name))
+  const digits = hash('sha256', JSON.stringify(settings, names.toSorted()))
+  return `${digits.slice(0, 4)}-${digits.slice(4, 8)}`
+}
+
+/** Returns the recovery file for the settings that all hosts share. They must have a backup key. */
+export function formatRecoveryFile(settings: Variables): string {
+  const { SOUK_BACKUP_KEY_FILE: key = '', ...others } = settings
+  const { identity } = new BackupKey(key)
+  const domain = URL.parse(settings['SOUK_PUBLIC_URL'] ?? '')?.hostname ?? 'DOMAIN'
+  return [
+    `${title} of ${domain}`,
+    '#',
+    '# Store it away from the hosts and the bucket, as in a password manager. ' +
+      'Without it, no backup can be read.',
+    '# With it, anybody can read them, and take over the shop.',
+    '#',
+    '# To rehearse, run this on a spare host with a name of its own. The live shop is not affected.',
+    `#   sudo souk init --domain copy.${domain} --restore THIS_FILE --copy`,
+    '#',
+    '# Only after a disaster, run this. It stops the live shop for good, and mails real customers.',
+    `#   sudo souk init --domain ${domain} --restore THIS_FILE --take-over`,
+    '#',
+    '# To decrypt a backup by hand:',
+    '#   age --decrypt --identity THIS_FILE BACKUP',
+    '#',
+    ...Object.keys(others)
+      .toSorted()
+      .map((name) => `# ${name}=${JSON.stringify(others[name])}`),
+    identity,
+    `# Code: ${computeCode({ ...others, SOUK_BACKUP_KEY_FILE: `${identity}\n` })}`,
+    '',
+  ].join('\n')
+}
+
+/** Returns whether a path names a recovery file. A bucket's URL names none. */
+export function isRecoveryFile(path: string): boolean {
+  // As a relative path, it fails with EACCES where `sudo -u souk` runs in a private home directory.
+  if (path.startsWith('s3:')) return false
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return false
+  const start = Buffer.alloc(256)
+  const descriptor = openSync(path, 'r')
+  try {
+    readSync(descriptor, start)
+  } finally {
+    closeSync(descriptor)
+  }
+  // An editor may have added a byte order mark or empty lines.
+  return start.toString().trimStart().startsWith(title)
+}
+
+/**
+ * Returns the settings in a recovery file, with the content of each file in the place of its path.
+ * @throws UsageError if it is none, or has lost a part, as by copying it by hand.
+ */
+export function readRecoveryFile(path: string): Variables {
+  if (!isRecoveryFile(path)) throw new UsageError(`${path} is not a recovery file`)
+  const text = readFileSync(path, 'utf8').replaceAll('\r', '')
+  const entries = [...text.matchAll(/^# ([A-Z\d_]+)=(".*")$/gm)].map(([, name, json]) => [
+    name,
+    tryParseJson(json!),
+  ])
+  const settings = {
+    ...Object.fromEntries(entries.filter(([, value]) => typeof value === 'string')),
+    SOUK_BACKUP_KEY_FILE: `${new BackupKey(text).identity}\n`,
+  } as Variables
+  if (!text.includes(`# Code: ${computeCode(settings)}`))
+    throw new UsageError(
+      `${path} was changed or cut short. It still serves as --backup-key-file, ` +
+        'with the other settings as flags',
+    )
+  return settings
+}
+
+/**
+ * Returns the code of a host's recovery file, or null if it has none. Its operator may have moved it away.
+ */
+export function readRecoveryCode(path: string | null): string | null {
+  if (path === null || !existsSync(path)) return null
+  return /^# Code: (\S+)$/m.exec(readFileSync(path, 'utf8'))?.[1] ?? null
+}

@@ -1,0 +1,203 @@
+/**
+ * Join tokens, and both sides of the exchange in which a new host gets the cluster's settings. See
+ * node/ops/join-tokens.
+ */
+
+import { createHmac, timingSafeEqual } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import ipaddr from 'ipaddr.js'
+import { z } from 'zod'
+import type { NodeApi } from '#node/api.ts'
+import type { EnrollmentHandler, requestEnrollment } from '#node/core/network/enrollment.ts'
+import { UsageError, type Variables } from '#server/flags/command-line.ts'
+import { hostPort, splitHostPort } from '#server/flags/flag-values.ts'
+import type { Keyring } from '#server/secrets/keyring.ts'
+import type { Logger } from '#util/clock.ts'
+import { getErrorMessage, SoukError, isSoukError } from '#util/errors.ts'
+import { mapFiles, toPortable } from './host-settings.ts'
+
+/** The length of a token's secret in base64url: 132 bits. */
+const secretLength = 22
+const connectTimeoutMs = 2_500
+
+/**
+ * A join token. `cluster` is a prefix of the cluster's id, and `addresses` are the p2p addresses of some
+ * members.
+ */
+export type JoinToken = {
+  readonly id: string
+  readonly secret: string
+  readonly cluster: string
+  readonly addresses: readonly string[]
+}
+
+function deriveSecrets(keyring: Keyring, id: string): string[] {
+  return keyring.sign('join', id).map((signature) => signature.slice(0, secretLength))
+}
+
+/** Returns a token as one word that needs no quotes in a shell. */
+export function formatJoinToken(
+  { id, cluster, addresses }: Omit<JoinToken, 'secret'>,
+  keyring: Keyring,
+): string {
+  const encoded = Buffer.from(addresses.join(',')).toString('base64url')
+  // The secret comes last, so that its fixed length reveals a token that was copied in part.
+  return [id, cluster.slice(0, 8), encoded, deriveSecrets(keyring, id)[0]].join('.')
+}
+
+/**
+ * Parses the result of `formatJoinToken`.
+ * @throws UsageError, which does not quote the token.
+ */
+export function parseJoinToken(text: string): JoinToken {
+  const [, id = '', cluster = '', encoded = '', secret = ''] =
+    /^([0-9a-f]{12})\.([0-9a-f]{8})\.([\w-]+)\.([\w-]+)$/.exec(text.trim()) ?? []
+  const addresses = Buffer.from(encoded, 'base64url').toString().split(',')
+  if (secret.length !== secretLength || !z.array(hostPort).safeParse(addresses).success)
+    throw new UsageError(
+      'TOKEN is incomplete or not a join token; `sudo souk token create` on a member prints one',
+    )
+  return { id, secret, cluster, addresses }
+}
+
+const requestSchema = z.object({
+  id: z.string().max(32),
+  proof: z.string().max(64),
+  /** Asks only whether the member can connect to these addresses. */
+  probes: z.array(hostPort).max(16).nullable(),
+})
+const responseSchema = z.union([
+  z.object({ proof: z.string(), refusal: z.string() }),
+  z.object({ proof: z.string(), body: z.unknown() }),
+])
+const enrollmentSchema = z.object({
+  node: z.string(),
+  wallMs: z.number(),
+  isCopy: z.boolean(),
+  /** The IP address from which the request came. */
+  observedHost: z.string(),
+  members: z.array(
+    z.object({ node: z.string(), p2p: hostPort, alive: z.boolean(), replaceable: z.boolean() }),
+  ),
+  /** The shared variables, with each file's content in the place of its path. */
+  settings: z.record(z.string(), z.string()),
+})
+/** What a member tells a new host. */
+export type Enrollment = z.infer<typeof enrollmentSchema>
+
+function prove(secret: string, side: 'host' | 'member', binding: string): string {
+  return createHmac('sha256', secret).update(`${side} ${binding}`).digest('base64url')
+}
+
+function isSameProof(given: string, expected: string): boolean {
+  const one = Buffer.from(given)
+  const other = Buffer.from(expected)
+  return one.length === other.length && timingSafeEqual(one, other)
+}
+
+/** Returns whether a TCP connection to `HOST:PORT` opens within 2.5 s. */
+export async function canConnect(address: string): Promise<boolean> {
+  const socket = connect({ ...splitHostPort(address), timeout: connectTimeoutMs })
+  const isOpen = await new Promise<boolean>((resolve) => {
+    socket.on('connect', () => resolve(true))
+    for (const event of ['error', 'timeout']) socket.on(event, () => resolve(false))
+  })
+  socket.destroy()
+  return isOpen
+}
+
+/** Returns those of the `HOST:PORT` addresses to which no TCP connection opens. */
+export async function findUnreachable(addresses: readonly string[]): Promise<string[]> {
+  const results = await Promise.all(addresses.map(canConnect))
+  return addresses.filter((_, index) => !results[index])
+}
+
+type MemberPorts = {
+  readonly api: () => Pick<NodeApi, 'joinTokens' | 'cluster'>
+  readonly keyring: Keyring
+  readonly logger: Logger
+  /** The flags that the node was started with. */
+  readonly variables: Variables
+}
+
+async function enroll(
+  { api, logger, variables }: MemberPorts,
+  id: string,
+  host: string,
+): Promise<Enrollment> {
+  const observedHost = ipaddr.process(host).toString()
+  await api().joinTokens.redeem(id, observedHost)
+  logger.info({ joinTokenId: id, address: observedHost }, 'sending the secrets and settings to a new host')
+  const settings = mapFiles(toPortable(variables), (path) => readFileSync(path, 'utf8'))
+  return enrollmentSchema.parse({ ...api().cluster.view(), wallMs: Date.now(), observedHost, settings })
+}
+
+/**
+ * Creates the member's side. A request without a token's secret costs two HMACs for each key, and learns
+ * nothing.
+ */
+export function createEnrollmentHandler(ports: MemberPorts): EnrollmentHandler {
+  return async (text, { binding, host }) => {
+    const { id, proof: given, probes } = requestSchema.parse(JSON.parse(text))
+    const secret = deriveSecrets(ports.keyring, id).find((one) =>
+      isSameProof(given, prove(one, 'host', binding)),
+    )
+    if (secret === undefined) return JSON.stringify({ proof: '', refusal: '' })
+    const proof = prove(secret, 'member', binding)
+    try {
+      ports.api().joinTokens.check(id)
+      const body = probes === null ? await enroll(ports, id, host) : await findUnreachable(probes)
+      return JSON.stringify({ proof, body })
+    } catch (error) {
+      return JSON.stringify({ proof, refusal: isSoukError(error) ? error.message : String(error) })
+    }
+  }
+}
+
+/**
+ * The new host's side. Each method tries the token's addresses in turn, and throws `conflict` with all their
+ * reasons.
+ */
+export class EnrollmentClient {
+  readonly #token: JoinToken
+  readonly #send: typeof requestEnrollment
+
+  constructor(token: JoinToken, send: typeof requestEnrollment) {
+    this.#token = token
+    this.#send = send
+  }
+
+  async enroll(): Promise<Enrollment> {
+    return enrollmentSchema.parse(await this.#request(null))
+  }
+
+  /** Returns those of the `HOST:PORT` addresses to which a member can't connect. */
+  async findUnreachable(addresses: readonly string[]): Promise<string[]> {
+    return z.array(z.string()).parse(await this.#request(addresses))
+  }
+
+  async #request(probes: readonly string[] | null): Promise<unknown> {
+    const { id, secret, addresses } = this.#token
+    const reasons: string[] = []
+    for (const address of addresses) {
+      try {
+        const { response, binding } = await this.#send(address, (own) =>
+          JSON.stringify({ id, proof: prove(secret, 'host', own), probes }),
+        )
+        const reply = responseSchema.parse(JSON.parse(response))
+        if (!isSameProof(reply.proof, prove(secret, 'member', binding)))
+          reasons.push(`${address}: the join token is mistyped, or belongs to another shop`)
+        else if ('refusal' in reply) reasons.push(`${address}: ${reply.refusal}`)
+        else return reply.body
+      } catch (error) {
+        const cause = getErrorMessage(error)
+        reasons.push(
+          `${address}: no response (${cause}); open this TCP port, and check \`souk status\` there`,
+        )
+      }
+    }
+    const remedy = '`sudo souk token create` on a member prints a new token.'
+    throw new SoukError('conflict', `no member accepted this host:\n  ${reasons.join('\n  ')}\n${remedy}`)
+  }
+}

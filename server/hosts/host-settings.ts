@@ -1,0 +1,93 @@
+/** Which settings the hosts of a shop share, and which of them name files. */
+
+import { environmentName, type Variables } from '#server/flags/command-line.ts'
+import { splitHostPort } from '#server/flags/flag-values.ts'
+import { nodeFlags } from '#server/flags/flags.ts'
+import { isWildcard } from '#server/network/reachable.ts'
+
+/** The flags that describe one host. */
+const ownFlags: readonly string[] = [
+  'name',
+  'data',
+  'machine-id',
+  'shop',
+  'p2p-public',
+  'node-url',
+  'join',
+  'expect',
+  'capacity',
+  'zone',
+  'not-eligible',
+  'theme',
+  'log-level-file',
+  'recovery-file',
+  'configure-socket',
+] satisfies (keyof typeof nodeFlags)[]
+
+const sharedVariables = new Set([
+  ...Object.keys(nodeFlags)
+    .filter((flag) => !ownFlags.includes(flag))
+    .map(environmentName),
+  'NODE_EXTRA_CA_CERTS',
+])
+
+/** Returns whether a joining host gets this environment variable from a member. */
+export function isShared(variable: string): boolean {
+  return sharedVariables.has(variable)
+}
+
+/** The listen addresses, each with the host that stands in for an IP address of another machine. */
+const listenHosts = new Map([
+  ['SOUK_P2P', '[::]'],
+  ['SOUK_HTTPS', '[::]'],
+  ['SOUK_HTTP_REDIRECT', '[::]'],
+  // These ports are not encrypted, so they must not become public.
+  ['SOUK_HTTP', '127.0.0.1'],
+  ['SOUK_ADMIN_HTTP', '127.0.0.1'],
+])
+
+/** Returns whether a setting is a listen address that only one host has, such as `10.0.0.1:9080`. */
+export function isHostSpecific(variable: string, value: string): boolean {
+  if (!listenHosts.has(variable) || value === '' || isWildcard(value)) return false
+  return !['127.0.0.1', '::1', 'localhost'].includes(splitHostPort(value).host)
+}
+
+/** Returns the shared settings as another host can use them. Of a host's own address, the port remains. */
+export function toPortable(variables: Variables): Variables {
+  const entries = Object.entries(filterVariables(variables, isShared)).map(([name, value]) => [
+    name,
+    isHostSpecific(name, value) ? `${listenHosts.get(name)}:${splitHostPort(value).port}` : value,
+  ])
+  return Object.fromEntries(entries) as Variables
+}
+
+/** Returns what `souk configure --sync` copies. Each host keeps its addresses for peers and operators. */
+export function listSyncedVariables(): string[] {
+  return [...sharedVariables].filter((name) => !/^SOUK_(P2P|HTTP|ADMIN_HTTP|CURRENCY)$/.test(name))
+}
+
+/** Returns the name in /etc/souk of the file that a variable names, or null if its value is not a file. */
+export function toFileName(variable: string): string | null {
+  if (variable === 'SOUK_SECRET_FILE') return 'cluster-secret'
+  if (variable === 'SOUK_RECOVERY_FILE') return 'recovery-file'
+  if (variable === 'NODE_EXTRA_CA_CERTS') return 'extra-ca-certs'
+  return /^SOUK_(\w+)_FILE$/.exec(variable)?.[1]?.toLowerCase().replaceAll('_', '-') ?? null
+}
+
+/** Returns the variables that pass `keep`. */
+export function filterVariables(variables: Variables, keep: (variable: string) => boolean): Variables {
+  return Object.fromEntries(Object.entries(variables).filter(([variable]) => keep(variable)))
+}
+
+/**
+ * Replaces the value of each variable that names a file, such as its path by its content. An empty one stays
+ * empty.
+ */
+export function mapFiles(variables: Variables, replace: (value: string, name: string) => string): Variables {
+  return Object.fromEntries(
+    Object.entries(variables).map(([variable, value]) => {
+      const name = toFileName(variable)
+      return [variable, name === null || value === '' ? value : replace(value, name)]
+    }),
+  )
+}

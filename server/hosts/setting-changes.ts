@@ -1,0 +1,142 @@
+/**
+ * How `souk configure` reaches the other hosts. It calls each member's p2p port, and that node passes the
+ * change to a root process on its host. See cli/README.md.
+ */
+
+import { once } from 'node:events'
+import { readFileSync, statSync } from 'node:fs'
+import { connect } from 'node:net'
+import { dirname, join } from 'node:path'
+import { z } from 'zod'
+import type { EnrollmentHandler, requestEnrollment } from '#node/core/network/enrollment.ts'
+import type { Keyring } from '#server/secrets/keyring.ts'
+import type { Logger } from '#util/clock.ts'
+import { getErrorMessage, SoukError } from '#util/errors.ts'
+import { requestSizeBytesMax } from '#util/host-services.ts'
+
+const handOverTimeoutMs = 3_000
+const changeId = z.string().regex(/^[0-9a-f]{32}$/)
+const variables = z.record(z.string().max(64), z.string())
+
+/** Validates a change. Whoever applies it must also check the names and values of its settings. */
+export const changeSchema = z.object({
+  id: changeId,
+  /** Each file's content is in the place of its path. An empty value removes a setting. */
+  changes: variables,
+  /** Whether it takes back an earlier change, which needs no checks. */
+  isUndo: z.boolean(),
+  skipChecks: z.array(z.string().max(16)).max(16),
+  yes: z.boolean(),
+})
+/** A change of one host's shared settings. */
+export type Change = z.infer<typeof changeSchema>
+
+const progressSchema = z.object({
+  state: z.enum(['running', 'done', 'failed', 'needs-confirmation']),
+  /** What the host has reported so far. After a failure, the last entry says why. */
+  lines: z.array(z.string()),
+  /** The changes that take this one back, once it is done. */
+  undo: variables,
+})
+/** How far a host has come with a change. */
+export type Progress = z.infer<typeof progressSchema>
+
+const requestSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('probe') }),
+  z.object({ kind: z.literal('submit'), change: changeSchema }),
+  z.object({ kind: z.literal('poll'), id: changeId }),
+])
+const envelopeSchema = z.object({ request: z.string(), signatures: z.array(z.string().max(64)).max(32) })
+const responseSchema = z.union([
+  z.object({ refusal: z.string() }),
+  z.object({ progress: progressSchema.nullable() }),
+])
+
+/** Returns the file in which the root process reports on a change. Only root can write there. */
+export function getProgressPath(socketPath: string, id: string): string {
+  return join(dirname(socketPath), `${id}.json`)
+}
+
+type NodePorts = {
+  readonly keyring: Keyring
+  readonly logger: Logger
+  /** `--configure-socket`. */
+  readonly socketPath: string | null
+}
+
+async function respond(
+  { logger, socketPath }: NodePorts,
+  request: z.infer<typeof requestSchema>,
+  address: string,
+): Promise<z.infer<typeof responseSchema>> {
+  if (socketPath === null) return { refusal: 'its node is not run by the service of the Debian package' }
+  if (statSync(socketPath, { throwIfNoEntry: false }) === undefined)
+    return { refusal: 'souk-configure.socket does not run there' }
+  if (request.kind === 'poll') {
+    const path = getProgressPath(socketPath, request.id)
+    if (statSync(path, { throwIfNoEntry: false }) !== undefined)
+      return { progress: progressSchema.parse(JSON.parse(readFileSync(path, 'utf8'))) }
+  } else if (request.kind === 'submit') {
+    const { change } = request
+    logger.info({ address, settings: Object.keys(change.changes) }, 'another host changes the settings')
+    const socket = connect({ path: socketPath, signal: AbortSignal.timeout(handOverTimeoutMs) })
+    await once(socket.end(JSON.stringify(change)), 'finish').finally(() => socket.destroy())
+  }
+  return { progress: null }
+}
+
+/**
+ * Creates the node's side. The signature covers both peer ids of the connection, so it is of no use on any
+ * other. A request without it learns nothing.
+ */
+export function createChangeHandler(ports: NodePorts): EnrollmentHandler {
+  return async (text, { binding, host }) => {
+    const { request, signatures } = envelopeSchema.parse(JSON.parse(text))
+    if (!ports.keyring.verify('configure', `${binding} ${request}`, signatures))
+      return JSON.stringify({ refusal: 'it has another cluster secret' })
+    const response = await respond(ports, requestSchema.parse(JSON.parse(request)), host).catch(
+      (error: unknown) => ({ refusal: `its node can't use souk-configure.socket (${String(error)})` }),
+    )
+    return JSON.stringify(response)
+  }
+}
+
+/** The side of `souk configure`. */
+export class ChangeClient {
+  readonly #keyrings: readonly Keyring[]
+  readonly #send: typeof requestEnrollment
+
+  /** `keyrings` are the cluster secrets before and after the change, of which a member may have either. */
+  constructor(keyrings: readonly Keyring[], send: typeof requestEnrollment) {
+    this.#keyrings = keyrings
+    this.#send = send
+  }
+
+  /**
+   * Sends a request to a member. Returns the progress of a change that is polled, or null.
+   * @throws `conflict` if it has had no effect; `outcome-unknown` if the response is missing.
+   */
+  async request(
+    { p2p, peerId }: { readonly p2p: string; readonly peerId: string },
+    body: z.infer<typeof requestSchema>,
+  ): Promise<Progress | null> {
+    const request = JSON.stringify(body)
+    let isSent = false
+    const createRequest = (binding: string): string => {
+      // The request holds secrets, and the address may be somebody else's by now.
+      if (!binding.endsWith(` ${peerId}`)) throw new Error('another node has that address')
+      const signatures = this.#keyrings.flatMap((one) => one.sign('configure', `${binding} ${request}`))
+      const text = JSON.stringify({ request, signatures })
+      if (Buffer.byteLength(text) >= requestSizeBytesMax.configure) throw new Error('the files are too large')
+      isSent = true
+      return text
+    }
+    const { response } = await this.#send(p2p, createRequest, 'configure').catch((error: unknown) => {
+      const cause = getErrorMessage(error)
+      throw new SoukError(isSent ? 'outcome-unknown' : 'conflict', `the request to ${p2p} failed (${cause})`)
+    })
+    const reply = responseSchema.parse(JSON.parse(response))
+    if ('refusal' in reply) throw new SoukError('conflict', reply.refusal)
+    return reply.progress
+  }
+}

@@ -1,0 +1,81 @@
+/** Reads and validates the files that a node's flags name. */
+
+import { readFileSync } from 'node:fs'
+import { isSessionToken } from '#http/core/auth/tokens.ts'
+import type { SmtpClient } from '#node/shop/mail/port.ts'
+import type { GatewayDefinition } from '#node/shop/payments/gateway.ts'
+import { readBackupKey } from '#server/backup/backup-key.ts'
+import { UsageError } from '#server/flags/command-line.ts'
+import type { NodeFlags } from '#server/flags/flags.ts'
+import { readOwnCertificate } from '#server/https/https.ts'
+import { createSmtpClient } from '#server/mail/smtp-client.ts'
+import { parseSmtpUrl } from '#server/mail/smtp-url.ts'
+import { listBuiltInGateways, readGatewaySecrets } from '#server/payment-gateways/ports.ts'
+import { Keyring } from '#server/secrets/keyring.ts'
+import { logLevels, type LogLevel } from '#util/log-level.ts'
+
+/** Minimum length of the admin token. A shorter one could be guessed. */
+const adminTokenLengthMin = 16
+
+/** Reads the file that a flag names. Errors never include its contents, which may be secret. */
+function readFile(path: string, flag: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    const { code = 'unknown error' } = error as NodeJS.ErrnoException
+    throw new UsageError(`--${flag}: ${path} can't be read (${code})`)
+  }
+}
+
+function readAdminToken(path: string): string {
+  const token = readFile(path, 'admin-token-file').trim()
+  if (token.length < adminTokenLengthMin) {
+    throw new UsageError(`--admin-token-file: ${path} holds fewer than ${adminTokenLengthMin} characters`)
+  }
+  if (isSessionToken(token)) throw new UsageError(`--admin-token-file: ${path} looks like a session token`)
+  return token
+}
+
+function readLogLevel(path: string): LogLevel {
+  const text = readFile(path, 'log-level-file').trim()
+  const level = logLevels.find((known) => known === text)
+  if (level === undefined)
+    throw new UsageError(`--log-level-file: ${path} holds none of ${logLevels.join(', ')}`)
+  return level
+}
+
+function loadSmtpClient({ smtpUrl, smtpUrlFile }: NodeFlags): SmtpClient | null {
+  const flag = smtpUrlFile === null ? 'smtp-url' : 'smtp-url-file'
+  const url = (smtpUrlFile === null ? (smtpUrl ?? '') : readFile(smtpUrlFile, flag)).trim()
+  return url === '' ? null : createSmtpClient(parseSmtpUrl(url, flag))
+}
+
+function readHeartbeatUrl({ heartbeatUrl, heartbeatUrlFile }: NodeFlags): string | null {
+  const flag = heartbeatUrlFile === null ? 'heartbeat-url' : 'heartbeat-url-file'
+  const text = (heartbeatUrlFile === null ? (heartbeatUrl ?? '') : readFile(heartbeatUrlFile, flag)).trim()
+  if (text === '') return null
+  if (!/^https?:\/\/\S+$/.test(text) || !URL.canParse(text))
+    throw new UsageError(`--${flag}: a URL such as https://monitor.example/ping/TOKEN`)
+  return text
+}
+
+/**
+ * Reads the configuration that is in files, at startup and on SIGHUP. Throws if any file is unreadable or
+ * invalid.
+ */
+export function readReloadableConfig(
+  flags: NodeFlags,
+  gateways: readonly GatewayDefinition[] = listBuiltInGateways(flags),
+) {
+  // A new key takes effect at a restart, which it must not fail.
+  readBackupKey(flags.backupKeyFile)
+  return {
+    keyring: new Keyring(readFile(flags.secretFile, 'secret-file')),
+    adminToken: readAdminToken(flags.adminTokenFile),
+    gatewaySecrets: readGatewaySecrets(gateways),
+    logLevel: flags.logLevelFile === null ? flags.logLevel : readLogLevel(flags.logLevelFile),
+    certificate: readOwnCertificate(flags.https, readFile),
+    smtp: loadSmtpClient(flags),
+    heartbeatUrl: readHeartbeatUrl(flags),
+  }
+}

@@ -1,0 +1,464 @@
+/**
+ * `souk recover`: turns one node, the survivor, into a new cluster. It reopens a shop that has lost a
+ * majority of its voters for good, or that is on hold after a snapshot, a clone or a move.
+ */
+
+import type { MemberRecord } from '#node/core/cluster/member.ts'
+import { mergeIndexes, skipAhead, type ClusterIndexes } from '#node/core/cluster/timelines/timeline.ts'
+import type { AppliedState } from '#node/core/log/rows.ts'
+import { Applier } from '#node/core/state/applier.ts'
+import type { RecoveryStores as CoreRecoveryStores } from '#node/core/state/recovery.ts'
+import type { ShopStores } from '#node/modules.ts'
+import { forkTimeline, skipOrderNumbers } from '#node/ops/backup/fork.ts'
+import { checkStopped, fenceShop, type TakeoverPorts } from '#node/ops/backup/history/takeover.ts'
+import type { BackupComparison, CatchUpPorts, SurvivorPosition } from '#node/restore/bucket-catch-up.ts'
+import { holdOldOrders } from '#node/restore/old-orders.ts'
+import { applyRenumbered } from '#node/restore/renumbering.ts'
+import type { ShopTimeline } from '#node/shop/events/timeline.ts'
+import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
+import { recoverStock } from '#node/shop/stock/recovery.ts'
+import type { Logger, Random } from '#util/clock.ts'
+import { SoukError, StorageError, assert } from '#util/errors.ts'
+import { formatCount } from '#util/format-count.ts'
+import type { ClusterId, LogIndex } from '#util/ids.ts'
+import { Metrics } from '#util/metrics.ts'
+import { seePage } from '#util/pages.ts'
+
+/** Hex digits of the cluster id that the operator must type to confirm. */
+const confirmationDigits = 8
+
+/** The databases of the surviving node, which `souk recover` turns into a new cluster. */
+export type RecoveryStores = CoreRecoveryStores & ShopStores
+
+/**
+ * The decisions of a recovery, from which an interrupted one resumes. It rewrites what they were based on.
+ */
+type RecoveryMarker = {
+  readonly from: ClusterId
+  readonly to: ClusterId
+  readonly member: MemberRecord
+  readonly hasOrders: boolean
+  readonly committedIndex: LogIndex
+  readonly isCopy: boolean
+  readonly replaces: ClusterIndexes
+}
+
+/** What the operator asks for. */
+export type RecoveryChoice = { readonly confirm: string | null; readonly copy: boolean }
+
+/** A summary of the surviving node's data. */
+type Survivor = ReturnType<typeof inspectSurvivor>
+
+function readMarker(stores: RecoveryStores): RecoveryMarker | null {
+  return stores.marker() as RecoveryMarker | null
+}
+
+function countRows({ connections }: RecoveryStores, name: 'shop' | 'local', table: string): number {
+  return connections[name].numbers(`SELECT count(*) FROM ${table}`)[0] ?? 0
+}
+
+function refuse(reason: string): never {
+  throw new StorageError('recovery', reason)
+}
+
+/**
+ * Returns the highest log index known to be committed. Raft's commit index is not stored, so it is inferred
+ * from the applied index, the stored vote, and the order outcomes that were pulled from other members.
+ */
+function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
+  const { index, config } = shop.applied()
+  const { term, vote } = log.hardState()
+  const self = log.identity().memberId
+  const lastIndex = log.lastIndex()
+  if (log.termAt(lastIndex) !== term) return index
+  // The last entry is of the current term. If this voter was not that term's primary, both it and the primary
+  // have the entry. Two of at most three voters are a quorum, so the whole log counts as committed.
+  if (vote !== self && config.voters.includes(self) && config.voters.length <= 3)
+    return Math.max(index, lastIndex)
+  const soldIndex = local.sales.watermark()
+  return soldIndex <= lastIndex ? Math.max(index, soldIndex) : index
+}
+
+/**
+ * Summarizes the survivor's data without changing it.
+ * @throws StorageError if recovery from this node is impossible.
+ */
+export function inspectSurvivor(stores: RecoveryStores) {
+  const { log, shop, local } = stores
+  const marker = readMarker(stores)
+  const clusterId = marker?.from ?? log.identity().clusterId
+  const selfId = log.identity().memberId
+  const members = shop.members.all()
+  const member = marker?.member ?? members.find(({ id }) => id === selfId)
+  if (clusterId === null || shop.currency.code() === null)
+    return refuse('this node was never in a bootstrapped cluster: there is nothing to recover')
+  if (member === undefined)
+    return refuse('this node is not a member of its cluster: it was removed, or never joined')
+  const applied = shop.applied()
+  const hasOrders = marker?.hasOrders ?? shop.replicationMode() === 'log'
+  if (hasOrders && applied.index < log.snapshotIndex())
+    return refuse(
+      `shop.db ends at entry ${applied.index}, and the log begins after ${log.snapshotIndex()}; ` +
+        'the entries between were lost ' +
+        'with an earlier shop.db; recover another survivor',
+    )
+  const others = members.filter(({ id }) => id !== selfId)
+  return {
+    clusterId,
+    member,
+    /**
+     * Whether the surviving node was a voter or learner, and so has all orders and accounts through
+     * `lastIndex`.
+     */
+    hasOrders,
+    lastIndex: Math.max(log.lastIndex(), applied.index),
+    lastTerm: log.termAt(log.lastIndex()) ?? applied.term,
+    committedIndex: marker?.committedIndex ?? findCommittedIndex(stores),
+    /**
+     * The highest log index of order and account changes pulled from other members. May exceed `lastIndex`.
+     */
+    pulledIndex: Math.max(local.sales.watermark(), local.revocations.watermark()),
+    others: others.map(({ node }) => node),
+    staleReason: stores.staleReason(),
+    counts: {
+      orders: countRows(stores, 'shop', 'orders'),
+      accounts: countRows(stores, 'shop', 'accounts'),
+      carts: countRows(stores, 'local', 'carts'),
+      outbox: countRows(stores, 'local', 'outbox'),
+    },
+    catalogVersion: shop.versions.current().version,
+  }
+}
+
+/**
+ * Returns the required `--confirm` text: a prefix of the old cluster id, plus a suffix for each kind of loss.
+ */
+export function confirmationFor({ clusterId, hasOrders }: Survivor, lacksBackup = false): string {
+  const losses = `${hasOrders ? '' : '-without-orders'}${lacksBackup ? '-without-backup' : ''}`
+  return clusterId.slice(0, confirmationDigits) + losses
+}
+
+/** Describes what the survivor has and what may be lost, one statement per line. */
+function describeSurvivor(survivor: Survivor, reachIndex: LogIndex): string[] {
+  const { member, clusterId, lastTerm, pulledIndex, counts, others } = survivor
+  const committedIndex = Math.max(survivor.committedIndex, reachIndex)
+  const lastIndex = Math.max(survivor.lastIndex, reachIndex)
+  const lines = [
+    `node ${member.node} (member ${member.id}) of cluster ${clusterId}`,
+    `catalog version ${survivor.catalogVersion}, ${formatCount(counts.carts, 'cart')}, ` +
+      formatCount(counts.outbox, 'pending order'),
+  ]
+  if (survivor.hasOrders) {
+    lines.push(
+      `log through entry ${survivor.lastIndex} of term ${lastTerm}; ` +
+        `${formatCount(counts.orders, 'order')}, ${formatCount(counts.accounts, 'account')}`,
+    )
+    if (reachIndex > survivor.lastIndex)
+      lines.push(`the bucket has more: entries ${survivor.lastIndex + 1} to ${reachIndex} are added from it`)
+    if (lastIndex > committedIndex)
+      lines.push(
+        `entries ${committedIndex + 1} to ${lastIndex} are not known to be committed; ` +
+          'they are kept, because they may have been',
+        '(so a change that was reported as failed may take effect after all)',
+        'orders in these entries get new numbers, because the others may have given theirs to other orders',
+      )
+    lines.push(
+      'may be missing: ' +
+        `catalog changes, orders and accounts that the others accepted after entry ${lastIndex}`,
+    )
+  } else {
+    lines.push(
+      'THIS NODE WAS NOT A VOTER: it does not hold the orders and accounts. ' +
+        'If it was a voter before, it has those of that time:',
+      `${formatCount(counts.orders, 'order')}, ${formatCount(counts.accounts, 'account')}. ` +
+        'Recover a voter, if one is left',
+      'stock, discount codes and invoices are lost in the same way; sold-out variants stay sold out',
+    )
+  }
+  if (survivor.hasOrders && pulledIndex > lastIndex)
+    lines.push(
+      `certainly missing: order outcomes or account changes between entry ${lastIndex} and ` +
+        `${pulledIndex}, which this node has seen`,
+    )
+  if (survivor.staleReason !== null) lines.push(`WARNING, this node is fenced: ${survivor.staleReason}`)
+  lines.push(
+    'may be missing: carts, and changes of carts, that only other members stored',
+    `given up: ${others.length === 0 ? 'no other member' : others.join(', ')}`,
+  )
+  return lines
+}
+
+function applyThrough({ log, shop }: RecoveryStores, index: LogIndex, logger: Logger): void {
+  const applier = new Applier({ log, shop, logger, metrics: new Metrics() })
+  applier.replay(index)
+  if (applier.applied.index < index)
+    refuse(applier.halted ?? `entry ${applier.applied.index + 1} of the log can't be applied`)
+}
+
+type RecoveryPorts = CatchUpPorts & {
+  readonly random: Random
+  readonly logger: Logger
+  /** Null if the shop has no `--backup-to`. */
+  readonly compare: ((survivor: SurvivorPosition) => Promise<BackupComparison>) | null
+  /** Looks for the other members, and stops them. Without it, they are known to be lost. */
+  readonly takeover?: TakeoverPorts
+}
+
+/** Compares the survivor with the backup. One that can't be read counts as having more. */
+async function compare(
+  { shop }: RecoveryStores,
+  { clusterId: cluster, hasOrders, committedIndex }: Survivor,
+  ports: RecoveryPorts,
+): Promise<BackupComparison & { readonly facts: readonly string[] }> {
+  const none = { reachIndex: 0, clusters: {}, lacks: [] }
+  if (ports.compare === null)
+    return {
+      ...none,
+      facts: ['no backup was compared; if the shop has one, add --backup-to, because it may have more'],
+    }
+  try {
+    const comparison = await ports.compare({
+      shop,
+      cluster,
+      signer: ports.takeover?.signer ?? null,
+      committedIndex: hasOrders ? committedIndex : null,
+    })
+    const facts = comparison.lacks.map((history) => `THE BACKUP HAS CHANGES THAT THIS NODE LACKS: ${history}`)
+    if (facts.length > 0)
+      facts.push('`souk restore` shows what the backup has; restore it instead, unless this node has more')
+    return { ...comparison, facts }
+  } catch (error) {
+    if (!(error instanceof Error)) throw error
+    const fact = `THE BACKUP CAN'T BE READ, and may have more than this node: ${error.message}`
+    return { ...none, lacks: [fact], facts: [fact] }
+  }
+}
+
+/**
+ * Compares the survivor with the backup, once the other members no longer write to it.
+ * @throws `conflict` if they still run, unless the recovery is forced.
+ */
+async function compareAfterFencing(
+  stores: RecoveryStores,
+  survivor: Survivor,
+  { confirm, to }: { readonly confirm: string | null; readonly to: ClusterId },
+  ports: RecoveryPorts,
+): ReturnType<typeof compare> {
+  const backup = await compare(stores, survivor, ports)
+  if (ports.takeover === undefined) return backup
+  // This node's own address counts too: its directory may be a copy from a host that runs.
+  const shop = { origin: stores.shop.timelines.origin()!, members: stores.shop.members.all() }
+  const isConfirmed = [backup.lacks.length > 0, true].some(
+    (lacks) => confirm === confirmationFor(survivor, lacks),
+  )
+  if (!isConfirmed) {
+    const isRunning = await checkStopped(shop, ports.takeover)
+    const warnings = isRunning ? ['THE SHOP IS STILL RUNNING, and --force stops its hosts for good'] : []
+    return { ...backup, facts: [...backup.facts, ...warnings] }
+  }
+  const replaces = mergeIndexes(backup.clusters, { [survivor.clusterId]: 0 })
+  const wasRunning = await fenceShop(shop, { id: to, replaces }, ports.takeover)
+  if (!wasRunning) return backup
+  const last = await compare(stores, survivor, ports)
+  return { ...last, facts: [...last.facts, 'THE OLD HOSTS WERE TOLD TO STOP FOR GOOD'] }
+}
+
+/**
+ * Turns the survivor into a single-node cluster. After a crash or a `disk-full` error, calling it again
+ * resumes the recovery.
+ */
+function recover(stores: RecoveryStores, marker: RecoveryMarker, ports: RecoveryPorts): void {
+  const { hasOrders } = marker
+  stores.begin(marker)
+  const survivor = inspectSurvivor(stores)
+  if (stores.readClusterId('shop') !== marker.to) {
+    if (hasOrders) applyThrough(stores, survivor.committedIndex, ports.logger)
+    forkOnce(stores, marker)
+    const applyRest = () => applyThrough(stores, stores.log.lastIndex(), ports.logger)
+    if (hasOrders) applyRenumbered(stores.shop, stores.connections.shop, applyRest)
+    // The review comes last, because the rows of those entries would undo it.
+    holdOldOrders(stores)
+    const member = { ...survivor.member, eligible: true, draining: false }
+    stores.rebindShop(marker.to, member, computeLogStart(stores, survivor, marker.to))
+  }
+  if (stores.readClusterId('local') !== marker.to) stores.rebindLocal(marker.to, survivor.member.id)
+  if (stores.readClusterId('log') !== marker.to) stores.rebindLog(marker.to, stores.shop.applied())
+  for (const name of ['log', 'shop', 'local'] as const)
+    assert(stores.readClusterId(name) === marker.to, 'a recovery ends with three files of one cluster')
+  stores.finish()
+}
+
+function forkOnce({ shop, connections }: RecoveryStores, marker: RecoveryMarker): void {
+  const { from, to, hasOrders, isCopy, replaces } = marker
+  if (shop.timelines.current()?.id === to) return
+  shop.transaction((tables) => {
+    if (!hasOrders) recoverStock(connections.shop)
+    forkTimeline(tables, {
+      id: to,
+      parent: from,
+      members: shop.members.all(),
+      isCopy,
+      isRecovery: true,
+      replaces,
+    })
+  })
+}
+
+/**
+ * Computes the start of the new cluster's log: a new term, and an index far beyond the old cluster's, so that
+ * no index is reused.
+ */
+function computeLogStart(
+  { log, shop }: RecoveryStores,
+  { lastIndex, pulledIndex, member }: Survivor,
+  id: ClusterId,
+): AppliedState {
+  const known = [shop.members.version(), shop.orders.newestIndex(), shop.accounts.newestIndex()]
+  const index = skipAhead(Math.max(lastIndex, pulledIndex, ...known), id)
+  return { index, term: log.hardState().term + 1, config: { voters: [member.id], learners: [] } }
+}
+
+/** Returns one line per renumbered order. Shoppers and integrations may still use the old numbers. */
+function listRenumbered({ shop }: RecoveryStores): string[] {
+  const timeline = shop.timelines.current<ShopTimeline>()
+  assert(timeline !== null, 'a recovery begins a timeline')
+  const { id, forkOrder } = timeline
+  const skippedTo = skipOrderNumbers(forkOrder, id)
+  return Array.from(
+    { length: shop.orders.numberCount() - skippedTo },
+    (_, index) =>
+      `Order ${formatOrderNumber(forkOrder + index + 1)} is now ` +
+      `${formatOrderNumber(skippedTo + index + 1)}.\n`,
+  )
+}
+
+/** Records the decisions of a recovery, once the log has what the backup adds. */
+function createMarker(
+  stores: RecoveryStores,
+  { clusterId: from, member, hasOrders, committedIndex: ownIndex }: Survivor,
+  { isCopy, backup }: { readonly isCopy: boolean; readonly backup: BackupComparison | null },
+  to: ClusterId,
+): RecoveryMarker {
+  // The bucket may have replaced entries that this node took for committed.
+  const committedIndex = Math.min(
+    Math.max(ownIndex, backup?.reachIndex ?? 0),
+    Math.max(stores.log.lastIndex(), stores.shop.applied().index),
+  )
+  const replaces = mergeIndexes(backup?.clusters, { [from]: hasOrders ? committedIndex : 0 })
+  return { from, to, member, hasOrders, committedIndex, isCopy, replaces }
+}
+
+/** Returns what the operator must know and do after a recovery. */
+function listNextSteps({ shop }: RecoveryStores, { isCopy }: RecoveryMarker): string {
+  if (isCopy) return 'It is a copy: it sends nothing, takes no online payments and writes no backups.\n'
+  return (
+    `New orders come after ${shop.orders.newestNumber()}. Compare recent ` +
+    'payments with your payment provider.\n' +
+    'Older orders wait at /admin/orders/review until staff release them. ' +
+    'E-mails that were waiting are not sent.\n' +
+    'Start this node as before. Every other node: set its directory aside, ' +
+    'then run `souk join` with a new token, or\n' +
+    'start it with this node’s address in --join. An old member that comes back stops by itself.\n' +
+    `${seePage('after-a-restore')}\n`
+  )
+}
+
+/**
+ * Returns the confirmation with which the operator says that the shop was only moved, or null if the data may
+ * lack something. The node must have stopped cleanly on its old machine, and the backup must have nothing
+ * more.
+ */
+function findMoveConfirmation(
+  { local }: RecoveryStores,
+  { clusterId, lastIndex, staleReason }: Survivor,
+  backup: BackupComparison | null,
+): string | null {
+  const { movedTo, stoppedAtIndex, laterHistories } = local.holdNote()
+  const isCurrent =
+    backup?.lacks.length === 0 && backup.reachIndex <= lastIndex && laterHistories.length === 0
+  const isCleanMove = movedTo !== null && stoppedAtIndex === lastIndex && staleReason === null
+  return isCurrent && isCleanMove ? `${clusterId.slice(0, confirmationDigits)}-moved` : null
+}
+
+/** Ends the hold of a shop that was moved. It keeps its cluster, its members and its numbers. */
+function confirmMove({ local }: RecoveryStores): string {
+  const note = local.holdNote()
+  local.setHoldNote({ ...note, machineId: note.movedTo, movedTo: null })
+  return 'The shop now belongs on this machine. Start its nodes, and never start those on the old machines.\n'
+}
+
+/**
+ * Runs `souk recover` and returns its report.
+ * @throws `needs-confirmation` unless `confirm` matches, or `conflict` while the shop still runs. Nothing is
+ * changed in both cases.
+ */
+export async function runRecovery(
+  stores: RecoveryStores,
+  { confirm, copy }: RecoveryChoice,
+  ports: RecoveryPorts,
+): Promise<string> {
+  const survivor = inspectSurvivor(stores)
+  const unfinished = readMarker(stores)
+  const isCopy = unfinished?.isCopy ?? (copy || stores.shop.timelines.isCopy())
+  const to = ports.random.bytes(16).toHex() as ClusterId
+  // A copy shows what is on this disk, and an unfinished recovery has made its choice.
+  const backup =
+    unfinished !== null || isCopy ? null : await compareAfterFencing(stores, survivor, { confirm, to }, ports)
+  const move = findMoveConfirmation(stores, survivor, backup)
+  if (move !== null && confirm === move) return confirmMove(stores)
+  const facts = [...describeSurvivor(survivor, backup?.reachIndex ?? 0), ...(backup?.facts ?? [])]
+    .map((line) => `  ${line}\n`)
+    .join('')
+  const expected = confirmationFor(survivor, (backup?.lacks.length ?? 0) > 0)
+  const isWithoutBackup = confirm === confirmationFor(survivor, true)
+  if (confirm !== expected && !isWithoutBackup)
+    throw new SoukError(
+      'needs-confirmation',
+      `${confirm === null ? 'it needs a confirmation' : `${confirm} is not the confirmation`}; ` +
+        `nothing was changed.\n${facts}${seePage('troubles/quorum-lost')}\n` +
+        (move === null
+          ? ''
+          : 'This node stopped cleanly on another machine. If you have moved the shop, and it has not run ' +
+            `there since, keep its numbers and its members with --confirm ${move}\n`) +
+        (isCopy
+          ? `To turn this directory into a copy, repeat with --confirm ${expected}`
+          : 'Only when the others are lost permanently: stop whatever is left of ' +
+            `them, then repeat with --confirm ${expected}`),
+    )
+  try {
+    // Keep the node from starting if this command is interrupted. The added entries could end a hold, and the
+    // node would then sell without having skipped any numbers.
+    if (backup !== null)
+      stores.log.markStale('a recovery of this directory is unfinished; repeat `souk recover`')
+    const damage = (await backup?.catchUp?.(stores, ports)) ?? null
+    const shortfall =
+      damage && `${damage.description}, so the bucket's entries after ${damage.reachIndex} are not added`
+    if (shortfall !== null && !isWithoutBackup) {
+      // The operator may still decide against the recovery. The node then finds again that the bucket has
+      // more.
+      stores.log.markStale(survivor.staleReason)
+      throw new SoukError(
+        'needs-confirmation',
+        `${shortfall}. Repair the bucket, or repeat with --confirm ${confirmationFor(survivor, true)}`,
+      )
+    }
+    const marker =
+      unfinished ?? createMarker(stores, survivor, { isCopy, backup: backup && { ...backup, ...damage } }, to)
+    recover(stores, marker, ports)
+    const orders = formatCount(countRows(stores, 'shop', 'orders'), 'order')
+    return (
+      `recovered as cluster ${marker.to}, with ${orders}:\n${facts}` +
+      (shortfall === null ? '' : `${shortfall}.\n`) +
+      listRenumbered(stores).join('') +
+      listNextSteps(stores, marker)
+    )
+  } catch (error) {
+    if (error instanceof SoukError && error.code === 'disk-full')
+      throw new StorageError(
+        'recovery',
+        'the disk is full; make space and repeat the command: it resumes where it stopped',
+        error,
+      )
+    throw error
+  }
+}

@@ -1,0 +1,65 @@
+/** Connects a takeover to the real network, the secret's file and the terminal. */
+
+import { readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Bucket } from '#node/ops/backup/bucket/port.ts'
+import type { TakeoverPorts } from '#node/ops/backup/history/takeover.ts'
+import { isRecoveryFile, readRecoveryFile } from '#server/backup/recovery-file.ts'
+import type { takeoverFlags } from '#server/flags/backup-flags.ts'
+import { UsageError, type FlagValues } from '#server/flags/command-line.ts'
+import { systemRandom } from '#server/runtime/system.ts'
+import { Keyring } from '#server/secrets/keyring.ts'
+
+const shopTimeoutMs = 3_000
+
+/** The flags of a takeover, and where its warnings go. The default is standard error. */
+export type TakeoverFlags = Partial<FlagValues<typeof takeoverFlags>> & {
+  readonly force?: boolean
+  readonly report?: (line: string) => void
+}
+
+/** A proxy in front of dead hosts responds too, but without a node's header. */
+async function isServedByNode(url: string): Promise<boolean> {
+  try {
+    const options = { redirect: 'manual', signal: AbortSignal.timeout(shopTimeoutMs) } as const
+    const response = await fetch(new URL('/readyz', url), options)
+    await response.body?.cancel()
+    return response.headers.has('souk-node')
+  } catch {
+    return false
+  }
+}
+
+function readSecret(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    throw new UsageError(`--secret-file: ${(error as Error).message}`)
+  }
+}
+
+/**
+ * Returns the ports of a takeover. If `source` is a recovery file, the shop's secret and URL come from it,
+ * and otherwise from the flags.
+ * @throws UsageError
+ */
+export function createTakeoverPorts(
+  flags: TakeoverFlags,
+  bucket: Bucket | null,
+  source: string | null,
+  isListening: TakeoverPorts['isListening'],
+): TakeoverPorts {
+  const settings = source !== null && isRecoveryFile(source) ? readRecoveryFile(source) : {}
+  const secret = settings['SOUK_SECRET_FILE'] ?? (flags.secretFile ? readSecret(flags.secretFile) : null)
+  const url = settings['SOUK_PUBLIC_URL'] ?? flags.publicUrl ?? null
+  return {
+    bucket,
+    random: systemRandom(),
+    sleep,
+    isListening,
+    askShop: async () => (url !== null && (await isServedByNode(url)) ? url : null),
+    signer: secret === null ? null : new Keyring(secret),
+    isForced: flags.force === true,
+    report: flags.report ?? ((line) => void process.stderr.write(`${line}\n`)),
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * When the integrity check runs. It reads every page, which takes minutes in a large shop, so a restart must
+ * not repeat it.
+ */
+
+import { readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { z } from 'zod'
+import { ownerOnly } from '#node/core/sqlite/open.ts'
+import type { Clock } from '#util/clock.ts'
+
+/**
+ * The least delay before the first check, by the size of the databases. The check saturates the disk, from
+ * which a node that has just started reads its catalog on the event loop.
+ */
+const firstDelaysMs = { small: 5_000, large: 120_000 }
+/** The pause between checks is at least this, and at least `pauseFactor` times the last check's duration. */
+const intervalMs = 60_000
+const pauseFactor = 50
+/** Databases up to this total size are checked after every start, because that takes only seconds. */
+const smallSizeBytesMax = 256 * 1024 * 1024
+
+const recordSchema = z.object({ endedAtMs: z.number(), pauseMs: z.number() })
+
+/** A finished check. It is clean if it read all databases and found no damage. */
+export type FinishedCheck = {
+  readonly durationMs: number
+  readonly sizeBytes: number
+  readonly isClean: boolean
+}
+
+/**
+ * Computes the pauses before integrity checks, and remembers the last clean check of large databases in
+ * `checked.json`.
+ */
+export class CheckSchedule {
+  readonly #clock: Pick<Clock, 'wallMs'>
+  readonly #path: string
+
+  constructor(clock: Pick<Clock, 'wallMs'>, directory: string) {
+    this.#clock = clock
+    this.#path = join(directory, 'checked.json')
+  }
+
+  /**
+   * Returns the pause after a start: what remains of the previous run's, unless its record is unreadable or
+   * from the future. `sizeBytes` is that of all databases.
+   */
+  async readFirstPauseMs(sizeBytes: number): Promise<number> {
+    const firstDelayMs = firstDelaysMs[sizeBytes > smallSizeBytesMax ? 'large' : 'small']
+    try {
+      const { endedAtMs, pauseMs } = recordSchema.parse(JSON.parse(await readFile(this.#path, 'utf8')))
+      const elapsedMs = this.#clock.wallMs() - endedAtMs
+      return elapsedMs < 0 ? firstDelayMs : Math.max(firstDelayMs, pauseMs - elapsedMs)
+    } catch {
+      return firstDelayMs
+    }
+  }
+
+  /**
+   * Records a check, and returns the pause before the next. A record that can't be written only costs an
+   * early check.
+   */
+  async record({ durationMs, sizeBytes, isClean }: FinishedCheck): Promise<number> {
+    const pauseMs = Math.max(intervalMs, pauseFactor * durationMs)
+    const text = JSON.stringify({ endedAtMs: this.#clock.wallMs(), pauseMs })
+    const isKept = isClean && sizeBytes > smallSizeBytesMax
+    await (isKept ? writeFile(this.#path, text, { mode: ownerOnly }) : rm(this.#path)).catch(() => undefined)
+    return pauseMs
+  }
+}

@@ -1,0 +1,193 @@
+/** Anybody can type any e-mail address. What they enter with it never becomes its owner's. */
+
+import { describe, expect, test } from 'vitest'
+import { resetPassword } from '#node/shop/accounts/commands.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { contact, mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
+
+const { email, ...herAddress } = contact
+const hisAddress = { ...herAddress, name: 'Mallory', address: '13 Mallory Lane' }
+const hisContact = { ...hisAddress, email }
+const password = 'correct horse'
+const newPassword = 'battery staple'
+
+type Session = { readonly token: string; readonly user: UserId }
+
+async function startSession(app: TestNode, path: string, json: object, token?: string): Promise<Session> {
+  const response = await fetchFrom(app, path, { json, ...(token && { token }) })
+  return { token: String(response.json['token']), user: String(response.json['user']!['id']) as UserId }
+}
+
+function register(app: TestNode, more = {}): Promise<Session> {
+  return startSession(app, '/api/accounts', { email, password, ...more })
+}
+
+async function readLinkToken(app: TestNode): Promise<string> {
+  return /\?token=(\S+)/.exec((await readMails(app)).at(-1)!.text)![1]!
+}
+
+async function verify(app: TestNode, { token }: Session): Promise<void> {
+  await fetchFrom(app, '/api/account/verifications', { method: 'POST', token })
+  const json = { token: await readLinkToken(app) }
+  expect((await fetchFrom(app, '/api/account/verifications/finish', { token, json })).status).toBe(204)
+}
+
+async function reset(app: TestNode, session?: Session): Promise<Session> {
+  await fetchFrom(app, '/api/password-resets', { json: { email } })
+  const json = { token: await readLinkToken(app), password: newPassword }
+  return await startSession(app, '/api/password-resets/finish', json, session?.token)
+}
+
+async function addLamp(app: TestNode, { token }: Session): Promise<void> {
+  await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+}
+
+async function orderIn(app: TestNode, session: Session, given: typeof contact): Promise<OrderId> {
+  await addLamp(app, session)
+  const request = { key: given.email, hash: '*', contact: given, paymentMethod: 'bank-transfer' } as const
+  return (await app.node.orders.place(session.user, request)).order.id
+}
+
+async function logIn(app: TestNode, typed: string): Promise<Shopper> {
+  const shopper = new Shopper(app)
+  await shopper.open('/login')
+  await shopper.send('/login', { email, password: typed })
+  await shopper.post('/cart/items', { sku: 'SHIRT-S', quantity: '1', key: 'a' })
+  return shopper
+}
+
+/** Returns all that staff are shown of the customer: the API, the list, the page, and its "Create order". */
+async function readAsStaff(app: TestNode, id: string): Promise<string> {
+  const clerk = await AdminClient.at(app)
+  const page = (await clerk.get(`/admin/customers/${id}`)).text
+  const form = await clerk.get(/\/admin\/orders\/new\?[^"]+/.exec(page)![0])
+  expect(form.text).toContain(email)
+  const { text } = await fetchFrom(app, `/api/admin/customers/${id}`, { headers: asAdmin })
+  return [page, form.text, text, (await clerk.get('/admin/customers')).text].join()
+}
+
+describe('a stranger’s guest order', () => {
+  test('is listed for the verified account with a warning, and fills in nothing', async () => {
+    const app = await mailingShop()
+    const ada = await register(app, { name: 'Ada' })
+    await verify(app, ada)
+    const { id, number } = await order(app, { contact: hisContact })
+    // The cart offers the unpaid orders that hold a sold-out item.
+    const shopper = await logIn(app, password)
+    Object.assign(app.node.stock, { isSoldOut: () => true })
+    expect((await shopper.open('/cart')).text).not.toContain(id)
+    for (const path of ['/checkout', `/account/addresses/new?order=${id}`, `/withdraw?order=${number}`]) {
+      const { status, text } = await shopper.open(path)
+      expect({ path, status, isHis: text.includes('Mallory') }).toEqual({ path, status: 200, isHis: false })
+    }
+    for (const path of ['/orders', `/orders/${id}`])
+      expect((await shopper.open(path)).text).toContain('not from this account')
+    const { json } = await fetchFrom(app, '/api/orders', { token: ada.token })
+    expect(json['items']).toMatchObject([{ id, isMatchedByEmail: true }])
+    await app.node.orders.change(id, { to: 'paid', reference: 'a' })
+    expect(await readAsStaff(app, id)).not.toContain('Mallory')
+  })
+
+  test.for(['verified', 'paid', 'first'])('does not displace a customer who is %s', async (kind) => {
+    const app = await mailingShop()
+    if (kind !== 'first') await order(app, { contact: hisContact })
+    const ada = await register(app)
+    if (kind === 'verified') await verify(app, ada)
+    const own = await orderIn(app, ada, contact)
+    if (kind === 'paid') await app.node.orders.change(own, { to: 'paid', reference: 'a' })
+    const shown = await readAsStaff(app, (await order(app, { contact: hisContact })).id)
+    expect(shown).not.toContain('Mallory')
+    expect(shown).toContain(`value="${contact.address}"`)
+    const found = await app.node.customers.list({ q: 'lovelace', limit: 9 })
+    expect(found.items).toMatchObject([{ name: contact.name }])
+    expect((await (await logIn(app, password)).open('/checkout')).text).toContain(contact.address)
+  })
+})
+
+test('a stranger’s account does not show as a customer who has ordered as a guest', async () => {
+  const app = await mailingShop()
+  const { user } = await register(app, { name: 'Mallory' })
+  await app.node.addresses.save(user, { ...hisAddress, id: 'a' })
+  await app.node.orders.change((await order(app)).id, { to: 'paid', reference: 'a' })
+  expect(await readAsStaff(app, user)).not.toContain('Mallory')
+})
+
+describe('proving the address', () => {
+  test.for(['registered', 'changed'])('leaves nothing of a stranger who has %s it', async (how) => {
+    const app = await mailingShop({ nodes: 2 })
+    const own = 'mallory@example.org'
+    let mallory = await register(app, { name: 'Mallory', ...(how === 'changed' && { email: own }) })
+    if (how === 'changed') {
+      await verify(app, mallory)
+      const request = { method: 'PUT', token: mallory.token, json: { email, password } }
+      const { json } = await fetchFrom(app, '/api/account/email', request)
+      mallory = { ...mallory, token: String(json['token']) }
+    }
+    await app.node.addresses.save(mallory.user, { ...hisAddress, id: 'a' })
+    await orderIn(app, mallory, { ...hisAddress, email: own })
+    const inHerName = await orderIn(app, mallory, hisContact)
+    await addLamp(app, mallory)
+    await app.node.customers.addNote({ subject: mallory.user, isAboutCustomer: true, text: 'VIP', by: 'Zoë' })
+
+    const ada = await reset(app)
+    const { json } = await fetchFrom(app, '/api/orders', { token: ada.token })
+    expect(json['items']).toMatchObject([{ id: inHerName, isMatchedByEmail: true }])
+    const shopper = await logIn(app, newPassword)
+    for (const path of ['/account', '/cart', '/checkout'])
+      expect((await shopper.open(path)).text).not.toMatch(/Mallory|Brass Lamp/)
+    expect((await fetchFrom(app, '/api/admin/accounts/export', { headers: asAdmin })).text).not.toMatch(
+      /mallory/i,
+    )
+    expect(await app.node.customers.get(ada.user)).toMatchObject({ addresses: [], notes: [{ text: 'VIP' }] })
+    expect((await fetchFrom(app, '/api/cart', { token: mallory.token })).status).toBe(401)
+    // A node may not have learned yet that his session is revoked.
+    await expect(app.node.addresses.save(mallory.user, { ...hisAddress, id: 'b' })).rejects.toMatchObject({
+      code: 'not-found',
+    })
+    const { accounts } = app.host.stores.shop
+    expect(accounts.loggedOutSince(0, 9)).toEqual([{ user: mallory.user, index: accounts.newestIndex() }])
+  })
+
+  test.for(['a verification', 'a reset in its session', 'a verification and a reset'])(
+    'by %s keeps the account',
+    async (how) => {
+      const app = await mailingShop()
+      const ada = await register(app)
+      await app.node.addresses.save(ada.user, { ...herAddress, id: 'a' })
+      if (how.includes('verification')) await verify(app, ada)
+      const { user } = how.includes('reset')
+        ? await reset(app, how.includes('session') ? ada : undefined)
+        : ada
+      expect(await app.node.addresses.list(user)).toMatchObject([herAddress])
+      expect((await app.node.users.describe(user)).user).toMatchObject({
+        id: ada.user,
+        isEmailVerified: true,
+      })
+    },
+  )
+
+  test('does not work with a link to the old address, even if the change overtakes the reset', async () => {
+    const app = await mailingShop()
+    const { user } = await register(app, { email: 'mallory@example.org' })
+    await app.node.users.changeEmail(user, { email, password })
+    const body = { user, since: 0, passwordHash: 'hash', isLoggedIn: true, successor: user }
+    await expect(app.host.parts.log.submit(resetPassword, body)).rejects.toMatchObject({ code: 'forbidden' })
+  })
+
+  test('does not hide the replaced account from an erasure', async () => {
+    const { app, cluster } = await stockedShop()
+    const before = await register(app)
+    const id = await orderIn(app, before, { ...contact, email: 'work@example.org' })
+    await app.node.orders.change(id, { to: 'cancelled' })
+    await addLamp(app, before)
+    const { token } = await reset(app)
+    const { orders } = app.host.stores.shop
+    expect(orders.get(id)?.contact).toBeDefined()
+    await fetchFrom(app, '/api/account', { method: 'DELETE', token, json: { password: newPassword } })
+    await cluster.waitFor('the order is erased', () => orders.get(id)?.contact === undefined)
+    expect(app.host.parts.carts.peek(before.user)).toBeNull()
+  })
+})

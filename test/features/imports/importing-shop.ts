@@ -1,0 +1,30 @@
+import type { ImportResponse } from '#features/imports/schemas.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
+import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
+import type { Handle } from '#util/ids.ts'
+
+/** An import's report, or the problem of a refused file. */
+type Report = ImportResponse & { detail?: string; line?: number; column?: number }
+
+/** Starts an empty shop, with functions that import a file and read the result. */
+export async function startImportingShop(currency = 'USD') {
+  const { app } = await startShop({ nodeConfig: { currency } })
+  const load = async (file: string | Uint8Array, query = '', type = 'text/csv'): Promise<Report> => {
+    const body = new Uint8Array(Buffer.from(file))
+    return JSON.parse(
+      (await fetchFrom(app, `/api/admin/import${query}`, { body, type, headers: asAdmin })).text,
+    ) as Report
+  }
+  const product = (handle: string): Product => app.node.catalog.product(handle as Handle) as Product
+  const prices = (handle: string): number[] => product(handle).variants.map(({ price }) => price.amount)
+  const exported = async (): Promise<string> =>
+    (await fetchFrom(app, '/api/admin/export', { headers: asAdmin })).text
+  return { app, load, product, prices, exported }
+}
+
+/** Returns a report's warnings, one per line, each followed by the handles of its products. */
+export function listWarnings({ warnings = [] }: Report): string {
+  return warnings
+    .map(({ message, products }) => `${message} ${products.map(({ handle }) => handle).join()}`)
+    .join('\n')
+}

@@ -1,0 +1,152 @@
+/** Stock in imports and exports. */
+
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { listWarnings, startImportingShop } from './importing-shop.ts'
+
+const trays = readFileSync(new URL('../../cases/import/sold-out.csv', import.meta.url), 'utf8')
+const trayStock = 'TRAY-OIL 0, TRAY-BLK 1, TRAY-WHT 0+, TRAY-RAW null'
+const lines = (...all: string[]): string => `${all.join('\n')}\n`
+
+/** Returns each SKU with its quantity, which is followed by + if it may be oversold. */
+async function readStock(app: TestNode): Promise<string> {
+  const { json } = await fetchFrom(app, '/api/admin/stock', { headers: asAdmin })
+  return json['items']!.map(
+    (item) => `${String(item['sku'])} ${String(item['quantity'])}${item['allowsOversell'] ? '+' : ''}`,
+  ).join(', ')
+}
+
+async function buy(app: TestNode, sku: string): Promise<number> {
+  const { token } = await guest(app)
+  await fetchFrom(app, '/api/cart/items', { token, json: { sku, quantity: 1 } })
+  return (
+    await fetchFrom(app, '/api/orders', { token, headers: { 'idempotency-key': 'k' }, json: { hash: '*' } })
+  ).status
+}
+
+test('a Shopify export sells what it has left, and a retry of its import gives nothing back', async () => {
+  const { app, load } = await startImportingShop()
+  const send = () =>
+    fetchFrom(app, '/api/admin/import', {
+      body: trays,
+      type: 'text/csv',
+      headers: { ...asAdmin, 'idempotency-key': 'k' },
+    })
+  expect((await send()).json).toEqual({
+    created: 1,
+    updated: 0,
+    unchanged: 0,
+    rejected: [],
+    stockUpdated: 3,
+    catalogVersion: 1,
+  })
+  const statuses = []
+  for (const finish of ['OIL', 'BLK', 'BLK', 'WHT', 'RAW']) statuses.push(await buy(app, `TRAY-${finish}`))
+  expect(statuses).toEqual([409, 201, 409, 201, 201])
+  await send()
+  expect(await load(trays, '?dryRun=true')).toMatchObject({
+    updated: 1,
+    stockUpdated: 2,
+    diff: [
+      {
+        fields: [
+          { field: 'variants.TRAY-BLK.stock', before: '0', after: '1' },
+          { before: '-1, with overselling' },
+        ],
+      },
+    ],
+  })
+  expect(await readStock(app)).toBe('TRAY-OIL 0, TRAY-BLK 0, TRAY-WHT -1+, TRAY-RAW null')
+  expect(await load(trays)).toMatchObject({ updated: 1, stockUpdated: 2, catalogVersion: 1 })
+})
+
+test.for([
+  ['csv', 'text/csv'],
+  ['jsonl', 'application/jsonl'],
+])('an export as %s imports to the same stock', async ([format, type]) => {
+  const { app, load } = await startImportingShop()
+  await load(trays.replace(',0,continue', ',-2,continue'))
+  const before = await readStock(app)
+  const { text } = await fetchFrom(app, `/api/admin/export?format=${format}`, { headers: asAdmin })
+  expect(await load(text, '', type)).toMatchObject({ unchanged: 1, rejected: [] })
+  await load(lines('SKU,Inventory quantity', 'TRAY-RAW,9', 'TRAY-OIL,9'))
+  const empty = await startImportingShop()
+  for (const shop of [{ app, load }, empty]) {
+    expect(listWarnings(await shop.load(text, '', type))).toBe('')
+    expect(await readStock(shop.app)).toBe(before)
+  }
+})
+
+test('missing columns, empty cells and bad values leave stock alone', async () => {
+  const { app, load } = await startImportingShop()
+  await load(trays)
+  const header = 'SKU,Inventory tracker,Inventory quantity,Continue selling when out of stock'
+  for (const [file, warning] of [
+    [lines('SKU,Price', 'TRAY-BLK,5'), /^$/],
+    [lines(header, 'TRAY-BLK,,,', 'TRAY-WHT,,,'), /^$/],
+    [lines(header, 'TRAY-BLK,shopify,,DENY', 'TRAY-RAW,shopify,,CONTINUE'), /have no quantity/],
+    [
+      lines(header, 'TRAY-BLK,shopify,1.5,maybe', 'TRAY-OIL,,many,'),
+      /not a whole number[^]*not deny, continue/,
+    ],
+    [lines(header, 'TRAY-RAW,,4,deny'), /without an inventory tracker/],
+  ] as const) {
+    expect(listWarnings(await load(file))).toMatch(warning)
+    expect(await readStock(app)).toBe(trayStock)
+  }
+  await load(lines(header, 'TRAY-RAW,shopify,"1,200",TRUE', 'TRAY-OIL,,0,deny'))
+  expect(await readStock(app)).toBe('TRAY-OIL null, TRAY-BLK 1, TRAY-WHT 0+, TRAY-RAW 1200+')
+})
+
+test('a stock list in any order changes only the stock', async () => {
+  const { app, load } = await startImportingShop()
+  await load(trays)
+  const report = await load(lines('sku;qty', 'TRAY-WHT;3', 'TRAY-RAW;4', 'TRAY-BLK;2', 'TRAY-OIL;1'))
+  expect(report).toMatchObject({ stockUpdated: 4, catalogVersion: 1 })
+  expect(await readStock(app)).toBe('TRAY-OIL 1, TRAY-BLK 2, TRAY-WHT 3+, TRAY-RAW 4')
+})
+
+test.for(['Quantity', 'Stock', 'Price'])('a list of SKU and %s rejects a repeated SKU', async (column) => {
+  const { app, load } = await startImportingShop()
+  await load(lines('Handle,Title,Variant SKU,Variant Price', 'jar,Jar,JAR,9'))
+  const { rejected } = await load(lines(`SKU,${column}`, 'JAR,2', 'JAR,5'))
+  expect(rejected).toEqual([{ line: 3, reason: 'the SKU "JAR" is also in line 2' }])
+  expect(await readStock(app)).toBe('JAR null')
+})
+
+test('WooCommerce’s stock is kept, except for a quantity that variations share', async () => {
+  const { app, load } = await startImportingShop()
+  const header =
+    'Type,SKU,Name,Parent,Regular price,In stock?,Stock,Backorders allowed?,' +
+    'Attribute 1 name,Attribute 1 value(s)'
+  const variable = (name: string, stock: string, ...own: string[]) => [
+    `variable,${name},${name},,,${stock},Size,"0, 1"`,
+    ...own.map((cells, at) => `variation,${name}${at},${name},${name},5,${cells},Size,${at}`),
+  ]
+  const report = await load(
+    lines(
+      header,
+      'simple,A,A,,5,1,4,0,,',
+      "simple,B,B,,5,backorder,'-1,notify,,",
+      'simple,C,C,,5,0,,0,,',
+      'simple,D,D,,5,1,,0,,',
+      ...variable('E', '1,8,0', '1,parent,0', '1,parent,0'),
+      ...variable('F', '1,8,0', '1,parent,0', '1,2,1'),
+      ...variable('G', '0,0,0', '0,parent,0', '0,,0'),
+    ),
+  )
+  expect(await readStock(app)).toBe('A 4, B -1+, C 0, D null, E0 null, E1 null, F0 8, F1 2+, G0 0, G1 0')
+  expect(listWarnings(report)).toMatch(/^[^\n]*several variants share was not kept[^\n]* e$/)
+  await load(lines(header, 'simple,A,A,,5,1,,0,,', 'simple,C,C,,5,1,,0,,'))
+  expect(await readStock(app)).toMatch(/^A 4, B -1\+, C null/)
+})
+
+test('without a quorum, an export has no stock and says so', async () => {
+  const { app, cluster } = await stockedShop({ nodes: 3 })
+  cluster.isolate(app.host)
+  const { headers, text } = await fetchFrom(app, '/api/admin/export?format=jsonl', { headers: asAdmin })
+  expect(headers.get('souk-stale')).toBe('true')
+  expect(text).toContain('LAMP')
+  expect(text).not.toContain('"stock"')
+})

@@ -1,0 +1,237 @@
+/** Staff create, edit and exchange orders. The simulator checks the books after random sequences of these. */
+
+import { describe, expect, test } from 'vitest'
+import type { Draft } from '#features/staff-orders/node/draft.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { putCode } from '#test/fixtures/checkout.ts'
+import { buyerContact, exportingSettings } from '#test/fixtures/invoices.ts'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { variantId } from '#test/fixtures/stores.ts'
+import { listInvoices, setInvoicing } from '#test/node/shop/invoices/sales.ts'
+import { hourMs } from '#util/durations.ts'
+import type { OrderId } from '#util/ids.ts'
+
+const lamp = variantId('LAMP')
+const shade = variantId('SHADE')
+const lamps = (quantity: number, unitPrice?: number) => ({ variant: lamp, quantity, unitPrice })
+const shades = (quantity: number, unitPrice?: number) => ({ variant: shade, quantity, unitPrice })
+
+/**
+ * Starts a shop with five lamps at 10.00 and five shades at 2.50. Shipping costs 4.90, and TEN is for one
+ * order.
+ */
+async function startShop(settings: Partial<CheckoutSettings> = {}) {
+  const cluster = await stockedCluster(1)
+  const { api, stores } = cluster.primary!
+  const { orders, stock, discounts } = stores.shop
+  await setInvoicing(cluster, settings)
+  await cluster.run(api.stock.update([lamp, shade].map((variant) => ({ variant, quantity: 5 }))))
+  await cluster.run(putCode(api, 'TEN', { usesMax: 1 }))
+  let keys = 0
+  const create = (draft: Draft, key = String((keys += 1))) =>
+    cluster.run(api.staffOrders.create({ contact: buyerContact, ...draft }, key, 'Zoë'))
+  const edit = (order: OrderId, draft: Draft, revision = orders.get(order)!.history.length) =>
+    cluster.run(api.staffOrders.edit({ ...draft, edit: { order, revision } }, 'Zoë'))
+  const change = (id: OrderId, transition: OrderChange) =>
+    cluster.run(api.orders.change(id, { reference: String((keys += 1)), ...transition }))
+  return {
+    cluster,
+    api,
+    create,
+    edit,
+    change,
+    get: (id: OrderId) => orders.get(id)!,
+    ledger: (id: OrderId) => getLedger(orders.get(id)!),
+    count: () => [stock.get(lamp)?.quantity, stock.get(shade)?.quantity, discounts.get('TEN')?.uses],
+    documents: async () =>
+      (await listInvoices(cluster)).map(({ kind, total }) => (kind === 'invoice' ? total : -total)),
+    sell: async (draft: Draft): Promise<OrderId> => {
+      const { id } = await create(draft)
+      await change(id, { to: 'paid' })
+      await change(id, { to: 'shipped' })
+      return id
+    },
+  }
+}
+
+describe('a new order', () => {
+  test('has its own prices, takes its stock and its code, and is made once per key', async () => {
+    const { create, count } = await startShop()
+    const draft = { lines: [lamps(2, 800), shades(1)], shippingPrice: 100, discountCode: 'TEN' }
+    const [first, second] = await Promise.all([create(draft, 'k'), create(draft, 'k')])
+    expect(first).toMatchObject({ id: second.id, number: 'S-000001', total: 1_765 })
+    expect(count()).toEqual([3, 4, 1])
+    await expect(create({ lines: [lamps(1)] }, 'k')).rejects.toMatchObject({ code: 'key-reused' })
+  })
+
+  test.each<[Draft, string]>([
+    [{ lines: [] }, 'at least one item'],
+    [{ lines: [lamps(3), lamps(3, 1)] }, 'needs 6 × Lamp, and the stock is 5'],
+    [{ lines: [{ variant: variantId('GONE'), quantity: 1 }] }, 'not in the catalog'],
+    [{ lines: [lamps(1)], discountCode: 'NINE' }, 'no such discount code'],
+    [{ lines: [lamps(1)], contact: { country: 'FR' } }, 'no shipping rate'],
+    [{ lines: [lamps(1)], total: 1_000 }, 'the total has changed'],
+  ])('is refused, changes nothing, and leaves its key free: %j', async (draft, message) => {
+    const { create, count } = await startShop()
+    await expect(create(draft, 'k')).rejects.toThrow(message)
+    expect(count()).toEqual([5, 5, 0])
+    expect((await create({ lines: [lamps(1)] }, 'k')).number).toBe('S-000001')
+  })
+
+  test('goes anywhere with its own shipping price, with as long to pay online as by transfer', async () => {
+    const { create } = await startShop({ payWithinHours: 48, payOnlineWithinMinutes: 30 })
+    const own = { shippingMethod: 'Courier', shippingPrice: 2_000, paymentMethod: 'online' } as const
+    const order = await create({ lines: [lamps(1)], contact: { country: 'FR' }, ...own })
+    expect(order.total).toBe(3_000)
+    expect(Date.parse(order.payBy!) - Date.parse(order.createdAt)).toEqual(48 * hourMs)
+  })
+})
+
+describe('an edit', () => {
+  test('keeps the agreed prices, moves the stock, replaces the invoice, and is made once', async () => {
+    const { create, edit, change, count, documents, get, ledger } = await startShop()
+    const { id } = await create({ lines: [lamps(2, 800)] })
+    await change(id, { to: 'paid' })
+    for (const _ of [1, 2]) await edit(id, { lines: [shades(4), lamps(1)] }, 3)
+    expect(ledger(id)).toMatchObject({ status: 'placed', balance: 200 })
+    expect(count()).toEqual([4, 1, 0])
+    expect(await documents()).toEqual([2_090, -2_090, 2_290])
+    expect(getOrderAtRevision(get(id), 3)).toMatchObject({
+      status: 'paid',
+      total: 2_090,
+      lines: [{ quantity: 2 }],
+    })
+    expect(await edit(id, { lines: [lamps(1)] })).toMatchObject({ status: 'paid', payment: 'refund-due' })
+    await change(id, { to: 'cancelled' })
+    expect(count()).toEqual([5, 5, 0])
+    expect(ledger(id).balance).toBe(-2_090)
+  })
+
+  test('is remembered only if it changes something', async () => {
+    const { create, edit, change, get } = await startShop()
+    const { id } = await create({ lines: [lamps(2)] })
+    const same = { lines: [lamps(2)] }
+    const fewer = { lines: [lamps(1)] }
+    await edit(id, same, 2)
+    expect(get(id).history).toHaveLength(2)
+    await edit(id, fewer, 2)
+    await change(id, { to: 'cancelled' })
+    expect(await edit(id, fewer, 2)).toMatchObject({ status: 'placed', lines: [{ quantity: 1 }] })
+    await expect(edit(id, same, 2)).rejects.toMatchObject({ code: 'precondition-failed' })
+  })
+
+  test('applies the code as it was, and gives it back when it is removed', async () => {
+    const { cluster, api, create, edit, count } = await startShop()
+    const { id } = await create({ lines: [lamps(1)], discountCode: 'TEN' })
+    await cluster.run(putCode(api, 'TEN', { value: { type: 'percent', percent: '50' }, isEnabled: false }))
+    expect((await edit(id, { lines: [lamps(2)] })).total).toBe(2_290)
+    expect(count()).toEqual([3, 5, 1])
+    expect((await edit(id, { lines: [lamps(2)], discountCode: null })).total).toBe(2_490)
+    expect(count()).toEqual([3, 5, 0])
+  })
+
+  test('keeps goodwill and credited shipping, and does not restock credited units again', async () => {
+    const { create, edit, change, count, ledger, documents } = await startShop()
+    const { id } = await create({ lines: [lamps(3)] })
+    await change(id, { to: 'paid' })
+    await change(id, { to: 'refunded', lines: [{ line: 0, quantity: 1 }], shipping: true })
+    await change(id, { to: 'refunded', amount: 300 })
+    await edit(id, { lines: [lamps(1), shades(4)] })
+    expect([ledger(id), count()]).toMatchObject([{ status: 'paid', credited: 2_790, balance: 0 }, [4, 1, 0]])
+    expect(await documents()).toEqual([3_490, -1_490, -300, -1_700, 1_700])
+  })
+
+  test('keeps each line’s metadata with it', async () => {
+    const { create, edit, get } = await startShop()
+    const engraved = (name: string) => ({ ...lamps(1), metadata: { engraving: name } })
+    const { id } = await create({ lines: [engraved('Ada'), engraved('Bob')] })
+    await edit(id, { lines: [shades(1), { ...lamps(1), line: 1 }] })
+    expect(getCurrent(get(id)).lines.map(({ variant, metadata }) => [variant, metadata])).toEqual([
+      [lamp, { engraving: 'Bob' }],
+      [shade, undefined],
+    ])
+  })
+
+  test('takes the home tax off an export only once', async () => {
+    const taxRates = exportingSettings.taxRates.map((rate) =>
+      rate.country === 'CH' ? { ...rate, deductsHomeTax: true as const } : rate,
+    )
+    const { create, edit } = await startShop({ ...exportingSettings, taxRates })
+    const { id } = await create({ lines: [lamps(1)], contact: { country: 'CH' } })
+    expect((await edit(id, { lines: [lamps(2), shades(1)] })).lines).toMatchObject([
+      { unitPrice: 840 },
+      { unitPrice: 210 },
+    ])
+  })
+
+  test('is refused for an old revision, lack of stock or a zero total, and after shipping', async () => {
+    const { create, edit, change, count } = await startShop()
+    const { id } = await create({ lines: [lamps(2)] })
+    await change(id, { to: 'paid' })
+    await expect(edit(id, { lines: [lamps(1)] }, 2)).rejects.toMatchObject({ code: 'precondition-failed' })
+    await expect(edit(id, { lines: [lamps(6)] })).rejects.toThrow('the stock is 3')
+    await expect(edit(id, { lines: [lamps(1, 0)], shippingPrice: 0 })).rejects.toThrow('can’t become free')
+    expect((await edit(id, { lines: [lamps(2)] })).history).toHaveLength(3)
+    await change(id, { to: 'shipped' })
+    await expect(edit(id, { lines: [lamps(1)] })).rejects.toThrow("can't be edited")
+    expect(count()).toEqual([3, 5, 0])
+  })
+})
+
+describe('an exchange', () => {
+  const returning = (order: OrderId) => ({ order, lines: [{ line: 0, quantity: 1 }], restock: true })
+
+  test.each([
+    [4, 'paid', 0, 0],
+    [5, 'placed', 0, 250],
+    [1, 'paid', -750, 0],
+  ])(
+    'of a lamp for %i shades is paid by the return, as far as that goes',
+    async (units, status, first, second) => {
+      const { create, sell, ledger, count, documents } = await startShop()
+      const sold = await sell({ lines: [lamps(2)] })
+      const draft = { lines: [shades(units)], exchange: returning(sold) }
+      const [{ id }] = await Promise.all([create(draft, 'k'), create(draft, 'k')])
+      expect([ledger(sold).balance, ledger(id)]).toMatchObject([first, { status, balance: second }])
+      expect(count()).toEqual([4, 5 - units, 0])
+      expect(await documents()).toEqual([2_490, -1_000, ...(status === 'paid' ? [units * 250] : [])])
+    },
+  )
+
+  test('of a partly shipped order takes back only what has shipped, and the rest still ships', async () => {
+    const { create, change, get } = await startShop()
+    const { id } = await create({ lines: [lamps(2)] })
+    await change(id, { to: 'paid' })
+    await change(id, { to: 'shipped', lines: [{ line: 0, quantity: 1 }] })
+    await create({ lines: [shades(4)], exchange: returning(id) })
+    await expect(create({ lines: [shades(1)], exchange: returning(id) })).rejects.toThrow('has shipped')
+    expect(get(id).status).toBe('paid')
+    expect(countUnshipped(get(id))).toEqual([1])
+  })
+
+  test('gives its money back to the first order, even through another exchange', async () => {
+    const { create, sell, change, ledger } = await startShop()
+    const sold = await sell({ lines: [lamps(1)] })
+    const second = (await create({ lines: [lamps(1)], exchange: returning(sold) })).id
+    await change(second, { to: 'shipped' })
+    const third = (await create({ lines: [shades(4)], exchange: returning(second) })).id
+    await change(third, { to: 'cancelled' })
+    expect([sold, second, third].map((id) => ledger(id).balance)).toEqual([-1_000, 0, 0])
+  })
+
+  test('leaves what was not paid due for the first order, and takes no unit back twice', async () => {
+    const { create, change, ledger } = await startShop()
+    const { id: sold } = await create({ lines: [lamps(1)] })
+    const draft = { lines: [shades(1)], exchange: returning(sold) }
+    await expect(create(draft)).rejects.toThrow('has shipped')
+    await change(sold, { to: 'shipped' })
+    const { id } = await create(draft)
+    expect([ledger(sold), ledger(id)]).toMatchObject([{ balance: 740 }, { balance: 0, status: 'paid' }])
+    await expect(create(draft)).rejects.toMatchObject({ code: 'conflict' })
+  })
+})

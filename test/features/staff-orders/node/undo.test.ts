@@ -1,0 +1,94 @@
+/** The undo of an edit or an exchange restores all that was agreed. */
+
+import { expect, test } from 'vitest'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { LedgerShop, toLines, type Items } from '#test/fixtures/ledger-shop.ts'
+import { variantId } from '#test/fixtures/stores.ts'
+import type { OrderId } from '#util/ids.ts'
+import { sum } from '#util/lists.ts'
+
+const printed = (Print: string) => ({ variant: variantId('S'), quantity: 1, metadata: { Print } })
+const reduction = { to: 'refunded' as const, lines: [{ line: 0, quantity: 0, amount: 501 }] }
+
+function listPrints(shop: LedgerShop, id: OrderId): string[] {
+  const { lines } = getCurrent(shop.get(id))
+  return lines.map(({ sku, metadata }) => `${sku} ${metadata?.['Print'] ?? '-'}`).sort()
+}
+
+test.for<Items>([{ mug: 1 }, { S: 1, mug: 1 }, { M: 1 }, { vase: 1 }])(
+  'a reduction is back after an edit to %j and its undo',
+  (items) => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ S: 2, mug: 1 }), 'paid', reduction)
+    shop.edit(id, items)
+    shop.edit(id, { S: 2, mug: 1 })
+    expect(shop.balance(id)).toBe(0)
+  },
+)
+
+test.for(['M', 'vase'])('a reduction that has moved to %s is not given again', (name) => {
+  const shop = new LedgerShop()
+  const id = shop.change(shop.create({ S: 1 }), 'paid', reduction)
+  shop.edit(id, {}, { lines: [{ variant: variantId(name), quantity: 1, line: 0 }] })
+  const before = shop.balance(id)
+  shop.edit(id, { [name]: 1, S: 1 })
+  expect(shop.balance(id) - before).toBe(4_000)
+})
+
+test('a removed line comes back with its text, and a further one has none', () => {
+  const shop = new LedgerShop()
+  const id = shop.create({}, { lines: [printed('ADA'), printed('BOB')] })
+  shop.edit(id, {}, { lines: [{ variant: variantId('M'), quantity: 1, line: 1 }] })
+  shop.edit(id, { M: 1, S: 1 })
+  expect(listPrints(shop, id)).toEqual(['M BOB', 'S ADA'])
+  shop.edit(id, { M: 1, XL: 1 })
+  shop.edit(id, {}, { lines: toLines({ M: 1, XL: 1, S: 1 }) })
+  expect(listPrints(shop, id)).toEqual(['M BOB', 'S -', 'XL ADA'])
+})
+
+test('a code that was removed leaves no cent on the units that stay', () => {
+  for (const quantity of [3, 4, 5, 6, 7]) {
+    const shop = new LedgerShop()
+    const id = shop.create({ S: quantity }, { discountCode: 'TEN' })
+    shop.change(id, { to: 'credited', lines: [{ line: 0, quantity: quantity - 2 }] })
+    shop.edit(id, { S: 2 }, { discountCode: null })
+    shop.edit(id, { S: 1, M: 1 })
+    expect(getCurrent(shop.get(id)).total).toBe(8_490)
+  }
+})
+
+test.for([
+  'exchange refund',
+  'refund exchange refund',
+  'refund refund exchange refund',
+  'exchange refund-there',
+  'exchange cancel',
+  'exchange exchange cancel',
+  'refund exchange cancel exchange refund',
+  'refund exchange refund-there',
+  'exchange refund-there exchange refund',
+  'exchange refund exchange refund-there',
+])('an undone exchange does not bring back the share of a code that a refund has taken: %s', (steps) => {
+  const shop = new LedgerShop()
+  const id = shop.change(shop.create({ S: 5 }, { discountCode: 'TEN' }), 'paid', 'shipped')
+  const ids = [id]
+  for (const step of steps.split(' ')) {
+    if (step === 'exchange') ids.push(shop.exchange(id, { mug: 3 }))
+    else if (step === 'cancel') shop.change(ids.at(-1)!, 'cancelled')
+    else
+      shop.change(step === 'refund' ? id : ids.at(-1)!, { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
+  }
+  const sumBalances = () => sum(ids.map((one) => shop.balance(one)))
+  const before = sumBalances()
+  shop.change(shop.exchange(id, { XL: 1 }), { to: 'cancelled', voidsReturn: true })
+  expect(sumBalances()).toBe(before)
+})
+
+test('an offset that an edit draws does not invoice the items from before the edit', () => {
+  const shop = new LedgerShop()
+  const id = shop.change(shop.create({ S: 1 }), 'paid', 'shipped')
+  shop.change(id, { to: 'credited', amount: shop.get(id).total })
+  const exchange = shop.exchange(id, { S: 1 })
+  shop.edit(exchange, { S: 1, mug: 1 })
+  expect(shop.listDocuments(exchange)).toMatchObject([{ kind: 'invoice', total: shop.get(exchange).total }])
+})

@@ -1,0 +1,69 @@
+/** A flag of an earlier release is refused with advice, and its stored setting can still be removed. */
+
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import { loadCommands } from '#cli/commands.ts'
+import { bashScript } from '#cli/completion.ts'
+import { formatCommandHelp } from '#cli/help.ts'
+import { Host } from '#cli/host/host.ts'
+import type { Machine } from '#cli/host/machine.ts'
+import { environmentName, parseCommandLine, toVariables } from '#server/flags/command-line.ts'
+import { parseFlags } from '#server/flags/flags.ts'
+import { refuseRemovedFlags, removedFlags } from '#server/flags/removed-flags.ts'
+import { isShared } from '#server/hosts/host-settings.ts'
+import { temporaryDirectory } from '#test/fixtures/stores.ts'
+
+const commands = await loadCommands()
+const configure = commands.get('configure')!
+const needed = ['--data=d', '--http=[::1]:1', '--p2p=[::1]:2', '--secret-file=s', '--admin-token-file=a']
+
+/** Returns a host with its secrets, and with the text as its settings file. */
+function createHost(settings: string): Host {
+  const directory = temporaryDirectory()
+  writeFileSync(join(directory, 'souk.env'), settings)
+  writeFileSync(join(directory, 'cluster-secret'), `k1:${Buffer.alloc(32, 1).toString('base64')}\n`)
+  writeFileSync(join(directory, 'admin-token'), `${'t'.repeat(43)}\n`)
+  return new Host({ configDirectory: directory, dataDirectory: join(directory, 'data') } as Machine)
+}
+
+describe.each(Object.entries(removedFlags))('--%s', (name, { help: advice }) => {
+  const variable = environmentName(name)
+  const message = `--${name}: this flag was removed. ${advice}`
+
+  test('a node refuses it as a flag and as a variable', () => {
+    expect(() => parseFlags([...needed, `--${name}`, 'x'])).toThrow(message)
+    expect(() => parseFlags(needed, { [variable]: 'x' })).toThrow(message)
+  })
+
+  test.for(['init', 'join', 'configure'])('souk %s refuses it', (command) => {
+    const { flags } = commands.get(command)!
+    const args = command === 'init' ? ['--domain=shop.example'] : []
+    expect(() => parseCommandLine({ flags, operands: [] }, [...args, `--${name}=x`], {})).toThrow(message)
+  })
+
+  test('a host refuses it in its settings file, and among the settings of another host', () => {
+    expect(() => createHost(`${variable}=x\n`).preview({})).toThrow(message)
+    expect(() => createHost('').preview({ [variable]: 'x' })).toThrow(message)
+  })
+
+  test('the check before a start refuses only a variable that has a value', () => {
+    expect(() => refuseRemovedFlags({ [variable]: 'x' })).toThrow(message)
+    expect(() => refuseRemovedFlags({ [variable]: '' })).not.toThrow()
+  })
+
+  test('souk configure removes the stored setting with an empty value', () => {
+    const args = [`--${name}=`]
+    expect(() => parseCommandLine(configure, args, {})).not.toThrow()
+    using preview = createHost(`${variable}=x\n`).preview(toVariables(configure.flags, args, {}))
+    expect(preview.settings).not.toHaveProperty(variable)
+  })
+
+  test('neither the help nor the shell completion offers it', () => {
+    expect(formatCommandHelp('configure', configure) + bashScript(commands)).not.toContain(`--${name}`)
+  })
+})
+
+test('hosts still exchange the empty SOUK_PAYMENT_URL that `souk configure --sync` of 1.0.0-rc.3 sends', () => {
+  expect(isShared('SOUK_PAYMENT_URL')).toBe(true)
+})

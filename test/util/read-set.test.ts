@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest'
+import { ReadSet, trackReads } from '#util/read-set.ts'
+
+function createTable() {
+  const table = { version: 0 as number | null, rows: new Map<string, number>(), readCount: 0 }
+  const read = trackReads({
+    version: () => table.version,
+    read: (key: string) => {
+      table.readCount += 1
+      return table.rows.get(key)
+    },
+  })
+  const put = (key: string, value: number): void => {
+    table.rows.set(key, value)
+    if (table.version !== null) table.version += 1
+  }
+  return { table, read, put }
+}
+
+test('is valid until something that it has read changes, also if that was missing', () => {
+  const { table, read, put } = createTable()
+  const reads = new ReadSet()
+  reads.record(() => [read('a'), read('a')])
+  read('b')
+  createTable().put('a', 1)
+  expect(reads.size).toBe(1)
+  expect(reads.isUnchanged()).toBe(true)
+  expect(reads.verify()).toBe(true)
+  expect(table.readCount).toBe(3)
+  put('b', 1)
+  expect(reads.isUnchanged()).toBe(false)
+  expect(reads.verify()).toBe(true)
+  expect(reads.isUnchanged()).toBe(true)
+  expect(table.readCount).toBe(4)
+  put('a', 1)
+  expect(reads.verify()).toBe(false)
+  expect(reads.verify()).toBe(false)
+  expect(reads.isUnchanged()).toBe(false)
+})
+
+test('always repeats the reads of a source without a version', () => {
+  const { table, read, put } = createTable()
+  table.version = null
+  const reads = new ReadSet()
+  reads.record(() => read('a'))
+  expect(reads.isUnchanged()).toBe(false)
+  expect(reads.verify()).toBe(true)
+  expect(reads.isUnchanged()).toBe(false)
+  put('a', 1)
+  expect(reads.verify()).toBe(false)
+})
+
+test('stops recording when the computation throws', () => {
+  const { read } = createTable()
+  const reads = new ReadSet()
+  expect(() => reads.record(() => JSON.parse('') as unknown)).toThrow(SyntaxError)
+  read('a')
+  expect(reads.size).toBe(0)
+})

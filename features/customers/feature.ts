@@ -1,3 +1,4 @@
+import { subscribersFeature } from '#features/subscribers/feature.ts'
 import { defineFeature } from '#http/core/feature.ts'
 import { appendTo } from '#http/core/ui/assets/sources.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
@@ -16,7 +17,7 @@ import { verificationMail, verificationRoutes, verificationOffer } from './verif
  * orders.
  */
 export const customersFeature = defineFeature({
-  needs: [accountsFeature, addressesFeature, dashboardFeature, ordersFeature],
+  needs: [accountsFeature, addressesFeature, dashboardFeature, ordersFeature, subscribersFeature],
   routes: [customerRoutes, customerPages, noteRoutes, verificationRoutes],
   menu: [{ section: 'customers', position: 10, href: '/admin/customers', label: msg('Customers') }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],

@@ -1,3 +1,4 @@
+import { customersFeature } from '#features/customers/feature.ts'
 import { redirectsFeature } from '#features/redirects/feature.ts'
 import { remoteImagesFeature } from '#features/remote-images/feature.ts'
 import { subscribersFeature } from '#features/subscribers/feature.ts'
@@ -7,7 +8,7 @@ import { msg } from '#http/core/ui/i18n/admin.ts'
 import { addressesFeature } from '#http/shop/addresses/feature.ts'
 import { catalogFeature } from '#http/shop/catalog/feature.ts'
 import { dashboardFeature } from '#http/shop/dashboard/feature.ts'
-import { importPages, importScript } from './admin/pages.ts'
+import { importPages, importScript, importSubscribersButton } from './admin/pages.ts'
 import { importProblems } from './admin/problems.ts'
 import { importRoutes } from './api.ts'
 import { getImportJobs } from './jobs.ts'
@@ -17,6 +18,7 @@ export const importsFeature = defineFeature({
   needs: [
     addressesFeature,
     catalogFeature,
+    customersFeature,
     dashboardFeature,
     redirectsFeature,
     remoteImagesFeature,
@@ -34,5 +36,5 @@ export const importsFeature = defineFeature({
   ],
   assets: [importScript, appendTo('admin.css', new URL('./admin/import.css', import.meta.url))],
   stop: (shop) => getImportJobs(shop).stop(),
-  fills: [importProblems],
+  fills: [importProblems, importSubscribersButton],
 })

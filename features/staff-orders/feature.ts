@@ -1,3 +1,4 @@
+import { customersFeature } from '#features/customers/feature.ts'
 import { defineFeature } from '#http/core/feature.ts'
 import { appendTo } from '#http/core/ui/assets/sources.ts'
 import { addressesFeature } from '#http/shop/addresses/feature.ts'
@@ -14,7 +15,15 @@ import { staffOrderPages } from './pages.ts'
 
 /** Orders that staff create, edit and exchange. */
 export const staffOrdersFeature = defineFeature({
-  needs: [addressesFeature, cartsFeature, catalogFeature, ordersFeature, quotesFeature, stockFeature],
+  needs: [
+    addressesFeature,
+    cartsFeature,
+    catalogFeature,
+    customersFeature,
+    ordersFeature,
+    quotesFeature,
+    stockFeature,
+  ],
   routes: [staffOrderRoutes, staffOrderPages],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
   mails: staffOrderMails,

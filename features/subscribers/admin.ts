@@ -20,6 +20,7 @@ import { exportQuery, exportSubscribers } from './export.ts'
 import { subscribersModule } from './node/module.ts'
 import type { Subscriber } from './node/subscriber.ts'
 import { mailingListSetting } from './schemas.ts'
+import { subscriberActions } from './slots.ts'
 
 const path = '/admin/subscribers'
 const sources = { checkout: msg('Checkout'), footer: msg('Footer'), api: msg('API'), import: msg('Imported') }
@@ -49,9 +50,7 @@ async function listView(visit: AdminVisit): Promise<View> {
   const exported = query.status === 'pending' ? 'subscribed' : query.status
   const actions = html`<div class="toolbar">
     <a role="button" class="secondary outline" href="${path}/settings">${t('Settings')}</a>
-    <a role="button" class="secondary outline needs-write" href="${path}/import"
-      >${t('Import subscribers')}</a
-    >
+    ${await subscriberActions.render(visit)}
     <a role="button" class="secondary outline" href="${path}/export?status=${exported}"
       >${exported === 'subscribed' ? t('Export subscribers') : t('Export those who left')}</a
     >

@@ -4,8 +4,13 @@ import { responseObject, timeField } from '#http/core/routes/response-schemas.ts
 import type { ShopEvent } from '#node/api.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import type { subscribersModule } from './node/module.ts'
-import { consentSchema, subscriberStatuses, type Subscriber, toLinkToken } from './node/subscriber.ts'
-import { subscriberEventTypes } from './node/subscribers-table.ts'
+import {
+  consentSchema,
+  subscriberStatuses,
+  type Subscriber,
+  toLinkToken,
+  subscriberEventTypes,
+} from './node/subscriber.ts'
 
 /** Whether shoppers can subscribe. */
 export const mailingListSchema = z.object({

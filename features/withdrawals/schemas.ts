@@ -14,8 +14,8 @@ import {
   type Withdrawal,
   withdrawalIdSchema,
   withdrawalsPerPageMax,
+  withdrawalEventTypes,
 } from './node/withdrawal.ts'
-import { withdrawalEventTypes } from './node/withdrawals-table.ts'
 
 const statusSchema = z.enum(['open', 'resolved'])
 const typed = (lengthMax: number) => z.string().trim().max(lengthMax)

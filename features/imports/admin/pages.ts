@@ -14,6 +14,7 @@ import {
 } from '#features/imports/schemas.ts'
 import { imageCopyProgress, refreshLink } from '#features/remote-images/admin.ts'
 import { wordingLengthMax } from '#features/subscribers/node/subscriber.ts'
+import { subscriberActions } from '#features/subscribers/slots.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage } from '#http/core/routes/admin-page.ts'
 import { check, readQuery } from '#http/core/routes/input.ts'
@@ -263,6 +264,12 @@ async function importsView(shop: AppContext, message: Content = ''): Promise<Vie
   ${titledTable(t('Recent imports'), 'list', [], rows)}`
   return { title: t('Import'), body, scripts: [importScript] }
 }
+
+/** The button on the mailing list's page that leads to its import. Every upload needs `catalog:write`. */
+export const importSubscribersButton = subscriberActions.fill({
+  permission: 'catalog:write',
+  render: () => buttonLink('/admin/subscribers/import', t('Import subscribers'), 'secondary outline'),
+})
 
 /** The admin pages for catalog import (upload, preview, confirm) and export. */
 export const importPages = [

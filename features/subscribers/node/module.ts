@@ -8,8 +8,8 @@ import {
   unsubscribe,
 } from './commands.ts'
 import { eraseSubscriber, personalData } from './erasure.ts'
-import { subscriberSchema } from './subscriber.ts'
-import { SubscriberTable, subscriberEventTypes } from './subscribers-table.ts'
+import { subscriberSchema, subscriberEventTypes } from './subscriber.ts'
+import { SubscriberTable } from './subscribers-table.ts'
 import { SubscriberService } from './subscribers.ts'
 
 /** The mailing list: who has agreed to marketing e-mails, and who has left. */

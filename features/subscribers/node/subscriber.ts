@@ -70,3 +70,11 @@ export type LinkKind = 'confirm' | 'unsubscribe'
 export function toLinkToken(subscriber: Subscriber, kind: LinkKind): string {
   return `${subscriber.id}.${subscriber[`${kind}Secret`]}`
 }
+
+/** The events about a subscriber. Their subject is its id. */
+export const subscriberEventTypes = [
+  'subscriber.requested',
+  'subscriber.subscribed',
+  'subscriber.unsubscribed',
+  'subscriber.deleted',
+] as const

@@ -2,15 +2,8 @@ import type { z } from 'zod'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
-import type { Subscriber, SubscriberPage, subscriberQuerySchema } from './subscriber.ts'
+import type { Subscriber, SubscriberPage, subscriberQuerySchema, subscriberEventTypes } from './subscriber.ts'
 
-/** The events about a subscriber. Their subject is its id. */
-export const subscriberEventTypes = [
-  'subscriber.requested',
-  'subscriber.subscribed',
-  'subscriber.unsubscribed',
-  'subscriber.deleted',
-] as const
 type EventType = (typeof subscriberEventTypes)[number]
 
 /** The `shop.db` tables that the commands of the mailing list use. */

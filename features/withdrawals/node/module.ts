@@ -4,8 +4,8 @@ import { ordersModule } from '#node/shop/orders/module.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
 import { eraseWithdrawals, personalData } from './erasure.ts'
 import { renumber } from './renumbering.ts'
-import { withdrawalSchema } from './withdrawal.ts'
-import { WithdrawalTable, withdrawalEventTypes } from './withdrawals-table.ts'
+import { withdrawalSchema, withdrawalEventTypes } from './withdrawal.ts'
+import { WithdrawalTable } from './withdrawals-table.ts'
 import { WithdrawalService } from './withdrawals.ts'
 
 /** Consumers' withdrawals from contracts (Directive 2011/83/EU, article 11a). */

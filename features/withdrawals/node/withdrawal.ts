@@ -64,3 +64,6 @@ export const withdrawalQuerySchema = z.object({
 export type WithdrawalQuery = z.infer<typeof withdrawalQuerySchema>
 /** A page of withdrawals. `next` is the cursor of the next page. */
 export type WithdrawalPage = { items: Withdrawal[]; next: string | null }
+
+/** The events about a withdrawal. Their subject is its id. */
+export const withdrawalEventTypes = ['withdrawal.received', 'withdrawal.updated'] as const

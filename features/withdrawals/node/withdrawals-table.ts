@@ -4,10 +4,13 @@ import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { SoukError } from '#util/errors.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
-import type { Statement, Withdrawal, WithdrawalPage, WithdrawalQuery } from './withdrawal.ts'
-
-/** The events about a withdrawal. Their subject is its id. */
-export const withdrawalEventTypes = ['withdrawal.received', 'withdrawal.updated'] as const
+import type {
+  Statement,
+  Withdrawal,
+  WithdrawalPage,
+  WithdrawalQuery,
+  withdrawalEventTypes,
+} from './withdrawal.ts'
 
 /** The tables of `shop.db` that withdrawal commands read and write. */
 export type WithdrawalRows = OrderRows & { readonly withdrawals: WithdrawalTable }

@@ -6,7 +6,7 @@ import { subscribersPerPageMax } from '#features/subscribers/node/subscriber.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
-import { createKey } from '#test/http/staff.ts'
+import { createKey, hire } from '#test/http/staff.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
 /** Returns a file in which `a@` stands for an address. */
@@ -28,7 +28,7 @@ async function start() {
   const { app, load } = await startImportingShop()
   const upload = async (lines: readonly string[], choices = {}) => {
     const query = { kind: 'subscribers', consent: 'by-column', wording: 'Old shop', ...choices }
-    const report = await load(toFile(lines), `?${new URLSearchParams(query)}`)
+    const report = await load(toFile(lines), `?${new URLSearchParams(query).toString()}`)
     return {
       ...report,
       subscribed: await listLetters(app, 'subscribed'),
@@ -279,4 +279,14 @@ test('the admin imports what its last preview has shown, in the name of its auth
   expect((await app.node.audit.list({ limit: 1 })).items).toMatchObject([
     { action: 'subscriber.imported', actor: { name: 'Zoë' } },
   ])
+})
+
+test('the mailing list offers the import only to staff who may upload a file', async () => {
+  const { app } = await startImportingShop()
+  const owner = await AdminClient.at(app)
+  const { client: orderClerk } = await hire(app, 'Olga', 'orders')
+  expect((await owner.get('/admin/subscribers')).text).toContain('Import subscribers')
+  const { text } = await orderClerk.get('/admin/subscribers')
+  expect(text).toContain('Export subscribers')
+  expect(text).not.toContain('Import subscribers')
 })

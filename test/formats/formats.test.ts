@@ -46,7 +46,7 @@ import { application } from '#server/modules.ts'
 import { Keyring, keyLabels } from '#server/secrets/keyring.ts'
 import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 import { intent, orderId, otherUser, user, variantId } from '#test/fixtures/stores.ts'
-import { repositoryFiles, root } from '#test/repository/sources.ts'
+import { listProductFiles, root } from '#test/repository/sources.ts'
 import type { ClusterId } from '#util/ids.ts'
 import type { ImageName } from '#util/image.ts'
 
@@ -86,9 +86,7 @@ function toEntries(schemas: Readonly<Record<string, z.ZodType>>): [string, unkno
   return Object.entries(schemas).map(([name, schema]) => [name, toJsonSchema(schema)])
 }
 
-const sources = repositoryFiles()
-  .filter((path) => /^(http|node)\/.*\.ts$/.test(path))
-  .map((path) => ({ path, source: readFileSync(join(root, path), 'utf8') }))
+const sources = listProductFiles().map((path) => ({ path, source: readFileSync(join(root, path), 'utf8') }))
 
 /** Returns the first group of each match in the product's files, sorted. */
 function findNames(pattern: RegExp): string[] {

@@ -132,7 +132,9 @@ describe.for(compatibleRelease === null ? [] : [compatibleRelease])('beside $ver
   })
 
   test('new tables and columns of shop.db wait for a new feature level', needs(history), () => {
-    const source = readReleased(release, 'node/util/feature-level.ts')
+    // The folder util/ was inside node/ until 1.0.0-rc.3.
+    const folder = release.version === '1.0.0-rc.3' ? 'node/util' : 'util'
+    const source = readReleased(release, `${folder}/feature-level.ts`)
     const releasedLevel = Number(/featureLevel = (\d+)/.exec(source)?.[1])
     const [released, now] = readBoth(release, 'migrations').map(parseGolden)
     const added = [...now!].filter(([key]) => key.startsWith('shop.db') && !released!.has(key))

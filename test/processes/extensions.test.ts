@@ -117,7 +117,7 @@ test('an extension that leaves an error while it loads stops the start', async (
 
 test('so does one that never yields', async () => {
   const file = write('a.js', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)')
-  const script = `const { loadExtensions } = await import('./node/process/runtime/extension-loader.ts')
+  const script = `const { loadExtensions } = await import('./server/runtime/extension-loader.ts')
     await loadExtensions([${JSON.stringify(file)}], (load) => load(), 100)`
   await expect(
     runProgram(process.execPath, ['--input-type=module', '-e', script], { cwd: root }),

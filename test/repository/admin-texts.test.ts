@@ -7,13 +7,12 @@ import { expect, test } from 'vitest'
 import de from '#http/i18n/admin/de.json' with { type: 'json' }
 import errors from '#http/i18n/admin/errors.de.json' with { type: 'json' }
 import { findTexts } from './messages.ts'
-import { repositoryFiles, root } from './sources.ts'
+import { listProductFiles, root } from './sources.ts'
 
 const call = /(?<![\w.])(?:t|tHtml|msg)\(\s*(?:'((?:[^'\\\n]|\\.)*)'|"((?:[^"\\\n]|\\.)*)")/g
-const sources = repositoryFiles()
-  .filter((path) => /^http\/.*\.ts$/.test(path))
+const sources = listProductFiles()
   .map((path) => readFileSync(join(root, path), 'utf8'))
-  .filter((source) => /from '[./a-z]*i18n\/admin\.ts'/.test(source))
+  .filter((source) => /from '[#./a-z]*i18n\/admin\.ts'/.test(source))
 const texts = new Set(
   sources.flatMap((source) =>
     [...source.matchAll(call)].map(([, single, double]) => (single ?? double)!.replace(/\\(.)/g, '$1')),
@@ -58,11 +57,11 @@ test('no text is built by a template, which could not be translated', () => {
 
 const placeholder = /\{\w+\}/g
 
-const files = repositoryFiles()
-  .filter((path) => /^(node|http)\/.*(?<!\.d)\.ts$/.test(path))
+const files = listProductFiles()
+  .filter((path) => !path.endsWith('.d.ts'))
   .map((path) => ({ path, source: readFileSync(join(root, path), 'utf8') }))
 /** The folders whose errors can reach the admin. Operators read the others, in English. */
-const shopFolders = /^(node\/(shop|util)|http\/(shop|core\/(auth|ui)))\//
+const shopFolders = /^(util(?!\/thread)|node\/shop|http\/(shop|core\/(auth|ui))|features)\//
 const parsed = files
   .filter(({ path, source }) => shopFolders.test(path) || source.includes('withValues('))
   .map(({ path, source }) => ({ path, ...findTexts(source) }))

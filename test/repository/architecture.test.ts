@@ -46,7 +46,10 @@ test('every file that they name exists', () => {
 test('every module is listed', () => {
   const page = read('docs/internals/modules.md')
   const folders = [...files].flatMap(
-    (path) => /^(http|crdt|node\/(?:process|(?:core|shop|ops)\/[\w-]+))\/.*\.ts$/.exec(path)?.[1] ?? [],
+    (path) =>
+      /^(util|crdt|node\/(?:restore|(?:core|shop|ops)\/[\w-]+)|http|features|server|cli)\/.*\.ts$/.exec(
+        path,
+      )?.[1] ?? [],
   )
   const modules = new Set(folders)
   expect(modules).toContain('node/core/log')

@@ -31,7 +31,7 @@ const optionalCss = new Map(
 /** What the scripts may use although an old browser lacks it, and what that browser does instead. */
 const optionalApis = new Map([['http/core/ui/assets/worker.js: keepalive', 'it loads a photo with its page']])
 
-const files = repositoryFiles().filter((path) => path.startsWith('http/'))
+const files = repositoryFiles().filter((path) => /^(http|features)\//.test(path))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const listFiles = (extension: string): string[] => files.filter((path) => path.endsWith(extension))
 

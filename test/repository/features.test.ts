@@ -1,15 +1,15 @@
-/** Tests that the features of `http/` form layers, and that each imports only what it declares. */
+/** Tests that the features form layers, and that each feature imports only what it declares. */
 
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { Feature } from '#http/core/feature.ts'
 import { features } from '#server/features.ts'
-import { findCycles } from './modules.ts'
-import { analyzeFile, repositoryFiles, root } from './sources.ts'
+import { analyzeFile, listProductFiles, readSource, root } from './sources.ts'
 
-const findName = (path: string): string | undefined => /^http\/(?:shop|ops)\/([\w-]+)\//.exec(path)?.[1]
-const files = repositoryFiles().filter((path) => path.endsWith('.ts') && findName(path) !== undefined)
+/** Returns the name of the feature that a file belongs to. */
+const findName = (path: string): string | undefined =>
+  /^(?:http\/shop|http\/ops|features)\/([\w-]+)\//.exec(path)?.[1]
+const files = listProductFiles().filter((path) => findName(path) !== undefined && !path.includes('/node/'))
 
 const names = new Map<Feature, string>()
 for (const path of files.filter((file) => file.endsWith('/feature.ts'))) {
@@ -21,7 +21,7 @@ const declared = new Map(
   [...names].map(([{ needs = [] }, name]) => [name, needs.map((one) => names.get(one)!).toSorted()]),
 )
 
-/** Returns the other features whose files a feature imports. Importing one for `needs` does not count. */
+/** Returns the other features whose files or modules a feature's pages import. Importing a feature for `needs` does not count. */
 function listImported(name: string): string[] {
   const targets = files
     .filter((path) => findName(path) === name)
@@ -32,21 +32,18 @@ function listImported(name: string): string[] {
     .toSorted()
 }
 
-test('every folder is a feature of the list', () => {
+test('the server lists the feature of every folder', () => {
   expect(new Set(features.map((feature) => names.get(feature)))).toEqual(new Set(files.map(findName)))
 })
 
+// Each `feature.ts` imports the features that it needs. So two features that import each other's files would
+// form an import cycle, which the linter rejects.
 test.each([...declared])('%s needs exactly the features that it imports', (name, needs) => {
   expect(needs).toEqual(listImported(name))
 })
 
-test('no features form a cycle', () => {
-  expect(listImported('checkout')).toContain('orders')
-  expect(findCycles(new Map([...declared.keys()].map((name) => [name, listImported(name)])))).toEqual([])
-})
-
 test('in the picture of the layers, each feature is above those that it needs', () => {
-  const page = readFileSync(join(root, 'docs/internals/modules.md'), 'utf8')
+  const page = readSource('docs/internals/modules.md')
   const layers = [...page.matchAll(/^ +layer\d+\["(.+)"\]$/gm)].map(([, text]) => text!.split(' · '))
   const findDepth = (name: string): number => layers.findIndex((layer) => layer.includes(name))
   expect(layers.flat()).toContain('orders')

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { loadCommands } from '#cli/commands.ts'
 import { listUnreadHeadings, readBlocks } from '#test/production/guide.ts'
 import { troubleKinds } from '#util/trouble-kinds.ts'
-import { repositoryFiles, root } from './sources.ts'
+import { listProductFiles, repositoryFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const findAll = (text: string, pattern: RegExp): string[] =>
@@ -14,7 +14,7 @@ const findAll = (text: string, pattern: RegExp): string[] =>
 const files = repositoryFiles()
 const listPages = (folder: string): string[] =>
   files.filter((path) => path.startsWith(folder) && path.endsWith('.md'))
-const sources = files.filter((path) => /^(cli|node|http)\/.*\.ts$/.test(path))
+const sources = listProductFiles()
 
 test.each(['merchant', 'operating', 'extending', 'internals'])(
   'the index of docs/%s is one click from both READMEs, and links to every page',
@@ -36,9 +36,7 @@ test('docs/ has no page outside its folders', () => {
 })
 
 test('every page that the code names exists', () => {
-  const texts = files.filter((path) =>
-    /^(cli|node|http|scripts|deploy|examples)\/.*\.(ts|json|txt)$/.test(path),
-  )
+  const texts = files.filter((path) => /^(?!test\/|bench\/).*\.(ts|json|txt)$/.test(path))
   const named = texts.flatMap((path) => findAll(read(path), /\b(docs\/[\w/-]+\.md)/g))
   expect(named).toContain('docs/merchant/open.md')
   expect(named.filter((page) => !files.includes(page))).toEqual([])

@@ -15,7 +15,7 @@ import { findUnboundedSteps } from '#test/fixtures/query-plans.ts'
 import { runReport, summarize } from '#test/fixtures/reports.ts'
 import { createStateMachine, memoryStores, orderId, user, type ShopDatabase } from '#test/fixtures/stores.ts'
 import type { UserId } from '#util/ids.ts'
-import { repositoryFiles, root } from './sources.ts'
+import { isSimulated, listProductFiles, root } from './sources.ts'
 import { findStatements, unknownPart } from './statements.ts'
 
 /** Files that run in a snapshot, integrity or report thread, or while the node serves no requests. */
@@ -129,8 +129,8 @@ test('no statement scans or sorts a table that grows', async () => {
   const prepare = vi.spyOn(shop['connection'].database, 'prepare')
   await runBuiltStatements(shop)
   const built = prepare.mock.calls.map(([sql]) => normalize(sql))
-  const written = repositoryFiles()
-    .filter((path) => /^node\/.*\.ts$/.test(path) && !offTheEventLoop.test(path))
+  const written = listProductFiles()
+    .filter((path) => (isSimulated(path) || path.startsWith('server/')) && !offTheEventLoop.test(path))
     .flatMap((path) => findStatements(readFileSync(join(root, path), 'utf8')))
     // Of a trigger, only the body has a plan.
     .filter((sql) => !/^(UPDATE OF|CREATE TEMP TRIGGER) /.test(sql))

@@ -25,7 +25,7 @@ import { application } from '#server/modules.ts'
 import { imageSizeBytesMax } from '#util/image.ts'
 import { Metrics } from '#util/metrics.ts'
 import { troubleKinds } from '#util/trouble-kinds.ts'
-import { repositoryFiles, root } from './sources.ts'
+import { listProductFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
@@ -154,7 +154,7 @@ function findMetrics(): Map<string, string> {
   const modules: readonly Module[] = application.modules
   const counters = Object.assign({}, coreCounters, ...modules.map((module) => module.counters))
   for (const { name, help } of new Metrics(counters).scrape().getMetricsAsArray()) metrics.set(name, help)
-  for (const path of repositoryFiles().filter((file) => /^(node|http)\/.*\.ts$/.test(file))) {
+  for (const path of listProductFiles()) {
     const source = read(path)
     for (const [, name, help] of source.matchAll(
       /(?<![\w.])(?:gauge|counter)\((?:\s*'(\w+)',\s*'([^']+)',)?/g,

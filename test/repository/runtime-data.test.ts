@@ -6,43 +6,42 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { repositoryFiles, root } from './sources.ts'
+import { isSimulated, repositoryFiles, root } from './sources.ts'
 
 const comments = /\/\*\*[^]*?\*\/|^\s*\/\/.*$/gm
 
-/** Returns the files below the folders whose code matches the pattern. */
-function findFiles(folders: RegExp, pattern: RegExp): string[] {
+/** Returns the included files whose code matches the pattern. */
+function findFiles(isIncluded: (path: string) => boolean, pattern: RegExp): string[] {
   const files = repositoryFiles().filter(
-    (path) => folders.test(path) && /\.(ts|js)$|storefront\.md$/.test(path),
+    (path) => isIncluded(path) && /\.(ts|js)$|storefront\.md$/.test(path),
   )
   expect(files).not.toEqual([])
   return files.filter((path) => pattern.test(readFileSync(join(root, path), 'utf8').replaceAll(comments, '')))
 }
 
-const product = /^(node|crdt|http|cli|scripts|examples|docs)\//
-const replicated = /^(node|crdt)\//
+const isShipped = (path: string): boolean => /^(?!test\/|bench\/)\w+\//.test(path)
 
 test('no code uses Intl for currency digits or lists of valid values', () => {
-  expect(findFiles(product, /resolvedOptions|supportedValuesOf/)).toEqual([])
+  expect(findFiles(isShipped, /resolvedOptions|supportedValuesOf/)).toEqual([])
 })
 
 test('nothing formats or sorts by the locale of the host', () => {
   const withoutLocale = /(toLocale\w+|Intl\.\w+)\((\)|undefined)|localeCompare\([^,()]*\)/
-  expect(findFiles(product, withoutLocale)).toEqual([])
+  expect(findFiles(isShipped, withoutLocale)).toEqual([])
 })
 
 test('the replicated modules use neither Intl nor the local time zone', () => {
   const local = /\bIntl\b|\btoLocale|Temporal\.Now|\.get(FullYear|Month|Date|Day|Hours|TimezoneOffset)\(/
   // The schema of a setting checks a locale. No command runs it.
-  expect(findFiles(replicated, local)).toEqual(['node/shop/theme/schema/brand.ts'])
+  expect(findFiles(isSimulated, local)).toEqual(['node/shop/theme/schema/brand.ts'])
 })
 
 test('Temporal comes from one file, because the other entry points of its package prefer the global', () => {
-  expect(findFiles(product, /'temporal-polyfill/)).toEqual(['util/temporal.ts'])
+  expect(findFiles(isShipped, /'temporal-polyfill/)).toEqual(['util/temporal.ts'])
 })
 
 test('replicated modules use time zone rules only before a command is proposed, or to answer a read', () => {
-  expect(findFiles(replicated, /\/temporal\.ts'/)).toEqual([
+  expect(findFiles(isSimulated, /\/temporal\.ts'/)).toEqual([
     'node/shop/invoices/month-report.ts',
     'node/shop/invoices/retention.ts',
     'node/shop/quotes/validation.ts',
@@ -58,7 +57,6 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/accounts/accounts.ts',
       'util/email.ts',
     ],
-    'the normal form of an assigned character never changes': ['server/runtime/system.ts'],
     'its callers are reviewed': ['util/unicode.ts'],
     'searches and sort keys, which no digest covers and no command reads': [
       'node/shop/search/natural-order.ts',
@@ -80,11 +78,6 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/orders/search/order-texts.ts',
     ],
     'only ASCII letters are converted': [
-      'server/backup/s3-credentials.ts',
-      'server/network/service-clocks.ts',
-      'server/payment-gateways/paypal-objects.ts',
-      'server/payment-gateways/stripe-disputes.ts',
-      'server/payment-gateways/stripe.ts',
       'node/shop/discounts/discounts-table.ts',
       'node/shop/invoices/invoices-table.ts',
       'node/shop/quotes/places.ts',
@@ -105,15 +98,12 @@ test('the replicated modules use Unicode tables only where another version of th
     'the names of staff are compared before a change is proposed': ['node/shop/staff/people.ts'],
     'the result is compared only with the ASCII names of HTML': ['node/shop/catalog/image-urls.ts'],
     'the text of an alert goes into an e-mail, and never into the log': ['node/ops/alerts/text.ts'],
-    'a UUID is ASCII': ['server/runtime/machine-id.ts'],
     'the names of nodes and flags are ASCII': [
       'util/format-list.ts',
       'node/ops/monitoring/stats-history.ts',
       'node/ops/monitoring/status.ts',
-      'server/flags/command-line.ts',
-      'server/hosts/host-settings.ts',
     ],
   }
   const allowed = new Set(Object.values(reviewed).flat())
-  expect(findFiles(replicated, unicodeTables).filter((path) => !allowed.has(path))).toEqual([])
+  expect(findFiles(isSimulated, unicodeTables).filter((path) => !allowed.has(path))).toEqual([])
 })

@@ -1,7 +1,4 @@
-/**
- * Lists the repository's files, and extracts the imports and global names of a source file from its syntax
- * tree.
- */
+/** Lists the repository's files, and extracts the imports of a source file from its syntax tree. */
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
@@ -19,21 +16,30 @@ export function repositoryFiles(tree = root): string[] {
   return [...files].filter((path) => existsSync(join(tree, path))).toSorted()
 }
 
+/** Returns the paths of the TypeScript files in all layers of the product, relative to the root. */
+export function listProductFiles(): string[] {
+  return repositoryFiles().filter((path) => /^(util|crdt|node|http|features|server|cli)\/.*\.ts$/.test(path))
+}
+
+/** Returns whether a file is part of the node that the simulator runs: below `http/`, or a feature's module. */
+export function isSimulated(path: string): boolean {
+  return /^(util|crdt|node|features\/[\w-]+\/node)\//.test(path)
+}
+
+/** Returns the text of a file, whose `path` is relative to the root. */
+export function readSource(path: string): string {
+  return readFileSync(join(root, path), 'utf8')
+}
+
 export type Import = {
   /** A path relative to the root for a file in the repository, else the specifier as written. */
   readonly target: string
   readonly typeOnly: boolean
-  /** Imported names; `*` for everything. */
-  readonly names: readonly string[]
   readonly line: number
 }
 
-/** A use of a name, such as `Date` or `process.hrtime`, as a value or as a type. */
-type Use = { readonly name: string; readonly line: number }
-
-export type SourceInfo = {
+type SourceInfo = {
   readonly imports: readonly Import[]
-  readonly uses: readonly Use[]
   readonly hasClass: boolean
 }
 
@@ -44,10 +50,9 @@ function isNode(value: unknown): value is SyntaxNode {
 }
 
 /** Parses a TypeScript file, whose `path` is relative to the root. Throws on a syntax error. */
-export function analyzeSource(path: string, source: string): SourceInfo {
+function analyzeSource(path: string, source: string): SourceInfo {
   const program: unknown = parseAst(source, { lang: path.endsWith('x') ? 'tsx' : 'ts' })
   const imports: Import[] = []
-  const uses: Use[] = []
   let hasClass = false
   const lineStarts = [...source.matchAll(/^/gm)].map(({ index }) => index)
   const lineOf = (node: SyntaxNode): number => lineStarts.findLastIndex((start) => start <= node.start) + 1
@@ -55,19 +60,17 @@ export function analyzeSource(path: string, source: string): SourceInfo {
     hasClass ||= node.type === 'ClassBody'
     const found = toImport(path, node)
     if (found !== null) imports.push({ ...found, line: lineOf(node) })
-    const name = getUsedName(node)
-    if (name !== null) uses.push({ name, line: lineOf(node) })
     for (const child of getChildren(node)) visit(child)
   }
   if (isNode(program)) visit(program)
-  return { imports, uses, hasClass }
+  return { imports, hasClass }
 }
 
 const analyzed = new Map<string, SourceInfo>()
 
 /** Like {@link analyzeSource}, for a file of the repository. Each file is parsed once per process. */
 export function analyzeFile(path: string): SourceInfo {
-  return analyzed.getOrInsertComputed(path, () => analyzeSource(path, readFileSync(join(root, path), 'utf8')))
+  return analyzed.getOrInsertComputed(path, () => analyzeSource(path, readSource(path)))
 }
 
 /** Returns a node's children, except property names: `shop.performance` is not a use of `performance`. */
@@ -90,29 +93,6 @@ function labelField(type: string): string | null {
     : null
 }
 
-function getUsedName(node: SyntaxNode): string | null {
-  if (node.type === 'MemberExpression') return memberName(node)
-  return node.type === 'Identifier' ? String(node['name']) : null
-}
-
-/**
- * Returns `Math.random` for both `Math.random` and `globalThis.Math.random`, and null for other kinds of
- * expression.
- */
-function memberName(node: SyntaxNode): string | null {
-  const { object, property } = node as { object?: unknown; property?: unknown }
-  if (!isNode(object) || !isNode(property)) return null
-  const last =
-    property.type === 'Literal' ? property['value'] : node['computed'] === true ? null : property['name']
-  const first = object.type === 'MemberExpression' ? memberName(object) : getName(object)
-  if (typeof last !== 'string' || first === null) return null
-  return first === 'globalThis' || first === 'global' ? last : `${first}.${last}`
-}
-
-function getName(node: SyntaxNode): string | null {
-  return node.type === 'Identifier' ? String(node['name']) : null
-}
-
 function toImport(path: string, node: SyntaxNode): Omit<Import, 'line'> | null {
   const isImport = /^(Import(Declaration|Expression)|Export(Named|All)Declaration|TSImportType)$/.test(
     node.type,
@@ -122,9 +102,10 @@ function toImport(path: string, node: SyntaxNode): Omit<Import, 'line'> | null {
   const specifier = typeof source['value'] === 'string' ? source['value'] : '(computed)'
   const specifiers = Array.isArray(node['specifiers']) ? node['specifiers'].filter(isNode) : []
   return {
-    target: specifier.startsWith('.') ? posix.join(posix.dirname(path), specifier) : specifier,
+    target: specifier.startsWith('.')
+      ? posix.join(posix.dirname(path), specifier)
+      : specifier.replace(/^#/, ''),
     typeOnly: isTypeOnly(node, specifiers),
-    names: specifiers.length === 0 ? ['*'] : specifiers.map(importedName),
   }
 }
 
@@ -132,10 +113,4 @@ function isTypeOnly(node: SyntaxNode, specifiers: readonly SyntaxNode[]): boolea
   const isType = (part: SyntaxNode): boolean => part['importKind'] === 'type' || part['exportKind'] === 'type'
   if (node.type === 'TSImportType' || isType(node)) return true
   return specifiers.length > 0 && specifiers.every(isType)
-}
-
-function importedName(specifier: SyntaxNode): string {
-  const imported = specifier['imported'] ?? specifier['local']
-  if (specifier.type === 'ImportNamespaceSpecifier' || specifier.type === 'ImportDefaultSpecifier') return '*'
-  return isNode(imported) ? String(imported['name'] ?? imported['value']) : '*'
 }

@@ -68,6 +68,6 @@ test('a soak takes the test files that depend on the seed or the number of cases
   expect(files).toContain('test/crdt/converge.test.ts')
   expect(files).toContain('test/node/core/raft/simulation.test.ts')
   expect(files).toContain('test/node/ops/restarts/lease.test.ts')
-  expect(files).not.toContain('test/repository/layout.test.ts')
+  expect(files).not.toContain('test/repository/imports.test.ts')
   expect(files).not.toContain('test/sim/sim.test.ts')
 })

@@ -88,6 +88,7 @@ const instantMaxMs = 253_402_300_799_999
 
 /** Formats a command's timestamp as RFC 3339 in UTC, with milliseconds. */
 export function formatInstant(atMs: number): string {
+  // oxlint-disable-next-line no-restricted-globals -- This reads no clock, and ECMAScript fixes the format.
   return new Date(Math.floor(Math.min(atMs, instantMaxMs))).toISOString()
 }
 
@@ -98,5 +99,6 @@ export function formatMinute(atMs: number): string {
 
 /** Converts the result of `formatInstant` back to Unix time in milliseconds. */
 export function parseInstant(at: string): number {
+  // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
   return Date.parse(at)
 }

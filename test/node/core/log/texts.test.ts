@@ -14,7 +14,7 @@ import { orderIntentSchema } from '#node/shop/orders/placing/intent.ts'
 import { application } from '#server/modules.ts'
 import { asAdmin, fetchFrom, shirt, startShop } from '#test/fixtures/shop.ts'
 import { fields, intent, replace, user } from '#test/fixtures/stores.ts'
-import { repositoryFiles, root } from '#test/repository/sources.ts'
+import { isSimulated, listProductFiles, root } from '#test/repository/sources.ts'
 import { SoukError } from '#util/errors.ts'
 
 const noTexts = ['a\ud800b', '\udc00', 'a\0b']
@@ -75,9 +75,10 @@ test('truncated or quoted text stays well formed', () => {
 })
 
 test('every schema of node/ uses `text()`', () => {
-  // Exempt the definition of `text()`, and the command line, which cannot contain NUL.
-  const others = /^node\/(util\/id-schemas\.ts|process\/)/
-  const files = repositoryFiles().filter((path) => /^node\/.*\.ts$/.test(path) && !others.test(path))
+  // The file util/id-schemas.ts defines `text()`. The cart document has schemas of its own.
+  const files = listProductFiles().filter(
+    (path) => isSimulated(path) && !/^(util\/id-schemas\.ts|crdt\/)/.test(path),
+  )
   expect(files).toContain('node/core/log/commands.ts')
   const found = files.filter((path) => /\bz\s*\.string\(/.test(readFileSync(join(root, path), 'utf8')))
   expect(found).toEqual([])

@@ -87,5 +87,5 @@ test('none of this loads a file of the shop', () => {
     for (const { target, typeOnly } of analyzeFile(path).imports)
       if (!typeOnly && target.endsWith('.ts')) loaded.add(target)
   expect(loaded).toContain('node/core/raft/raft.ts')
-  expect([...loaded].filter((path) => !/^(node\/(core|util)|test)\//.test(path))).toEqual([])
+  expect([...loaded].filter((path) => !/^(util|node\/core|test)\//.test(path))).toEqual([])
 })

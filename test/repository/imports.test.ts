@@ -1,0 +1,107 @@
+/** The rules for imports that the linter can't express. `oxlint.config.ts` has all others. */
+
+import { describe, expect, test } from 'vitest'
+import type { Module } from '#node/core/module.ts'
+import { application } from '#server/modules.ts'
+import { analyzeFile, type Import, listProductFiles, readSource } from './sources.ts'
+
+const files = listProductFiles()
+
+/** Returns the name of the module that a file belongs to, such as `carts`, or undefined if there is none. */
+function findModule(path: string): string | undefined {
+  const [, essential, optional] =
+    /^(?:node\/(?:shop|ops)\/([\w-]+)|features\/([\w-]+)\/node)\//.exec(path) ?? []
+  return essential ?? optional
+}
+
+/** Returns the imports of `paths` for which `isForbidden` holds, each as `FILE:LINE imports TARGET`. */
+function findImports(paths: readonly string[], isForbidden: (imported: Import, path: string) => boolean) {
+  expect(paths).not.toEqual([])
+  return paths.flatMap((path) =>
+    analyzeFile(path)
+      .imports.filter((imported) => isForbidden(imported, path))
+      .map(({ line, target }) => `${path}:${line} imports ${target}`),
+  )
+}
+
+describe('a module', () => {
+  const listNeeds = ({ name, needs = [] }: Module): string[] => [name, ...needs.flatMap(listNeeds)]
+
+  test.for(application.modules)('$name imports only from the modules that it needs', (module) => {
+    const allowed = [undefined, ...listNeeds(module)]
+    const own = files.filter((path) => findModule(path) === module.name)
+    // The schema of a theme is plain data, which every layer from node/shop/ upward may use.
+    const isForbidden = ({ target }: Import): boolean =>
+      !allowed.includes(findModule(target)) && !target.startsWith('node/shop/theme/schema/')
+    expect(findImports(own, isForbidden)).toEqual([])
+  })
+
+  // A command must write the same rows for the same input. It gets its tables as arguments. A class of a module
+  // is a service or a table, which holds state of its own and could reach the network or the clock.
+  test('has commands that load no class of any module, even indirectly', () => {
+    const loaded = new Set(files.filter((path) => findModule(path) && /\/(commands|apply)\.ts$/.test(path)))
+    // The iterator of a Set also visits what is added during the iteration.
+    for (const path of loaded)
+      for (const { target, typeOnly } of analyzeFile(path).imports)
+        if (!typeOnly && findModule(target) !== undefined) loaded.add(target)
+    expect(loaded).toContain('node/shop/orders/ledger/state-machine.ts')
+    expect([...loaded].filter((path) => analyzeFile(path).hasClass)).toEqual([])
+  })
+})
+
+describe('pages and endpoints', () => {
+  /** The files outside the modules that have only types and plain functions. */
+  const sharedValues =
+    /^(util\/.+|node\/core\/cluster\/(member|user-events)|crdt\/(order-details|lines))\.ts$/
+
+  /**
+   * Returns whether a file has only types, schemas and plain functions. A file of a module qualifies if it has
+   * no class, and loads only zod, hashing and other files that qualify.
+   */
+  function isValueFile(path: string): boolean {
+    if (findModule(path) === undefined) return sharedValues.test(path) || /^(zod|node:crypto)$/.test(path)
+    const { hasClass, imports } = analyzeFile(path)
+    return !hasClass && imports.every(({ target, typeOnly }) => typeOnly || isValueFile(target))
+  }
+
+  test('call a node only through node/api.ts, and otherwise import only its schemas and plain functions', () => {
+    const pages = files.filter((path) => /^(http|features)\//.test(path) && findModule(path) === undefined)
+    // A feature passes its module to the API, to get the module's services.
+    const interfaces = /^(node\/(api|extension|ops\/monitoring\/status)|features\/[\w-]+\/node\/module)\.ts$/
+    const isForbidden = ({ target }: Import): boolean =>
+      /^(crdt|node|features\/[\w-]+\/node)\//.test(target) && !interfaces.test(target) && !isValueFile(target)
+    expect(findImports(pages, isForbidden)).toEqual([])
+  })
+})
+
+describe('a payment gateway', () => {
+  const contract = 'node/shop/payments/gateway.ts'
+
+  test('is written against a contract that has only types', () => {
+    expect(analyzeFile(contract).imports).toEqual([])
+    expect(readSource(contract)).not.toMatch(/^(export )?(const|function|class) /m)
+  })
+
+  test('needs nothing else from Souk, as PayPal’s shows', () => {
+    const own = files.filter((path) => path.startsWith('server/payment-gateways/paypal'))
+    const isForbidden = ({ target, typeOnly }: Import): boolean =>
+      !own.includes(target) && !(target === contract && typeOnly)
+    expect(findImports(own, isForbidden)).toEqual([])
+  })
+})
+
+test('no file names a type as `import("…").Name`, which would hide the import from the linter', () => {
+  const inlineType = /(?<!await )\bimport\('[.#][^']+'\)\.[A-Z]|\btypeof import\('[.#]/
+  expect(files.filter((path) => !path.endsWith('.d.ts') && inlineType.test(readSource(path)))).toEqual([])
+})
+
+// These packages take long to load, and most shops use only some of them.
+test.each(['acme-client', 'nodemailer', 'stripe', '@simplewebauthn/server'])(
+  '%s is loaded only inside the function that needs it',
+  (name) => {
+    // `import { type A } from …` loads the package too. Only `import type` does not.
+    const staticImport = new RegExp(`^import (?!type )[^']*'${name}['/]`, 'm')
+    expect(files.filter((path) => readSource(path).includes(`import('${name}')`))).not.toEqual([])
+    expect(files.filter((path) => staticImport.test(readSource(path)))).toEqual([])
+  },
+)

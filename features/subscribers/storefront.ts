@@ -111,19 +111,19 @@ async function linkView(visit: Visit, kind: keyof typeof linkPaths): Promise<Vie
   return narrowView(shop.i18n.t('subscribe.title'), form)
 }
 
-const linkFacts = { cost: costs.remote, hasLinkToken: true }
+const linkOptions = { cost: costs.remote, hasLinkToken: true }
 
 /** The pages that subscribe and unsubscribe. The links also work while the list is off. */
 export const subscriberPages = [
   visitors.post(path, { cost: costs.remote }, (visit) => requestForm.submit(visit)),
-  visitors.get(linkPaths.confirm, linkFacts, (visit) => linkView(visit, 'confirm')),
+  visitors.get(linkPaths.confirm, linkOptions, (visit) => linkView(visit, 'confirm')),
   visitors.post(linkPaths.confirm, { cost: costs.accountChange }, async ({ shop, context }) => {
     const isConfirmed = await shop.node
       .servicesOf(subscribersModule)
       .subscribers.confirm((await readForm(context))['token'] ?? '')
     return isConfirmed ? resultView(shop, 'confirmed') : resultView(shop, 'expired', 410)
   }),
-  visitors.get(linkPaths.unsubscribe, linkFacts, (visit) => linkView(visit, 'unsubscribe')),
+  visitors.get(linkPaths.unsubscribe, linkOptions, (visit) => linkView(visit, 'unsubscribe')),
   // A mail provider posts to the link itself (RFC 8058), for many of its users from one IP address.
   visitors.post(linkPaths.unsubscribe, { cost: costs.remote }, async ({ shop, context }) => {
     const token = context.req.query('token') ?? (await readForm(context))['token'] ?? ''

@@ -78,13 +78,13 @@ export class AccessLog {
   ): void {
     const { node, clientIps, logger } = this.#deps
     const address = clientIps.of(context)
-    const facts = { action, by: name, subject, address }
+    const logFields = { action, by: name, subject, address }
     const budget = `${action} ${holder}`
     const event = `${budget} ${address} ${subject}`
     const omitted = this.#omitted.get(budget) ?? 0
     if (this.#repeats.count(event) > 0 || this.#entries.count(budget) >= entriesPerDayMax[action]) {
       this.#omitted.set(budget, omitted + 1)
-      return this.#log.log('info', facts, 'left a repeated login or refusal out of the audit log', budget)
+      return this.#log.log('info', logFields, 'left a repeated login or refusal out of the audit log', budget)
     }
     if (action === 'login.failed' || action === 'request.refused') this.#repeats.increment(event)
     this.#entries.increment(budget)
@@ -93,7 +93,10 @@ export class AccessLog {
     const changes = fields.map(([field, after]) => ({ field, before: null, after }))
     const actor = { kind, name, ...omitUndefined({ id }) }
     actingAs(actor, () => node.audit.record(action, subject, changes)).catch((error: unknown) =>
-      logger.warn({ ...facts, reason: String(error) }, 'a login or refusal is missing from the audit log'),
+      logger.warn(
+        { ...logFields, reason: String(error) },
+        'a login or refusal is missing from the audit log',
+      ),
     )
   }
 }

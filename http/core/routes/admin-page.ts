@@ -16,8 +16,8 @@ import { hasErrorCode } from '#util/errors.ts'
 import { inAdminLanguage } from './admin-language.ts'
 import { runAudited } from './audited.ts'
 import { reportError } from './error-responses.ts'
-import type { RouteFacts } from './facts.ts'
 import { findConfirmationCookie, withFreshLogin, withUploadNotice } from './fresh-login.ts'
+import type { RouteOptions } from './options.ts'
 import {
   createPageBuilder,
   findReadForm,
@@ -88,7 +88,7 @@ export function adminPage(permission: Permission) {
     )
     return response
   }
-  return createPageBuilder<AdminVisit, [RouteFacts] | []>(
+  return createPageBuilder<AdminVisit, [RouteOptions] | []>(
     (shop, context, handler) => inAdminLanguage({ shop, context }, () => serve(shop, context, handler)),
     shared,
   )

@@ -23,8 +23,8 @@ async function recordDownload({ shop, context }: AppRequest, staff: Staff): Prom
   } catch (error) {
     if (!isSoukError(error)) throw error
     // A cluster that has lost its quorum is when its data is needed most.
-    const facts = { by: staff.name, path: context.req.routePath, reason: error.message }
-    shop.logger.warn(facts, 'a download is missing from the audit log')
+    const fields = { by: staff.name, path: context.req.routePath, reason: error.message }
+    shop.logger.warn(fields, 'a download is missing from the audit log')
   }
 }
 

@@ -10,7 +10,6 @@ import { compiled } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
 import { runAudited } from './audited.ts'
 import { toErrorResponse } from './error-responses.ts'
-import type { PublicFacts, RouteFacts } from './facts.ts'
 import { homeHeader, withHomeHeader } from './home-header.ts'
 import {
   readHeader,
@@ -22,6 +21,7 @@ import {
   check,
 } from './input.ts'
 import { inCurrency } from './money.ts'
+import type { PublicRouteOptions, RouteOptions } from './options.ts'
 import { writeProblems } from './problems.ts'
 import type { HeaderList } from './responses.ts'
 import type { Route } from './serve.ts'
@@ -164,15 +164,15 @@ function createEndpointBuilder<Identity extends Caller, const Shared extends Pic
   shared: Shared,
   authenticate: (shop: AppContext, context: Context) => Identity,
 ) {
-  type Facts = Shared extends PublicFacts ? RouteFacts : PublicFacts
+  type Options = Shared extends PublicRouteOptions ? RouteOptions : PublicRouteOptions
   const method =
     (name: Endpoint['method']) =>
     <Responses, Query extends z.ZodObject = z.ZodObject<{}>, Body extends z.ZodType = z.ZodUndefined>(
       path: string,
-      definition: EndpointDefinition<Identity, Query, Body, Responses> & Facts,
+      definition: EndpointDefinition<Identity, Query, Body, Responses> & Options,
     ): Endpoint & Shared => {
       const { handler, ...spec } = definition as EndpointDefinition<Identity, Query, Body, Responses> &
-        PublicFacts
+        PublicRouteOptions
       const status = Number(Object.keys(spec.responses)[0])
       const problems = listDefaultProblems(name, path)
       const endpoint = { problems, ...spec, ...shared, method: name, path }

@@ -16,8 +16,8 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { minuteMs } from '#util/durations.ts'
 import { assert, SoukError } from '#util/errors.ts'
-import { getRouteFacts } from './facts.ts'
 import { contentType } from './input.ts'
+import { getRouteOptions } from './options.ts'
 import { readForm, replaceForm, seeOther, type PageResult } from './page.ts'
 import { markSensitive } from './sensitive.ts'
 
@@ -156,7 +156,7 @@ export async function withFreshLogin(
   if (await isPrompt(context)) return await confirm(request, run)
   if (shop.auth.staffSessions.isFresh(session, shop.cookies.read(context, confirmationCookie) ?? ''))
     return await run()
-  if (getRouteFacts(context).isSensitive === true) return await ask(request)
+  if (getRouteOptions(context).isSensitive === true) return await ask(request)
   const state = { isNeeded: false }
   stale.set(context, state)
   try {

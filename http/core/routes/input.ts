@@ -15,7 +15,7 @@ import {
 } from '#util/field-errors.ts'
 import { isCleanText, parseCommandId, type CommandId } from '#util/ids.ts'
 import { atField, getIssueMessage, nested, withValues } from '#util/message.ts'
-import { getRouteFacts } from './facts.ts'
+import { getRouteOptions } from './options.ts'
 import { keyField, keyLengthMax } from './request-schemas.ts'
 
 /** The nesting limit of request JSON. No valid body is deeper. */
@@ -214,17 +214,17 @@ async function* bodyChunks(context: Context, sizeBytesMax: number): AsyncGenerat
  * @throws `too-large` beyond the route's limit, `unsupported-type` if it is compressed.
  */
 export function readBody(context: Context): Promise<Buffer> {
-  return readBytes(context, getRouteFacts(context).bodySizeBytesMax)
+  return readBytes(context, getRouteOptions(context).bodySizeBytesMax)
 }
 
 /** Like `readBody`, up to the route's `uploadSizeBytesMax`. */
 export function readUpload(context: Context): Promise<Buffer> {
-  return readBytes(context, getRouteFacts(context).uploadSizeBytesMax)
+  return readBytes(context, getRouteOptions(context).uploadSizeBytesMax)
 }
 
 /** Like `readUpload`, as a stream. */
 export function streamUpload(context: Context): AsyncGenerator<Uint8Array> {
-  return bodyChunks(context, getRouteFacts(context).uploadSizeBytesMax ?? jsonSizeBytesMax)
+  return bodyChunks(context, getRouteOptions(context).uploadSizeBytesMax ?? jsonSizeBytesMax)
 }
 
 async function readBytes(context: Context, sizeBytesMax = jsonSizeBytesMax): Promise<Buffer> {

@@ -58,7 +58,7 @@ function redirect(request: AppRequest, token: string): Response {
   return response
 }
 
-/** Wraps the handler of a route with the fact `hasLinkToken`. */
+/** Wraps the handler of a route with the option `hasLinkToken`. */
 export function withoutLinkToken(shop: AppContext, handler: Handler): Handler {
   return (context: Context) => {
     // A site that sends the visitor back may set `token` itself, so a URL that it gets uses the other name.

@@ -17,9 +17,9 @@ import { invalidRequest } from '#util/field-errors.ts'
 import { isCleanText, isGuest } from '#util/ids.ts'
 import { isForOperators } from './audience.ts'
 import { reportError } from './error-responses.ts'
-import type { RouteFacts, PublicFacts } from './facts.ts'
 import { withHomeHeader } from './home-header.ts'
 import { decodeText, requireType, readUpload, readBody } from './input.ts'
+import type { RouteOptions, PublicRouteOptions } from './options.ts'
 import type { Problem } from './problems.ts'
 import type { Route } from './serve.ts'
 
@@ -32,25 +32,25 @@ type PageHandler<Visit> = (visit: Visit) => PageResult
 
 /**
  * Returns `get` and `post` functions that define pages. `wrap` authenticates, calls the handler and applies
- * the layout. `Facts` is what a page passes between its path and its handler.
+ * the layout. `Options` is what a page passes between its path and its handler.
  */
-export function createPageBuilder<Visit, Facts extends [RouteFacts] | [] = [PublicFacts]>(
+export function createPageBuilder<Visit, Options extends [RouteOptions] | [] = [PublicRouteOptions]>(
   wrap: (shop: AppContext, context: Context, handler: PageHandler<Visit>) => Promise<Response>,
   shared: Partial<Page> = {},
 ) {
   const define =
     (method: 'get' | 'post') =>
-    (path: string, ...rest: [...Facts, PageHandler<Visit>]): Page => {
-      const [handler, facts] = rest.toReversed() as [PageHandler<Visit>, RouteFacts?]
+    (path: string, ...rest: [...Options, PageHandler<Visit>]): Page => {
+      const [handler, options] = rest.toReversed() as [PageHandler<Visit>, RouteOptions?]
       const respond = asPage((shop, context) => wrap(shop, context, handler))
-      return { method, path, ...(facts as PublicFacts), ...shared, respond }
+      return { method, path, ...(options as PublicRouteOptions), ...shared, respond }
     }
   return { get: define('get'), post: define('post') }
 }
 
 /** Defines a public file, which has no session and no layout. */
-export function publicFile(path: string, facts: PublicFacts, respond: Page['respond']): Page {
-  return { method: 'get', path, ...facts, respond }
+export function publicFile(path: string, options: PublicRouteOptions, respond: Page['respond']): Page {
+  return { method: 'get', path, ...options, respond }
 }
 
 /** The argument of a storefront page's handler. `shopper` is null without a session. */

@@ -8,7 +8,7 @@ import { defineSlot } from '#http/core/slots.ts'
 import type { Person } from '#node/api.ts'
 import type { Audited } from '#util/audit.ts'
 import { SoukError } from '#util/errors.ts'
-import { getRouteFacts } from './facts.ts'
+import { getRouteOptions } from './options.ts'
 
 type Visit = AppRequest & { readonly staff: Staff }
 type Write = { readonly changes: readonly unknown[]; readonly audit: readonly Audited[] }
@@ -49,7 +49,7 @@ export function markSensitive({ shop, context, staff }: Visit): void {
 /** Runs the handler of a staff route, and reports what it has changed if that is sensitive. */
 export async function reportingChanges<Result>(visit: Visit, run: () => Result): Promise<Awaited<Result>> {
   const { shop, context } = visit
-  const { isSensitive = false } = getRouteFacts(context)
+  const { isSensitive = false } = getRouteOptions(context)
   if (isSensitive) markSensitive(visit)
   else if (context.req.method === 'GET') return await run()
   const peopleBefore = shop.people.list()

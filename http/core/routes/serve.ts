@@ -7,9 +7,9 @@ import { invalidRequest } from '#util/field-errors.ts'
 import { KeyedMutex } from '#util/keyed-mutex.ts'
 import { ascending } from '#util/lists.ts'
 import { overloaded } from '#util/timing.ts'
-import { type ServedRoute, type RouteSpec, toRouterPath } from './facts.ts'
 import { readHeader, type Incoming } from './input.ts'
 import { withoutLinkToken } from './link-tokens.ts'
+import { type ServedRoute, type RouteSpec, toRouterPath } from './options.ts'
 import { flagSchema } from './request-schemas.ts'
 import { ResponseFactory } from './responses.ts'
 import { requireVersion } from './versions.ts'
@@ -17,7 +17,7 @@ import { requireVersion } from './versions.ts'
 /** Hono's per-request `env`. */
 export type RequestEnv = { readonly incoming?: Incoming; route?: ServedRoute }
 
-/** A route with its facts and its handler. */
+/** A route with its options and its handler. */
 export type Route = RouteSpec & {
   readonly respond: (shop: AppContext, context: Context) => Response | Promise<Response>
   /** Tells redirects whether there is a page for the parameters of the path, if they can't know that. */
@@ -30,7 +30,7 @@ export type Route = RouteSpec & {
 const versionWaitCost: Cost = { budget: 'shop', ms: 10 }
 
 /**
- * Registers routes, and enforces their facts. A literal segment of a path takes precedence over a parameter.
+ * Registers routes, and enforces their options. A literal segment of a path takes precedence over a parameter.
  */
 export function serveRoutes(shop: AppContext, routes: readonly Route[]): void {
   // `~` sorts after every character of a literal segment.

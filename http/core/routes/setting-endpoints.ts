@@ -6,12 +6,13 @@ import type { AppContext } from '#http/core/context.ts'
 import type { SettingValue, Setting } from '#node/api.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { type EndpointSpec, type AdminRequest, JsonResult, administrator } from './endpoint.ts'
-import type { RouteFacts } from './facts.ts'
 import { readHeader } from './input.ts'
+import type { RouteOptions } from './options.ts'
 import { requestObject } from './request-schemas.ts'
 import { toEtagHeader, replaceSpec, readIfMatch, unmatchedRevision } from './versions.ts'
 
-type Operation = Pick<EndpointSpec, 'summary' | 'problems'> & RouteFacts & { readonly permission: Permission }
+type Operation = Pick<EndpointSpec, 'summary' | 'problems'> &
+  RouteOptions & { readonly permission: Permission }
 type Operations = {
   readonly get: Operation
   readonly put: Operation

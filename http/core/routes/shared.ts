@@ -13,7 +13,7 @@ import { sharedViews } from '#http/core/ui/layouts/slots.ts'
 import { storefrontLayout } from '#http/core/ui/layouts/storefront-layout.ts'
 import { hasErrorCode, SoukError, assert } from '#util/errors.ts'
 import { anybody, type Endpoint, type EndpointSpec } from './endpoint.ts'
-import type { PublicFacts } from './facts.ts'
+import type { PublicRouteOptions } from './options.ts'
 import { type Page, remoteImageHeaders, withErrorPage } from './page.ts'
 import type { HeaderList } from './responses.ts'
 
@@ -48,7 +48,7 @@ export function toHtmlRepresentation(content: Html, headers: HeaderList): Repres
   return { type: 'text/html; charset=utf-8', body: content.toString(), headers }
 }
 
-type PageFacts = PublicFacts & {
+type SharedPageOptions = PublicRouteOptions & {
   /**
    * Does slow work in steps before the page is rendered. Returns null if there is none, so that the rendering
    * is metered.
@@ -59,14 +59,14 @@ type PageFacts = PublicFacts & {
 /** Returns a view for the layout, or a fragment. */
 type SharedHandler = (visit: SharedVisit) => View | Representation
 /** A shared page with its parts, from which a preview renders it in another look. */
-export type SharedPage = Page & Pick<PageFacts, 'prepare'> & { readonly handler: SharedHandler }
+export type SharedPage = Page & Pick<SharedPageOptions, 'prepare'> & { readonly handler: SharedHandler }
 
 /**
  * Defines a storefront page. The merchant's snippets run on its view, so it must not ask for a password or an
  * address.
  */
-export function sharedPage(path: string, facts: PageFacts, handler: SharedHandler): SharedPage {
-  const { prepare } = facts
+export function sharedPage(path: string, options: SharedPageOptions, handler: SharedHandler): SharedPage {
+  const { prepare } = options
   const serve: Page['respond'] = async (shop, context) => {
     const preparing = prepare?.(toVisit(shop, context)) ?? null
     if (preparing !== null) await preparing
@@ -86,7 +86,7 @@ export function sharedPage(path: string, facts: PageFacts, handler: SharedHandle
     method: 'get',
     path,
     isDeferrable: true,
-    ...facts,
+    ...options,
     handler,
     respond: withErrorPage(orRedirect(serve)),
   }
@@ -116,12 +116,12 @@ function withHeaders(defaults: Readonly<HeaderList>, representation: Representat
  */
 export function sharedFile(
   path: string,
-  facts: PublicFacts,
+  options: PublicRouteOptions,
   handler: (shop: AppContext, params: Parameters, encoding: Encoding | null) => Promise<Representation>,
 ): Page {
   const respond: Page['respond'] = (shop, context) =>
     shop.cache.respond(context, (encoding) => handler(shop, context.req.param(), encoding))
-  return { method: 'get', path, ...facts, respond }
+  return { method: 'get', path, ...options, respond }
 }
 
 /** A JSON body that is already serialized. Without `etag`, it gets a hash of its text. */
@@ -136,7 +136,7 @@ export class JsonText {
 }
 
 type EndpointDefinition<Query extends z.ZodObject> = EndpointSpec &
-  Omit<PublicFacts, 'cacheControl'> & {
+  Omit<PublicRouteOptions, 'cacheControl'> & {
     readonly query?: Query
     /** Returns the JSON body. */
     readonly handler: (visit: SharedVisit<z.output<Query>>) => object & { then?: never }

@@ -1,6 +1,6 @@
 import { Counter, Histogram, Registry, collectDefaultMetrics } from '@prometheus-io/client'
 import { isForShoppers } from '#http/core/routes/audience.ts'
-import type { RouteRecorder } from '#http/core/routes/facts.ts'
+import type { RouteRecorder } from '#http/core/routes/options.ts'
 import { problemKinds } from '#http/core/routes/problems.ts'
 import type { NodeApi } from '#node/api.ts'
 import { latencyBucketsSeconds, type Collector } from '#util/metrics.ts'

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { AppContext } from '#http/core/context.ts'
-import type { RouteRecorder } from '#http/core/routes/facts.ts'
+import type { RouteRecorder } from '#http/core/routes/options.ts'
 import type { RequestEnv } from '#http/core/routes/serve.ts'
 import { getTraceId, type Trace } from '#util/trace.ts'
 import { compressResponse } from './compression.ts'

@@ -223,6 +223,6 @@ export function handledRoute(
   }
   if (permission !== undefined)
     return adminPage(permission)[method](path, { bodySizeBytesMax, isSensitive, isUnlisted: true }, respond)
-  const facts = { cost: costs.remote, isDeferrable: method === 'get', bodySizeBytesMax }
-  return { ...publicRoutes[method](path, facts, respond), hasPage: () => true }
+  const options = { cost: costs.remote, isDeferrable: method === 'get', bodySizeBytesMax }
+  return { ...publicRoutes[method](path, options, respond), hasPage: () => true }
 }

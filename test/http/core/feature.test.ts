@@ -72,7 +72,7 @@ test('a menu item has the permission of its page, and comes last without a posit
 test('a public route needs a cost, and a public endpoint a tag', () => {
   const spec = { summary: 'Example', responses: {}, handler: empty }
   const routes: Feature['routes'] = [
-    // @ts-expect-error It has no facts.
+    // @ts-expect-error It has no options.
     visitors.get('/a', empty),
     // @ts-expect-error It has no cost.
     ...tagged('cart', [shopper.get('/api/b', spec)]),

@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { Permission } from '#http/core/auth/roles.ts'
 import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
-import type { RouteFacts } from '#http/core/routes/facts.ts'
+import type { RouteOptions } from '#http/core/routes/options.ts'
 import { seeOther, readForm, type PageResult, type Page } from '#http/core/routes/page.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
 import { alert } from '#http/core/ui/components.ts'
@@ -37,10 +37,10 @@ type Paths = {
 }
 
 /** Who may see and send the form, and how large it may be. */
-type Access = Pick<RouteFacts, 'isSensitive'> & {
+type Access = Pick<RouteOptions, 'isSensitive'> & {
   readonly read: Permission
   readonly write: Permission
-  readonly limits?: RouteFacts
+  readonly limits?: RouteOptions
 }
 
 /** What a form edits. Without a revision, the last save wins. */

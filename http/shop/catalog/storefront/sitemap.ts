@@ -1,6 +1,6 @@
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
-import type { PublicFacts } from '#http/core/routes/facts.ts'
+import type { PublicRouteOptions } from '#http/core/routes/options.ts'
 import { type Page, publicFile } from '#http/core/routes/page.ts'
 import { markCompressible } from '#http/core/server/compression.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -109,8 +109,8 @@ function robots(shop: AppContext, context: Context): string {
   return `User-agent: *\n${rules}\nSitemap: ${getBaseUrl(shop, context)}/sitemap.xml\n`
 }
 
-function textFile(path: string, facts: PublicFacts, type: string, render: typeof sitemap): Page {
-  return publicFile(path, { ...facts, cacheControl: 'public, max-age=3600' }, (shop, context) => {
+function textFile(path: string, options: PublicRouteOptions, type: string, render: typeof sitemap): Page {
+  return publicFile(path, { ...options, cacheControl: 'public, max-age=3600' }, (shop, context) => {
     const headers = { 'Content-Type': `${type}; charset=utf-8`, Vary: 'Accept-Encoding' }
     const body = render(shop, context)
     return markCompressible(shop.responses.raw(body, 200, headers), body)

@@ -1,7 +1,7 @@
 /** The admin at a host of its own (--admin-url), and the headers and cookies of both hosts. */
 
 import { expect, onTestFinished, test } from 'vitest'
-import { toRouterPath } from '#http/core/routes/facts.ts'
+import { toRouterPath } from '#http/core/routes/options.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
 import { adminToken, asAdmin, fetchFrom, guest, stockedShop } from '#test/fixtures/shop.ts'
 import { putSnippets } from '#test/fixtures/snippets.ts'

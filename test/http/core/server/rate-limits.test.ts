@@ -5,7 +5,7 @@
 
 import { get } from 'node:http'
 import { describe, expect, test, vi } from 'vitest'
-import type { ServedRoute } from '#http/core/routes/facts.ts'
+import type { ServedRoute } from '#http/core/routes/options.ts'
 import { computeBudgets, type Budgets } from '#http/core/server/rate-limits/budgets.ts'
 import { RateLimiter } from '#http/core/server/rate-limits/rate-limiter.ts'
 import type { Rate } from '#http/core/server/rate-limits/token-buckets.ts'

@@ -4,8 +4,8 @@ import type { Context } from 'hono'
 import type { Permission } from '#http/core/auth/roles.ts'
 import type { Cost } from '#http/core/server/rate-limits/costs.ts'
 
-/** The facts that any route may declare. */
-export type RouteFacts = {
+/** The options that any route may declare. */
+export type RouteOptions = {
   /** The size limit of a JSON or URL-encoded body. The default is `jsonSizeBytesMax`. */
   readonly bodySizeBytesMax?: number
   /** The size limit of a file or a multipart form. The default is `jsonSizeBytesMax`. */
@@ -33,11 +33,11 @@ export type RouteFacts = {
   readonly isUnlisted?: boolean
 }
 
-/** The facts of a route that needs no API key. It must say what a request is charged. */
-export type PublicFacts = RouteFacts & { readonly cost: Cost | 'free' }
+/** The options of a route that needs no API key. It must say what a request is charged. */
+export type PublicRouteOptions = RouteOptions & { readonly cost: Cost | 'free' }
 
 /** A route without its handler. */
-export type RouteSpec = PublicFacts & {
+export type RouteSpec = PublicRouteOptions & {
   readonly method: 'get' | 'post' | 'put' | 'patch' | 'delete'
   /** Parameters are written `{name}` in an endpoint, and `:name` elsewhere. */
   readonly path: string
@@ -60,8 +60,8 @@ export function getServedRoute(context: Context): ServedRoute {
   return (context.env as { route: ServedRoute }).route
 }
 
-/** Returns the facts of the route that serves a request. */
-export function getRouteFacts(context: Context): RouteFacts {
+/** Returns the options of the route that serves a request. */
+export function getRouteOptions(context: Context): RouteOptions {
   return getServedRoute(context).spec
 }
 

@@ -46,9 +46,9 @@ function newTag(set: OperationSet, edit: CartEdit, key: RequestKey): Tag | null 
 }
 
 /**
- * Returns the tombstones for the entries that an edit removes or replaces. Both the entry id (dot) and the
- * request id (tag) get one, because a retry on another node re-creates the entry with a new dot but the same
- * tag.
+ * Returns the tombstones for the cart entries that an edit removes or replaces. Each entry gets two
+ * tombstones, for its entry id (dot) and its request id (tag), because a retry on another node re-creates the
+ * entry with a new dot but the same tag.
  */
 function createTombstones(set: OperationSet, edit: CartEdit): Operation[] {
   if (edit.kind === 'add') return []

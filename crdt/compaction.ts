@@ -42,9 +42,9 @@ function contiguousCounter(set: OperationSet, writer: string): number {
 }
 
 /**
- * Returns whether `set` knows every cart entry of `writer` that a compaction's summary lists as live.
- * Compaction writes those entries together with the summary, so a missing entry means that the summary can't
- * be trusted.
+ * Returns whether `set` knows every cart entry of `writer` that a compaction's summary lists as live (not
+ * removed). Compaction writes those entries together with the summary, so a missing entry means that the
+ * summary can't be trusted.
  */
 function hasLiveEntries(set: OperationSet, summary: Summary, writer: string): boolean {
   for (const dot of summary.live) {
@@ -54,9 +54,9 @@ function hasLiveEntries(set: OperationSet, summary: Summary, writer: string): bo
 }
 
 /**
- * Returns the tombstones of idempotency keys that compaction keeps, so that a late retry can't re-add a
- * removed entry. At most `retainedKeysMax` from the last `requestKeyHours` hours, oldest first, each with the
- * hour of its compaction.
+ * Returns the tombstones of idempotency keys that survive compaction, so that a late retry can't add a
+ * removed entry again. The result maps each key's tag to the hour in which it was first compacted, oldest
+ * first. It has at most `retainedKeysMax` tombstones, from the last `requestKeyHours` hours.
  */
 function retainedTagTombstones(set: OperationSet, hour: number): Map<string, number> {
   const hours = new Map<string, number>()
@@ -85,14 +85,14 @@ function limitHashes(names: readonly string[]): string[] {
 
 /**
  * Returns the operations of the compacted document: a summary of what was dropped, the live entries, pending
- * order intents, and the accounts that a guest's cart was merged into. `before` and `lineage` are the
- * document's old and new ids, and `earlier` lists its previous content hashes.
+ * order intents, and the accounts that a guest's cart was merged into. `before` is the old document id,
+ * `documentId` is the new one, and `earlier` lists the cart's previous content hashes.
  */
 export function createCompactedOperations(
   set: OperationSet,
-  options: { before: string; lineage: string; hour: number; earlier: readonly string[] },
+  options: { before: string; documentId: string; hour: number; earlier: readonly string[] },
 ): Operation[] {
-  const { before, lineage, hour, earlier } = options
+  const { before, documentId, hour, earlier } = options
   const seen = new Map<string, number>()
   for (const [writer] of set.writers()) {
     const n = contiguousCounter(set, writer)
@@ -112,7 +112,7 @@ export function createCompactedOperations(
     ]),
   }
   return [
-    summaryOperation(lineage, summary),
+    summaryOperation(documentId, summary),
     ...live.map(entryOperation),
     ...set.pendingIntents().map(intentOperation),
     ...[...set.forwarded].map(forwardedOperation),
@@ -123,8 +123,8 @@ export function createCompactedOperations(
  * Returns whether `other` is an earlier state of the cart that was compacted into `target`. The caller then
  * skips merging `other`, which would reintroduce everything that compaction dropped.
  */
-export function isCoveredBySummary(target: OperationSet, lineage: string, other: OperationSet): boolean {
-  return target.summaries.get(lineage)?.compactedHashes.includes(shortenHash(other.contentHash())) ?? false
+export function isCoveredBySummary(target: OperationSet, documentId: string, other: OperationSet): boolean {
+  return target.summaries.get(documentId)?.compactedHashes.includes(shortenHash(other.contentHash())) ?? false
 }
 
 /** Returns whether the operation is a tombstone for something that `target` already treats as removed. */

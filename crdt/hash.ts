@@ -17,9 +17,10 @@ function hashText(purpose: string, parts: readonly (string | number)[], length: 
 }
 
 /**
- * Returns the id under which one run (`incarnation`) of a node writes to one user's cart. Cart entries are
- * numbered per writer id, so to avoid duplicate numbers, `nonce` must change after a failed write, and
- * `incarnation` must be random: a counter would repeat after a disk restore.
+ * Returns the writer id under which one run (`incarnation`) of a node adds entries to one user's cart. Each
+ * writer id numbers its entries 1, 2, 3 and so on, and must never use a number twice. Therefore the caller
+ * must change `nonce` after a failed write, and `incarnation` must be random: a counter would repeat after a
+ * disk restore.
  */
 export function writerId(user: UserId, incarnation: string, nonce: number | string): string {
   return hashText('writer', [user, incarnation, String(nonce)], writerLength)
@@ -41,9 +42,10 @@ export function requestKey(user: UserId, key: string, edit: CartEdit): RequestKe
 }
 
 /**
- * Creates a lineage id, which names a cart document until its next compaction, from at least 12 random bytes.
+ * Creates a document id from at least 12 random bytes. The id names a cart document until its next
+ * compaction.
  */
-export function newLineage(random: Uint8Array): string {
+export function newDocumentId(random: Uint8Array): string {
   return Buffer.from(random.subarray(0, 12)).toString('base64url')
 }
 

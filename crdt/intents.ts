@@ -32,7 +32,10 @@ const listLengthMax = 5_000
 const hashLengthMax = 128
 /** Longest note or address field. The HTTP API has stricter limits. */
 const textLengthMax = 4_000
-/** Longest JSON of an offer. It fits the largest one, even if each character is escaped. */
+/**
+ * The maximum length of an order's `offer`, the JSON of what extensions have added to the quote. The largest
+ * valid offer fits, even if every character is escaped.
+ */
 export const offerLengthMax = 32_000
 /** Longest title of an order line: up to 255 characters each for the product and the variant. */
 export const titleLengthMax = 600
@@ -92,7 +95,7 @@ function parseLineMetadata(raw: unknown): Pick<OrderIntent, 'lineMetadata'> {
   }
 }
 
-/** The checkout fields that are objects, with their own fields. */
+/** The checkout fields whose values are objects, each with the names of its nested fields. */
 const nestedFields: { readonly [field: string]: readonly string[] } = {
   contact: contactFields,
   billingAddress: contactSchema.shape.billingAddress.unwrap().keyof().options,

@@ -4,13 +4,19 @@ import { hash } from 'node:crypto'
 import type { VariantId } from '#util/ids.ts'
 import type { Metadata } from '#util/metadata.ts'
 
-/** What tells one line of a cart from another. */
+/**
+ * The fields that identify a cart line. Two entries with the same variant but different metadata are separate
+ * lines.
+ */
 export type LineKey = { readonly variant: VariantId; readonly metadata?: Metadata | undefined }
 
 /** Hex digits in the id of a line with metadata: 128 bits. */
 const lineIdDigits = 32
 
-/** Returns a line's id. A line without metadata has that of its variant. */
+/**
+ * Returns a cart line's id: the variant id if the line has no metadata, and otherwise a hash of the variant
+ * id and the metadata.
+ */
 export function toLineId({ variant, metadata }: LineKey): string {
   if (metadata === undefined) return variant
   return `line_${hash('sha256', JSON.stringify(['line', variant, metadata]), 'hex').slice(0, lineIdDigits)}`
@@ -34,7 +40,10 @@ export function compareLines(one: Sortable, other: Sortable): number {
   return first < second ? -1 : Number(first > second)
 }
 
-/** Returns the first line of each variant, with the quantity of all its lines. */
+/**
+ * Combines lines of the same variant, which differ only in metadata. Returns the first line of each variant,
+ * with the total quantity of that variant.
+ */
 export function sumByVariant<Line extends { readonly variant: VariantId; readonly quantity: number }>(
   lines: readonly Line[],
 ): readonly Line[] {

@@ -18,8 +18,11 @@ export const keyedTagPattern = new RegExp(`^${keyedTag}$`)
  * entry's id.
  */
 export const tagPattern = new RegExp(`^(?:${dot}|${keyedTag})$`)
-/** Matches a lineage id, which names a document from its creation or compaction until the next compaction. */
-export const lineagePattern = new RegExp(`^${letter}{8,32}$`)
+/**
+ * Matches a document id, which names a cart document from its creation or compaction until the next
+ * compaction.
+ */
+export const documentIdPattern = new RegExp(`^${letter}{8,32}$`)
 
 /**
  * Returns whether a request id (tag) derives from an idempotency key, as opposed to being a cart entry's id.

@@ -9,7 +9,8 @@ import { isRemovedInSummary, type Summary } from './summaries.ts'
 import type { CartContents, CartLine, Checkout, OrderIntent } from './types.ts'
 
 /**
- * Ranks conflicting outcomes of one order, which only a bug could cause. `placed` wins, so sales are kept.
+ * Decides which outcome counts if one order has several, which only a bug could cause. The lowest rank wins,
+ * so a sale is never undone.
  */
 const outcomeRank = { placed: 0, refused: 1, cancelled: 2 }
 
@@ -38,7 +39,10 @@ export class OperationSet {
   readonly summaries = new Map<string, Summary>()
   readonly forwarded = new Set<UserId>()
   hasMetadata = false
-  /** Has only the root maps in use, because an empty `Map` takes 200 bytes. */
+  /**
+   * The operations by root map and key. A map is created on first use, because even an empty `Map` takes 200
+   * bytes.
+   */
   private readonly byMap: { [Name in MapName]?: Map<string, Operation> } = {}
   private readonly intentsByOrder = new Map<OrderId, OrderIntent[]>()
   private readonly outcomes = new Map<OrderId, RecordedOutcome[]>()
@@ -67,7 +71,8 @@ export class OperationSet {
   private updateCaches(added: Operation): void {
     this.checkoutCache = null
     this.hashCache = null
-    // A new entry removes no other, so only the entry itself needs a check.
+    // Adding a cart entry never removes another entry, so the cached list of live entries can be updated in
+    // place. Any other kind of operation invalidates the cache.
     if (added.map !== 'e' || this.liveCache === null) this.liveCache = null
     else if (!this.isRemoved(added.entry)) {
       const place = this.liveCache.findLastIndex((entry) => byDot(entry, added.entry) < 0) + 1
@@ -105,7 +110,7 @@ export class OperationSet {
         return
       case 'b': {
         const { seen, live, removedDots, removedTags } = operation.summary
-        this.summaries.set(operation.lineage, operation.summary)
+        this.summaries.set(operation.documentId, operation.summary)
         for (const name of [...live, ...removedDots, ...removedTags.keys()]) this.observe(name)
         for (const [writer, n] of seen) this.observe(`${writer}.${n}`)
         return
@@ -228,7 +233,8 @@ export class OperationSet {
   }
 
   /**
-   * Returns the live entries that no pending order reserves. A request retried on another node can have two.
+   * Returns the live entries that no pending order reserves. A request that was retried on another node can
+   * appear as two entries with the same tag.
    */
   visible(): readonly CartEntry[] {
     if (this.intentsByOrder.size === 0) return this.live()

@@ -10,20 +10,21 @@ import {
   type RecordedOutcome,
 } from './intents.ts'
 import type { LineKey } from './lines.ts'
-import { dotPattern, keyedTagPattern, lineagePattern, tagPattern } from './names.ts'
+import { dotPattern, keyedTagPattern, documentIdPattern, tagPattern } from './names.ts'
 import { formatSummary, parseSummary, type Summary } from './summaries.ts'
 import { quantityMax, type OrderIntent, type OrderOutcome } from './types.ts'
 
 /**
  * The root maps of the Yjs document. Values are canonical JSON, so all replicas encode an operation
- * identically.
+ * identically. A dot is the id of a cart entry, and a tag is the id of the shopper's request.
+ *
  * - `e` cart entries: dot → ["a" (add) | "s" (set), variant id, quantity, tag?], or with metadata [kind,
  *   variant id, quantity, tag or null, metadata]
- * - `x` tombstones: dot or request id → 1
+ * - `x` tombstones: dot or tag → 1
  * - `s` sales: tag/order id → 1
  * - `i` order intents: order id/content hash → intent
  * - `d` order outcomes: order id/content hash → outcome
- * - `b` summaries: lineage → summary
+ * - `b` summaries of compactions: document id → summary
  * - `f` the account that a guest's cart was merged into: account → 1
  */
 export const mapNames = ['e', 'x', 's', 'i', 'd', 'b', 'f'] as const
@@ -49,7 +50,7 @@ type Payload =
   | { readonly map: 's'; readonly tag: Tag; readonly order: OrderId }
   | { readonly map: 'i'; readonly intent: OrderIntent }
   | { readonly map: 'd'; readonly order: OrderId; readonly outcome: RecordedOutcome }
-  | { readonly map: 'b'; readonly lineage: string; readonly summary: Summary }
+  | { readonly map: 'b'; readonly documentId: string; readonly summary: Summary }
   | { readonly map: 'f'; readonly account: UserId }
 /**
  * An element of the cart's grow-only set: one immutable key and value of a root map, with its parsed payload.
@@ -62,7 +63,10 @@ export type Operation = Payload & { readonly key: string; readonly value: Operat
  */
 const contentHashLength = 12
 
-/** Validates the fields of a cart entry. Without a `keyedTag`, the entry's tag is its dot. */
+/**
+ * Validates the fields of a cart entry. `keyedTag` is the request id derived from an idempotency key. If the
+ * request had no key, the entry's own id (`dot`) serves as its request id.
+ */
 function checkEntry(
   dot: string,
   [kind, variant, quantity, keyedTag = null, metadata]: readonly unknown[],
@@ -145,8 +149,8 @@ function parsePayload(map: MapName, key: string, value: OperationValue): Operati
       return { map, key, value, order: parseOrderId(order), outcome: parseOutcome(value) }
     }
     case 'b':
-      if (!lineagePattern.test(key) || typeof value !== 'string') throw invalidDocument('summary')
-      return { map, key, value, lineage: key, summary: parseSummary(value) }
+      if (!documentIdPattern.test(key) || typeof value !== 'string') throw invalidDocument('summary')
+      return { map, key, value, documentId: key, summary: parseSummary(value) }
     case 'f':
       return { map, key, value, account: parseUserId(key) }
   }
@@ -199,10 +203,11 @@ export function outcomeOperation(order: OrderId, outcome: OrderOutcome): Operati
 }
 
 /**
- * Creates the operation that stores a compaction's summary, keyed by the compacted document's id (`lineage`).
+ * Creates the operation that stores a compaction's summary, keyed by the id of the document that the
+ * compaction creates.
  */
-export function summaryOperation(lineage: string, summary: Summary): Operation {
-  return parseOperation('b', lineage, formatSummary(summary))
+export function summaryOperation(documentId: string, summary: Summary): Operation {
+  return parseOperation('b', documentId, formatSummary(summary))
 }
 
 /** Creates the operation that marks a guest's cart as merged into an account. */

@@ -3,13 +3,16 @@ import { text } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { addressSchema, billingAddressSchema, type Address } from '#util/postal-address.ts'
 
-/** An order's contact. Its own address is the destination, which decides shipping and tax. */
+/**
+ * The contact details of an order. The top-level address fields are the shipping address, which determines
+ * shipping rates and tax.
+ */
 export const contactSchema = addressSchema.extend({
   email: text().max(254).optional(),
-  /** The buyer's. */
+  /** The company of the buyer, who may differ from the recipient. */
   company: billingAddressSchema.shape.company,
   vatId: billingAddressSchema.shape.vatId,
-  /** The buyer, if that is not the recipient. */
+  /** The buyer's name and address, if the buyer is not the recipient. */
   billingAddress: addressSchema.omit({ phone: true }).optional(),
 })
 /** The recipient, the buyer and the e-mail of an order. */
@@ -23,7 +26,7 @@ export function isSameContact(one: Contact, other: Contact): boolean {
   return JSON.stringify(one, contactFields) === JSON.stringify(other, contactFields)
 }
 
-/** Returns a contact's own address, without its e-mail and its buyer. */
+/** Returns the shipping address of a contact, without the e-mail address and the billing details. */
 export function pickAddress(contact: Contact): Address {
   const { email: _email, company: _company, vatId: _vatId, billingAddress: _billing, ...address } = contact
   return address
@@ -47,7 +50,10 @@ export type OrderDetails = z.infer<typeof orderDetailsSchema>
 /** The fields of `OrderDetails`, in the canonical order of the cart document. */
 export const orderDetailFields = orderDetailsSchema.keyof().options
 
-/** The metadata of an order's lines, by index. It is personal data, so it is kept apart from the lines. */
+/**
+ * The metadata of each line of an order, in the order of the lines. Metadata counts as personal data, so it
+ * is stored apart from the lines.
+ */
 export const lineMetadataSchema = z.array(metadataSchema.nullable())
 /** The metadata of an order's lines, by index. */
 export type LineMetadata = z.infer<typeof lineMetadataSchema>

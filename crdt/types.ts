@@ -30,16 +30,22 @@ export type OrderTerms = {
   readonly total?: number | undefined
   readonly shippingMethod?: string | undefined
   readonly discountCode?: string | undefined
-  /** `orderIntentSchema` checks that it names a payment method. */
+  /** The name of the payment method. It is a plain string here, and `orderIntentSchema` validates it. */
   readonly paymentMethod?: string | undefined
   /**
-   * Identifies the network that the request came from, for the limits on unpaid orders. Without it, none
-   * applies.
+   * Identifies the client's network, so that the number of unpaid orders per network can be limited. If it is
+   * absent, those limits do not apply.
    */
   readonly client?: string | undefined
-  /** The log index of the last change in availability that the node with the request knew of. */
+  /**
+   * The log index of the latest change in product availability that was known to the node that received the
+   * request.
+   */
   readonly availabilityIndex: number
-  /** The JSON of what extensions have added to the quote. `orderIntentSchema` checks it. */
+  /**
+   * The JSON of what extensions have added to the quote. It is a plain string here, and `orderIntentSchema`
+   * validates it.
+   */
   readonly offer?: string | undefined
 }
 
@@ -97,16 +103,16 @@ export type Checkout = {
 }
 
 /**
- * The result of a merge. If `changed`, the document must be persisted. If `lineageChanged`, the peer's
- * compacted document replaced it, so it must be persisted in full. `additions` are the newly visible lines.
- * `need-full` means that the peer's delta does not apply to this document, so the peer must send its full
- * state.
+ * The result of a merge. If `changed`, the document must be persisted. If `documentIdChanged`, the peer's
+ * document has replaced the local one, which must be persisted in full. `additions` are the newly visible
+ * lines. `need-full` means that the peer's delta does not apply to this document, so the peer must send its
+ * full state.
  */
 export type MergeResult =
   | {
       readonly kind: 'merged'
       readonly changed: boolean
-      readonly lineageChanged: boolean
+      readonly documentIdChanged: boolean
       readonly additions: readonly CartLine[]
     }
   | { readonly kind: 'need-full' }
@@ -115,13 +121,16 @@ export type MergeResult =
  * The largest encoded cart accepted from disk or a peer. It fits 1,000 entries and an order for all of them.
  */
 export const cartDocumentSizeBytesMax = 1_048_576
-/** The cart size at which adding items fails. Merged replicas then still fit `cartDocumentSizeBytesMax`. */
+/**
+ * The encoded size at which a cart rejects further additions. It is well below `cartDocumentSizeBytesMax`, so
+ * that several full replicas can still be merged.
+ */
 export const cartEditSizeBytesMax = 262_144
 /** The number of unremoved, unsold entries at which a cart rejects further additions. */
 export const cartEntriesMax = 1_000
 /**
- * The most metadata of a cart's lines together, as JSON. It fits one line with the longest keys and values in
- * ASCII.
+ * The maximum size of the metadata of all lines of a cart, as JSON. One line with the longest allowed ASCII
+ * keys and values fits.
  */
 export const cartMetadataSizeBytesMax = 32_768
 /** Largest quantity of one edit. */
@@ -141,8 +150,8 @@ export const requestKeyHours = 24
  */
 export const compactedHashesMax = 24
 /**
- * How many idempotency keys of removed cart entries a compaction keeps, so that late retries are ignored.
- * Keeping the newest 200 takes a margin, because the removal order of the 50 or so keys between two
- * compactions is unknown.
+ * How many idempotency keys of removed cart entries survive a compaction, so that late retries are ignored.
+ * The goal is to retain the newest 200. The limit is higher because the 50 or so keys removed between two
+ * compactions have no known order.
  */
 export const retainedKeysMax = 320

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { cycle } from '#bench/shop.ts'
-import { CartDocument, newLineage, writerId } from '#crdt/cart.ts'
+import { CartDocument, newDocumentId, writerId } from '#crdt/cart.ts'
 import { createIdentity } from '#node/core/network/transport.ts'
 import type { ShopStores } from '#node/modules.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
@@ -31,7 +31,10 @@ const ageMsMax = 7 * dayMs
 function addCarts({ local }: ShopStores, size: Size, nowMs: number): void {
   const random = seededRandom(1)
   const documents = Array.from({ length: documentCount }, (_, number) => {
-    const document = CartDocument.create({ clientId: number + 1, lineage: newLineage(random.bytes(12)) })
+    const document = CartDocument.create({
+      clientId: number + 1,
+      documentId: newDocumentId(random.bytes(12)),
+    })
     const writer = writerId(toCartUser(number, size, nowMs), 'bench', 0)
     for (let entry = 0; entry <= number % 4; entry += 1)
       document.edit({ kind: 'add', variant: toVariantId(random.below(size.products)), quantity: 1 }, writer)

@@ -18,7 +18,7 @@ const otherWriter = writerId(user, 'other', 0)
 const teas = (quantity: number) => ({ variant, quantity })
 const add = (quantity: number, of = variant): CartEdit => ({ kind: 'add', variant: of, quantity })
 const keyed = (key: string, edit: CartEdit) => requestKey(user, key, edit)
-const create = (lineage = 'lineage-1', clientId = 1) => CartDocument.create({ clientId, lineage })
+const create = (documentId = 'document-1', clientId = 1) => CartDocument.create({ clientId, documentId })
 const copy = (doc: CartDocument, clientId: number): CartDocument =>
   CartDocument.load(doc.encode(), { clientId })
 const hasCode = (code: ErrorCode) => (error: unknown) => isSoukError(error) && error.code === code
@@ -53,8 +53,8 @@ describe('isUpToDate', () => {
     const other = copy(doc, 2)
     for (const bytes of [doc.encode(), delta]) assert.equal(other.isUpToDate(doc.contentHash(), bytes), true)
     assert.equal(other.isUpToDate(before, doc.encode()), false)
-    // The same operations in another lineage must still be merged, so that both replicas adopt one lineage.
-    const twin = create('lineage-2', 3)
+    // The same operations under another document id must still be merged, so that both replicas adopt one document id.
+    const twin = create('document-2', 3)
     twin.edit(add(2), writer)
     assert.equal(twin.contentHash(), doc.contentHash())
     assert.equal(twin.isUpToDate(doc.contentHash(), doc.encode()), false)
@@ -89,7 +89,7 @@ describe('edits', () => {
       assert.throws(() => doc.edit(edit, writer, keyed('K', edit)), hasCode('key-reused'))
     }
     assert.equal(doc.contentHash(), hash)
-    const rebased = doc.compact({ clientId: 2, lineage: 'lineage-2', hour: 1 })
+    const rebased = doc.compact({ clientId: 2, documentId: 'document-2', hour: 1 })
     assert.throws(() => rebased.edit(add(3), writer, keyed('K', add(3))), hasCode('key-reused'))
   })
 
@@ -126,7 +126,7 @@ describe('merge', () => {
     assert.ok(lost && late)
     assert.deepEqual(doc.merge(late), { kind: 'need-full' })
     assert.deepEqual(quantities(doc), { tea: 1 })
-    assert.deepEqual(create('lineage-9').merge(lost), { kind: 'need-full' })
+    assert.deepEqual(create('document-9').merge(lost), { kind: 'need-full' })
     doc.merge(lost)
     doc.merge(late)
     assert.equal(doc.contentHash(), peer.contentHash())
@@ -139,29 +139,34 @@ describe('merge', () => {
     const update = peer.edit(add(4, 'milk' as VariantId), otherWriter).update
     assert.ok(update)
     const additions = [{ variant: 'milk', quantity: 4 }]
-    assert.deepEqual(doc.merge(update), { kind: 'merged', changed: true, lineageChanged: false, additions })
-    const nothing = { kind: 'merged', changed: false, lineageChanged: false, additions: [] }
+    assert.deepEqual(doc.merge(update), {
+      kind: 'merged',
+      changed: true,
+      documentIdChanged: false,
+      additions,
+    })
+    const nothing = { kind: 'merged', changed: false, documentIdChanged: false, additions: [] }
     assert.deepEqual(doc.merge(update), nothing)
     assert.deepEqual(doc.merge(peer.encode()), nothing)
   })
 
   test('an empty document adopts the lineage of a non-empty one', () => {
-    const doc = create('lineage-1')
+    const doc = create('document-1')
     doc.edit(add(1), writer)
-    const fresh = create('lineage-9', 3)
+    const fresh = create('document-9', 3)
     assert.deepEqual(doc.merge(fresh.encode()), {
       kind: 'merged',
       changed: false,
-      lineageChanged: false,
+      documentIdChanged: false,
       additions: [],
     })
     assert.equal(fresh.merge(doc.encode()).kind, 'merged')
-    assert.equal(fresh.lineage, 'lineage-1')
+    assert.equal(fresh.documentId, 'document-1')
     assert.equal(fresh.contentHash(), doc.contentHash())
   })
 
   test('does not reuse a Yjs client id that the state contains', () => {
-    const doc = create('lineage-1', 7)
+    const doc = create('document-1', 7)
     doc.edit(add(1), writer)
     const one = copy(doc, 7)
     const other = copy(doc, 8)
@@ -178,7 +183,7 @@ describe('merge', () => {
     assert.ok(update)
     assert.throws(() => CartDocument.load(update, { clientId: 2 }), hasCode('invalid-request'))
     const frame = decodeFrame(doc.encode())
-    assert.throws(() => doc.merge(encodeFrame({ ...frame, generation: 3 })), hasCode('invalid-request'))
+    assert.throws(() => doc.merge(encodeFrame({ ...frame, compactionCount: 3 })), hasCode('invalid-request'))
     const v2 = new Uint8Array([0, 0, 3, 1, 1, 1, 0, 0])
     assert.throws(() => doc.merge(encodeFrame({ ...frame, update: v2 })), hasCode('invalid-request'))
   })
@@ -252,7 +257,7 @@ describe('orders', () => {
     doc.markSold(id, checkout.tags)
     doc.edit(add(2), writer)
     assert.deepEqual(doc.ordered(), [checkout])
-    assert.deepEqual(doc.compact({ clientId: 3, lineage: 'lineage-2', hour: 1 }).ordered(), [])
+    assert.deepEqual(doc.compact({ clientId: 3, documentId: 'document-2', hour: 1 }).ordered(), [])
   })
 
   test('a sale may arrive before its entry, and again after compaction', () => {
@@ -264,7 +269,7 @@ describe('orders', () => {
     doc.markSold(id, tags)
     doc.merge(update)
     assert.deepEqual(quantities(doc), {})
-    const rebased = doc.compact({ clientId: 3, lineage: 'lineage-2', hour: 1 })
+    const rebased = doc.compact({ clientId: 3, documentId: 'document-2', hour: 1 })
     assert.equal(rebased.markSold(id, tags), null)
     rebased.merge(peer.encode())
     assert.deepEqual(quantities(rebased), {})
@@ -273,8 +278,8 @@ describe('orders', () => {
 
 describe('lineages', () => {
   test('does not reuse a dot whose entry was dropped because of its tag’s tombstone', () => {
-    const doc = create('lineage-1', 1)
-    const other = create('lineage-2', 2)
+    const doc = create('document-1', 1)
+    const other = create('document-2', 2)
     doc.edit(add(1), writer, keyed('K', add(1)))
     other.edit(add(1), otherWriter, keyed('K', add(1)))
     other.edit({ kind: 'clear' }, otherWriter)
@@ -289,10 +294,10 @@ describe('lineages', () => {
     doc.edit(add(1), writer, key)
     doc.edit({ kind: 'clear' }, writer)
     // It may have been removed at the end of hour 100, so hour 124 is less than 24 hours later.
-    doc = doc.compact({ clientId: 2, lineage: 'lineage-2', hour: 100 })
-    doc = doc.compact({ clientId: 3, lineage: 'lineage-3', hour: 124 })
+    doc = doc.compact({ clientId: 2, documentId: 'document-2', hour: 100 })
+    doc = doc.compact({ clientId: 3, documentId: 'document-3', hour: 124 })
     assert.equal(doc.edit(add(1), writer, key).update, null)
-    doc = doc.compact({ clientId: 4, lineage: 'lineage-4', hour: 125 })
+    doc = doc.compact({ clientId: 4, documentId: 'document-4', hour: 125 })
     assert.ok(doc.edit(add(1), writer, key).update)
   })
 
@@ -307,9 +312,9 @@ describe('lineages', () => {
       // Unordered client ids, because Yjs sorts by them.
       if (count % 7 === 0) doc = copy(doc, 1 + ((count * 48_271) % 65_537))
       if (doc.needsCompaction())
-        doc = doc.compact({ clientId: count + 2, lineage: `lineage-${count}`, hour: 100 })
+        doc = doc.compact({ clientId: count + 2, documentId: `document-${count}`, hour: 100 })
     }
-    doc = doc.compact({ clientId: 7, lineage: 'lineage-last', hour: 123 })
+    doc = doc.compact({ clientId: 7, documentId: 'document-last', hour: 123 })
     const before = doc.contents()
     for (const { edit, key } of requests.slice(-200)) assert.equal(doc.edit(edit, writer, key).update, null)
     assert.deepEqual(doc.contents(), before)
@@ -325,7 +330,7 @@ describe('lineages', () => {
     const later = second.edit(add(2, 'milk' as VariantId), otherWriter).update
     assert.ok(gap && later)
     doc.merge(later)
-    const rebased = doc.compact({ clientId: 4, lineage: 'lineage-2', hour: 1 })
+    const rebased = doc.compact({ clientId: 4, documentId: 'document-2', hour: 1 })
     assert.deepEqual(quantities(rebased), { milk: 2 })
     rebased.merge(first.encode())
     assert.deepEqual(quantities(rebased), { milk: 2, tea: 1 })
@@ -343,7 +348,7 @@ describe('lineages', () => {
     assert.equal(account.forwardedTo, null)
     assert.deepEqual(account.checkout().tags.includes(`${guestWriter}.1` as Tag), true)
     account.edit({ kind: 'remove', variant }, writer)
-    const rebased = account.compact({ clientId: 3, lineage: 'account-2', hour: 1 })
+    const rebased = account.compact({ clientId: 3, documentId: 'account-2', hour: 1 })
     cart.edit(add(5), guestWriter)
     rebased.mergeGuest(cart)
     assert.deepEqual(quantities(rebased), { milk: 2, tea: 5 })
@@ -360,7 +365,7 @@ describe('lineages', () => {
     cart.merge(fromTwin)
     twin.merge(fromCart)
     assert.deepEqual([cart.forwardedTo, twin.forwardedTo], [lower, lower])
-    assert.equal(cart.compact({ clientId: 9, lineage: 'lineage-2', hour: 1 }).forwardedTo, lower)
+    assert.equal(cart.compact({ clientId: 9, documentId: 'document-2', hour: 1 }).forwardedTo, lower)
   })
 })
 
@@ -392,7 +397,7 @@ describe('derived values', () => {
     const reserved = copy(doc, 2)
     reserved.addIntent(createIntent(reserved))
     doc.markSold(id, doc.checkout().tags)
-    const compacted = doc.compact({ clientId: 3, lineage: 'lineage-2', hour: 1 })
+    const compacted = doc.compact({ clientId: 3, documentId: 'document-2', hour: 1 })
     for (const one of [reserved, doc, compacted]) assert.equal(one.mayHaveOrders(), true)
   })
 })

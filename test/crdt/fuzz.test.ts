@@ -58,7 +58,13 @@ test(`${updates} malformed updates change nothing that was recorded and never cr
 test('rejects eight bytes that claim 33 million structs, without allocating them', () => {
   const { doc } = sampleCart(user)
   const update = new Uint8Array([1, 0xff, 0xff, 0xff, 0x0f, 1, 0, 8])
-  const frame = encodeFrame({ kind: 'delta', generation: 0, lineage: doc.lineage, restSizeBytes: 0, update })
+  const frame = encodeFrame({
+    kind: 'delta',
+    compactionCount: 0,
+    documentId: doc.documentId,
+    restSizeBytes: 0,
+    update,
+  })
   const before = process.memoryUsage().heapUsed
   assert.throws(() => doc.merge(frame), isSoukError)
   assert.ok(process.memoryUsage().heapUsed - before < 64_000_000)

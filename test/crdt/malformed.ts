@@ -22,7 +22,7 @@ export function generator(start: number): (below: number) => number {
 
 /** Returns a sample cart, valid updates for it, and an update (`gap`) whose predecessor is missing. */
 export function sampleCart(user: UserId): { doc: CartDocument; next: Uint8Array[]; gap: Uint8Array } {
-  const doc = CartDocument.create({ clientId: 41, lineage: 'fuzz-lineage' })
+  const doc = CartDocument.create({ clientId: 41, documentId: 'fuzz-document' })
   const writer = writerId(user, 'm', 0)
   const edit = (each: CartEdit, key?: string): void =>
     void doc.edit(each, writer, key === undefined ? undefined : requestKey(user, key, each))
@@ -53,7 +53,7 @@ export function sampleCart(user: UserId): { doc: CartDocument; next: Uint8Array[
   const early = peer.edit({ kind: 'add', variant: 'e' as VariantId, quantity: 1 }, peerWriter).update
   const gap = peer.edit({ kind: 'add', variant: 'f' as VariantId, quantity: 1 }, peerWriter).update
   assert.ok(delta && sold && early && gap)
-  const rebased = peer.compact({ clientId: 43, lineage: 'greater-one', hour: 5 })
+  const rebased = peer.compact({ clientId: 43, documentId: 'greater-one', hour: 5 })
   return { doc, next: [delta, sold, peer.encode(), rebased.encode(), doc.encode(), gap], gap }
 }
 
@@ -141,10 +141,10 @@ export function mutate(frame: Frame, draw: Draw): Uint8Array {
       return update
     case 10: // unchanged: replayed, stale, or labeled as the other kind
       return draw(2) === 0 ? whole : encodeFrame({ ...frame, kind: frame.kind === 'full' ? 'delta' : 'full' })
-    case 11: // of another lineage or generation
+    case 11: // of another document id or compaction count
       return encodeFrame({
         ...frame,
-        ...(draw(2) === 0 ? { lineage: `lineage-${draw(9)}` } : { generation: draw(3) }),
+        ...(draw(2) === 0 ? { documentId: `document-${draw(9)}` } : { compactionCount: draw(3) }),
       })
     case 12: // oversized, now and then
       return draw(50) > 0 ? flip(whole, draw) : sealed(tooMuch)

@@ -42,13 +42,13 @@ export class CartSimulation {
   constructor(seed: number, accountReplicas: number) {
     this.random = seed >>> 0
     const users = [...Array.from({ length: accountReplicas }, () => account), guest, guest]
-    // Usually all replicas start from one lineage; sometimes each creates its own.
-    const isOneLineage = seed % 4 > 0
-    const lineage = this.drawLineage()
+    // Usually all replicas start from one document id; sometimes each creates its own.
+    const isOneDocument = seed % 4 > 0
+    const documentId = this.drawDocumentId()
     this.replicas = users.map((user, index) => {
       const options = {
         clientId: this.draw(),
-        lineage: isOneLineage ? `${user.slice(0, 1)}${lineage}` : this.drawLineage(),
+        documentId: isOneDocument ? `${user.slice(0, 1)}${documentId}` : this.drawDocumentId(),
       }
       return {
         user,
@@ -70,7 +70,7 @@ export class CartSimulation {
     return (mixed ^ (mixed >>> 14)) >>> 0
   }
 
-  private drawLineage(): string {
+  private drawDocumentId(): string {
     return `${this.draw().toString(16).padStart(8, '0')}${this.draw().toString(16).padStart(8, '0')}`
   }
 
@@ -125,7 +125,7 @@ export class CartSimulation {
       case 'compact':
         replica.doc = replica.doc.compact({
           clientId: this.draw(),
-          lineage: this.drawLineage(),
+          documentId: this.drawDocumentId(),
           hour,
           earlier: replica.earlier,
         })
@@ -368,7 +368,7 @@ export class CartSimulation {
       for (const { doc } of group) {
         assert.deepEqual(doc.contents(), { lines: everything.lines(), ordering: [] })
         assert.equal(doc.contentHash(), first.doc.contentHash(), 'content hashes differ')
-        assert.equal(doc.lineage, first.doc.lineage)
+        assert.equal(doc.documentId, first.doc.documentId)
         const again = CartDocument.load(doc.encode(), { clientId: this.draw() })
         assert.equal(again.contentHash(), doc.contentHash(), 'loading changes the content')
         // A forwarded guest cart is no longer served, and does not learn what the account ordered.

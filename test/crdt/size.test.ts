@@ -19,7 +19,7 @@ function simulateEdits(
   openings: number,
   orders: number,
 ): { doc: CartDocument; rebases: number; peakSizeBytes: number } {
-  let doc = CartDocument.create({ clientId: 1, lineage: 'lineage-0000' })
+  let doc = CartDocument.create({ clientId: 1, documentId: 'document-0000' })
   let rebases = 0
   let peakSizeBytes = 0
   let clientId = 1
@@ -46,7 +46,7 @@ function simulateEdits(
     const before = doc.contents()
     doc = doc.compact({
       clientId: (clientId += 1),
-      lineage: `lineage-${opening}`,
+      documentId: `document-${opening}`,
       hour: Math.floor(opening / 10),
     })
     rebases += 1
@@ -85,7 +85,7 @@ const reloads = cases(1_000, 300)
 
 test(`${10 * reloads} edits, ${reloads} reloads and 100 orders end below 32 kB`, () => {
   const { doc, rebases, peakSizeBytes } = simulateEdits(10 * reloads, reloads, 100)
-  const rested = doc.compact({ clientId: 1, lineage: 'at-rest-0000', hour: 100 })
+  const rested = doc.compact({ clientId: 1, documentId: 'at-rest-0000', hour: 100 })
   const figures = `at rest ${rested.sizeBytes()}, peak ${peakSizeBytes}, rebases ${rebases}`
   assert.ok(rested.sizeBytes() < atRestSizeBytesMax, figures)
   assert.ok(peakSizeBytes < 4 * atRestSizeBytesMax, figures)
@@ -94,12 +94,13 @@ test(`${10 * reloads} edits, ${reloads} reloads and 100 orders end below 32 kB`,
 
 test('a large cart accepts edits indefinitely, and is not full once emptied', () => {
   const writer = writerId(user, 'life', 0)
-  let doc = CartDocument.create({ clientId: 1, lineage: 'lineage-0000' })
+  let doc = CartDocument.create({ clientId: 1, documentId: 'document-0000' })
   let edits = 0
   const change = (edit: CartEdit): void => {
     edits += 1
     doc.edit(edit, writer, requestKey(user, `${edits}`, edit))
-    if (doc.needsCompaction()) doc = doc.compact({ clientId: edits, lineage: `lineage-${edits}`, hour: 1 })
+    if (doc.needsCompaction())
+      doc = doc.compact({ clientId: edits, documentId: `document-${edits}`, hour: 1 })
   }
   const variants = Array.from(
     { length: cartEntriesMax - 1 },
@@ -114,7 +115,7 @@ test('a large cart accepts edits indefinitely, and is not full once emptied', ()
 
 test('replicas stay as small as the compacting home server, even when a few edits behind', () => {
   const writer = writerId(user, 'home', 0)
-  let home = CartDocument.create({ clientId: 1, lineage: 'home-lineage' })
+  let home = CartDocument.create({ clientId: 1, documentId: 'home-document' })
   const replicas = [2, 3].map((clientId) => CartDocument.load(home.encode(), { clientId }))
   let earlier: string[] = [home.contentHash()]
   let rebases: number = 0
@@ -128,7 +129,7 @@ test('replicas stay as small as the compacting home server, even when a few edit
     home.edit(edit, writer, requestKey(user, String(count), edit))
     if (home.needsCompaction()) {
       rebases += 1
-      home = home.compact({ clientId: 10 + rebases, lineage: `home-lineage-${count}`, hour: 1, earlier })
+      home = home.compact({ clientId: 10 + rebases, documentId: `home-document-${count}`, hour: 1, earlier })
     }
     earlier = [home.contentHash(), ...earlier].slice(0, 8)
     // Full states, as after a gap: one replica gets every third, the other every seventh.
@@ -144,7 +145,7 @@ test('replicas stay as small as the compacting home server, even when a few edit
 })
 
 test('the estimated size is never below the encoded one, and is exact after encoding', () => {
-  const doc = CartDocument.create({ clientId: 1, lineage: 'estimates' })
+  const doc = CartDocument.create({ clientId: 1, documentId: 'estimates' })
   const writer = writerId(user, 'm', 0)
   for (let count = 0; count < 200; count += 1) {
     doc.edit({ kind: 'set', variant: 'x' as VariantId, quantity: 3 }, writer)
@@ -156,7 +157,7 @@ test('the estimated size is never below the encoded one, and is exact after enco
 })
 
 test('a cart limits its entries, and still allows removals at the limit', () => {
-  const doc = CartDocument.create({ clientId: 1, lineage: 'full-cart' })
+  const doc = CartDocument.create({ clientId: 1, documentId: 'full-cart' })
   const writer = writerId(user, 'm', 0)
   const add: CartEdit = { kind: 'add', variant: 'x' as VariantId, quantity: 1 }
   for (let count = 0; count < cartEntriesMax; count += 1) doc.edit(add, writer)

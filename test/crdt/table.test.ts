@@ -60,7 +60,7 @@ class Node {
     return intent
   }
   rebase(clientId: number): void {
-    this.doc = this.doc.compact({ clientId, lineage: `lineage-of-${this.name}`, hour: 100 })
+    this.doc = this.doc.compact({ clientId, documentId: `document-of-${this.name}`, hour: 100 })
   }
 }
 
@@ -77,7 +77,7 @@ function row(
 ): void {
   describe.each([name])('%s', () => {
     test.each(variants)('$name', ({ clientIds, rebases }) => {
-      const start = CartDocument.create({ clientId: clientIds[0], lineage: 'the-first-one' })
+      const start = CartDocument.create({ clientId: clientIds[0], documentId: 'the-first-one' })
       for (const [edit, key] of begin) {
         const made = key === undefined ? undefined : requestKey(user, key, edit)
         start.edit(edit, writerId(user, 'start', 0), made)
@@ -100,7 +100,7 @@ function mergeBothWays(one: Node, other: Node): void {
   const fromOther = other.doc.encode()
   one.doc.merge(fromOther)
   other.doc.merge(fromOne)
-  // Merge again: each node may have written operations that it took from the other's lineage.
+  // Merge again: each node may have written operations that it took from the other node's document.
   one.doc.merge(other.doc.encode())
   other.doc.merge(one.doc.encode())
   assert.equal(one.doc.contentHash(), other.doc.contentHash())

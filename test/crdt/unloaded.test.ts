@@ -9,7 +9,7 @@ import type { UserId, VariantId } from '#util/ids.ts'
 import { generator, mutate, sampleCart } from './malformed.ts'
 
 function createCart() {
-  const document = CartDocument.create({ clientId: 1, lineage: 'lineage-0001' })
+  const document = CartDocument.create({ clientId: 1, documentId: 'document-0001' })
   const deltas = ['A', 'B', 'C'].map((variant) => {
     const edit = { kind: 'add', variant: variant as VariantId, quantity: 1 } as const
     return document.edit(edit, 'writer-00001').update as Uint8Array
@@ -18,7 +18,7 @@ function createCart() {
 }
 
 test('an empty cart knows its encoded size', () => {
-  const document = CartDocument.create({ clientId: 1, lineage: 'lineage-0001' })
+  const document = CartDocument.create({ clientId: 1, documentId: 'document-0001' })
   expect(document.sizeBytes()).toBe(document.encode().byteLength)
 })
 

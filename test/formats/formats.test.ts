@@ -169,7 +169,7 @@ describe('formats', () => {
   })
 
   it('keeps the bytes and the hashes of cart documents', async () => {
-    const cart = CartDocument.create({ clientId: 1, lineage: '0123456789abcdef' })
+    const cart = CartDocument.create({ clientId: 1, documentId: '0123456789abcdef' })
     const writer = writerId(user, 'first start', 0)
     const lamp = variantId('lamp')
     const desk = variantId('desk')
@@ -185,7 +185,7 @@ describe('formats', () => {
     cart.edit({ kind: 'remove', variant: desk }, writer)
     cart.edit({ kind: 'add', variant: lamp, quantity: 1 }, writer)
     cart.setForwardedTo(otherUser)
-    const compacted = cart.compact({ clientId: 2, lineage: 'fedcba9876543210', hour: 490_000 })
+    const compacted = cart.compact({ clientId: 2, documentId: 'fedcba9876543210', hour: 490_000 })
     const documents = Object.entries({ edited: cart, compacted })
     const operations = documents.flatMap(
       ([, one]) => checkUpdate(decodeFrame(one.encode()).update).operations,

@@ -1,7 +1,7 @@
 /** Tests which replicas the simulated operators count before they destroy a disk. */
 
 import { afterEach, expect, test } from 'vitest'
-import { CartDocument, newLineage } from '#crdt/cart.ts'
+import { CartDocument, newDocumentId } from '#crdt/cart.ts'
 import { Cluster } from '#test/sim/machines/cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import type { UserId, VariantId } from '#util/ids.ts'
@@ -14,7 +14,7 @@ let cluster: Cluster
 afterEach(() => cluster.close())
 
 function put(host: Host): void {
-  const document = CartDocument.create({ clientId: 1, lineage: newLineage(new Uint8Array(12)) })
+  const document = CartDocument.create({ clientId: 1, documentId: newDocumentId(new Uint8Array(12)) })
   document.edit({ kind: 'add', variant: 'SKU-1' as VariantId, quantity: 2 }, 'abcdefghijkl')
   const row = { user, sequence: 1, isUnfinished: false }
   host.incarnation?.stores.local.carts.put({ ...row, state: document.encode(), hash: document.contentHash() })

@@ -163,9 +163,9 @@ const replicaMissesCompaction: Scenario = {
     const replica = simulation.otherThan(home, ...cluster.hosts.filter(({ id }) => !set.includes(id)))
     replica.kill()
     await simulation.finish(shopper.change({ kind: 'remove', variant }))
-    const lineage = (): string | undefined => home.parts.carts.peek(simulation.user)?.lineage
-    const uncompacted = lineage()
-    for (let edit = 0; lineage() === uncompacted; edit += 1) {
+    const documentId = (): string | undefined => home.parts.carts.peek(simulation.user)?.documentId
+    const uncompacted = documentId()
+    for (let edit = 0; documentId() === uncompacted; edit += 1) {
       assert(edit < editsMax, 'the cart was not compacted')
       await simulation.finish(
         shopper.change({ kind: 'set', variant: otherVariant, quantity: 1 + (edit % 2) }),
@@ -304,7 +304,7 @@ export const cartMutants: readonly Mutant[] = [
     violation: /P6: .* 1 of variant-0, at most 0 can be there/,
     apply: () =>
       mutate(compaction, 'createCompactedOperations', (compact, operations, options) => {
-        const emptySummary = summaryOperation(options.lineage, {
+        const emptySummary = summaryOperation(options.documentId, {
           seen: new Map(),
           live: new Set(),
           removedDots: new Set(),
@@ -312,7 +312,7 @@ export const cartMutants: readonly Mutant[] = [
           compactedHashes: [],
         })
         return compact(operations, options).map((fact) =>
-          fact.map === 'b' && fact.key === options.lineage ? emptySummary : fact,
+          fact.map === 'b' && fact.key === options.documentId ? emptySummary : fact,
         )
       }),
   },

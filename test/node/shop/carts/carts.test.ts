@@ -95,7 +95,7 @@ describe('changes', () => {
     }
     await cluster.add(user, home, 3)
     await cluster.until(() => settled() && cluster.quantities(user).every((quantity) => quantity === 3))
-    expect(home.parts.carts.peek(user)?.generation).toBeGreaterThan(0)
+    expect(home.parts.carts.peek(user)?.compactionCount).toBeGreaterThan(0)
     expect(cluster.quantities(user)).toEqual([3, 3, 3])
     expect(new Set(cluster.hosts.map((node) => node.stores.local.carts.head(user)?.hash)).size).toBe(1)
   })

@@ -67,7 +67,7 @@ test(`${updates} malformed carts from members`, async () => {
       const previous = CartDocument.load(before, { clientId: 1 })
       // A valid compaction drops the intents that have their outcome, and an older replica can bring them
       // back.
-      const mayLack = opened.generation > 0 && previous.pendingIntents().length === 0
+      const mayLack = opened.compactionCount > 0 && previous.pendingIntents().length === 0
       assert.deepEqual(opened.intents(), mayLack && opened.intents().length === 0 ? [] : doc.intents(), where)
       // The node then redacts such an intent again, which must not fall into a later round.
       await cluster.runFor(3_000)

@@ -21,12 +21,18 @@ const chunksPerBatch = { countMax: 64, sizeBytesMax: Infinity }
 type DatedBackup = { readonly backup: Backup; readonly cartsIndex: LogIndex }
 
 type Replayed = {
-  /** It has downloaded the full backup, and no older one. */
+  /**
+   * The reader that downloaded the full backup. It must not have downloaded an older one, because its list of
+   * downloads identifies the backup.
+   */
   readonly reader: BucketReader
   readonly timeline: StoredTimeline
   /** The last log entry that the restore has. */
   readonly index: LogIndex
-  /** Throws to refuse the restore. Otherwise it continues with older carts. */
+  /**
+   * Called for a damaged cart list. It may throw to abort the restore; if it returns, the restore continues
+   * with older carts.
+   */
   readonly onDamage: (damage: string) => void
 }
 
@@ -43,8 +49,9 @@ function* mergeChunks(full: Backup, items: readonly CartListItem[]): Generator<C
 }
 
 /**
- * Returns the full backup with the newest carts that are not newer than the restored orders. Newer ones could
- * lack the entries of an order that the restore lacks too.
+ * Returns the full backup with its carts updated from the newest differential backup that is not newer than
+ * the restored orders. With newer carts, an item that was ordered in between would be in neither a cart nor
+ * an order.
  */
 export async function applyDifferential(
   full: DatedBackup,

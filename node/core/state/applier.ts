@@ -26,7 +26,10 @@ type ApplierOptions = Pick<Environment, 'logger' | 'metrics'> & {
   shop: ShopDatabase
 }
 
-/** Stores the rows of committed log entries in `shop.db`, in order and exactly once. It runs no rule. */
+/**
+ * Applies committed log entries to `shop.db`, in order and exactly once. An entry contains the rows that its
+ * command wrote on the primary, so applying it only stores those rows and runs no business logic.
+ */
 export class Applier implements StateMachine {
   /** Emitted when applying has halted at an entry that can't be stored. */
   readonly failed = new Emitter<[reason: string]>()
@@ -56,7 +59,8 @@ export class Applier implements StateMachine {
   get halted(): string | null {
     const { log, shop } = this.#options
     const index = log.damagedIndex()
-    // A non-voter applies no entries, and starts with a snapshot if it is promoted.
+    // A damaged entry blocks only a node that applies the log. A non-voter applies no entries, and starts
+    // from a snapshot if it is promoted.
     const isBlocked = index > this.#applied.index && shop.replicationMode() === 'log'
     return (
       this.#halted ??
@@ -96,7 +100,8 @@ export class Applier implements StateMachine {
       return applied
     } catch (error) {
       if (isStorageFailure(error)) throw error
-      // Halve the batch, to get as far as the entry that fails.
+      // Retry with the first half of the batch. Repeating this applies all entries before the failing entry,
+      // and then isolates it.
       if (entries.length > 1) return this.applyNext(from + Math.floor(entries.length / 2) - 1)
       this.#halted = `log entry ${from} can't be stored (${(error as Error).message})`
       this.failed.emit(this.#halted)
@@ -104,7 +109,10 @@ export class Applier implements StateMachine {
     }
   }
 
-  /** Applies the log through `index` at once, as a restore or a recovery does. It ends early if it halts. */
+  /**
+   * Applies all entries through `index` synchronously, for a restore or a recovery. Stops early if applying
+   * halts.
+   */
   replay(index: LogIndex): void {
     while (this.applyNext(index).length > 0) continue
   }
@@ -143,8 +151,9 @@ export class Applier implements StateMachine {
 }
 
 /**
- * Parses entries up to the first that is large or finalizes an upgrade. The batch ends there, because this
- * node may have to halt at the new feature level.
+ * Parses entries up to and including the first that is large or finalizes an upgrade. A large entry is enough
+ * work for one batch, and after an upgrade this node may have to halt because its release lacks the new
+ * feature level.
  */
 function parseBatch(entries: readonly LogEntry[]): ParsedEntry[] {
   const parsed: ParsedEntry[] = []

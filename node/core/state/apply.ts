@@ -1,4 +1,6 @@
-/** Runs one command: its deduplication, its rule and the observers. */
+/**
+ * Runs one command: checks whether it is a duplicate, calls its `apply` function, and notifies the observers.
+ */
 
 import { applyClusterTimeMs } from '#node/core/log/cluster-time.ts'
 import type { Command } from '#node/core/log/commands.ts'
@@ -31,8 +33,8 @@ export function runCommand(
   const { id, atMs, body } = command
   const definition = commands.get(body)
   const isForDay = definition.isRepeatableForDay === true && !isRandomCommandId(id)
-  // Reject the command if no more results can be kept for 24 hours. Don't store the rejection, so a retry can
-  // work.
+  // Reject the command if the table of results that are retained for 24 hours is full. Don't store the
+  // rejection, so that a later retry can succeed.
   if (isForDay && !tables.results.hasDayCapacity(tables.clusterTimeMs()))
     return failed(
       'overloaded',

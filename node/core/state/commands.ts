@@ -78,7 +78,8 @@ export class CommandTable {
           return this.findStoredResult(rows, command)
         } catch (error) {
           if (isStorageFailure(error)) throw error
-          // The command begins with the same lookup, and its failure is reported there.
+          // Treat the command as new. Running it starts with the same lookup, which then fails again and
+          // reports the error.
           return null
         }
       },

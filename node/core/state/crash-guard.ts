@@ -1,6 +1,7 @@
 /**
- * Stops a request that ends the primary's process, such as by using up the memory. That can't be caught, so
- * the primary notes each request before it runs it, and its next process finds the note.
+ * Protects the cluster from a request that crashes the primary's process, such as by exhausting its memory.
+ * Such a crash can't be caught. So the primary records each request's fingerprint before running it, and
+ * after a restart the leftover fingerprint identifies the request.
  */
 
 import { crashesMax } from '#node/core/cluster/messages.ts'
@@ -11,18 +12,26 @@ import type { Environment } from '#util/environment.ts'
 import { InvariantError } from '#util/errors.ts'
 import type { LocalDatabase } from './local.ts'
 
-/** One crash proves nothing, because a busy primary that is killed is often in the middle of a request. */
+/**
+ * A request is refused after this many crashes. One crash proves nothing, because a busy primary that is
+ * killed for another reason is often in the middle of a request.
+ */
 const crashesToRefuse = 2
-/** After this time a request gets another chance, because the host may have more memory by then. */
+/**
+ * How long a crash counts against a request. Afterwards the request may run again, because the host may have
+ * more memory by then.
+ */
 const rememberedMs = hourMs
 
 type CrashGuardOptions = Pick<Environment, 'clock' | 'logger'> & {
   local: LocalDatabase
-  /** Returns what the other members report of their `listOwn`. */
+  /** Returns the fingerprints that the other members report from their own `CrashGuard.listOwn`. */
   listPeerCrashes: () => readonly number[]
 }
 
-/** Counts the processes that each request has ended on any member, and refuses it after the second. */
+/**
+ * Counts the crashes that each request has caused on any member, and refuses the request after the second.
+ */
 export class CrashGuard {
   readonly #options: CrashGuardOptions
 
@@ -38,7 +47,7 @@ export class CrashGuard {
     })
   }
 
-  /** Returns the fingerprints of the requests during which a process of this node has lately ended. */
+  /** Returns the fingerprints of the requests that were running when this node crashed in the last hour. */
   listOwn(): number[] {
     const { clock, local } = this.#options
     const recent = local.crashes().filter(({ atMs }) => Math.abs(clock.wallMs() - atMs) < rememberedMs)
@@ -46,8 +55,8 @@ export class CrashGuard {
   }
 
   /**
-   * Runs the rules of a request.
-   * @throws InvariantError instead, if that has ended two processes.
+   * Runs `rules`, the request's command, and records meanwhile which request is running.
+   * @throws InvariantError without running it, if the request has already crashed two processes.
    */
   run<T>({ fingerprint }: CommandRequest, rules: () => T): T {
     const { local, listPeerCrashes } = this.#options

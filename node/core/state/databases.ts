@@ -83,7 +83,10 @@ const remedy =
   "wipe this node's directory and let it join the cluster again as a new member. " +
   seePage('troubles/lost-disk')
 
-/** Returns the application's layout, which then refuses a `shop.db` that needs a newer release. */
+/**
+ * Returns the application's storage layout, with an added check that refuses to open a `shop.db` whose
+ * feature level needs a newer release.
+ */
 export function withReleaseCheck({ layout, commands }: StateDefinition): Layout {
   const findRefusal = (database: Database.Database): string | null => {
     const sql = "SELECT value FROM meta WHERE key = 'cluster_level'"
@@ -109,8 +112,8 @@ export function connect<Result>(
     return connection
   }
   try {
-    // Open `shop.db` last: opening renames a corrupt one, and a start that fails on another file must change
-    // nothing.
+    // Open `shop.db` last, because opening renames it if it is corrupt. A start that fails because of one of
+    // the other files must leave the directory unchanged.
     return finish({ log: track('log'), local: track('local'), shop: track('shop') })
   } catch (error) {
     for (const connection of opened) connection.close()
@@ -238,7 +241,8 @@ export function openStores<Modules extends StateModules>(
     const staleReason = readStaleReason(connections)
     if (staleReason !== null) throw new StaleDataError(storage.title, staleReason)
     const stores = createStores(application, storage, connections, options.createIncarnationId())
-    // A database that was rebuilt, or created before the node joined, has no cluster id yet.
+    // Copy the cluster id from `log.db` to the other databases. A database that was rebuilt, or created
+    // before the node joined, has no cluster id yet.
     const { clusterId } = stores.log.identity()
     if (clusterId !== null) for (const store of [stores.shop, stores.local]) store.setClusterId(clusterId)
     return { ...stores, shopWasRebuilt, rescued: storage.rescued, monitor }

@@ -29,11 +29,11 @@ type Method<Arguments extends unknown[], Result> = { call(...args: Arguments): R
 /** One database, as a module's table classes use it. */
 export type Database = { readonly connection: Connection; readonly meta: Meta }
 
-/** What is stored of an event. */
+/** The stored part of an event. Its other fields are loaded from the current rows (see `Events.load`). */
 export type StoredEvent = {
   readonly number: number
   readonly type: string
-  /** The id of what the event is about. */
+  /** The id of the event's subject, such as an order. */
   readonly subject: string
   /**
    * Which version of the subject the event is about, as its module counts them. 0 if only the current one
@@ -45,7 +45,8 @@ export type StoredEvent = {
 /** The events of a module. */
 export type Events<Rows = unknown, Payload = z.ZodRawShape> = {
   /**
-   * Each is `NOUN.VERB`. A module may also list the types of a module that it needs, to add fields to them.
+   * The event types, each of the form `NOUN.VERB`. A module may also list types of a module that it depends
+   * on, to add fields to those events.
    */
   readonly types: readonly string[]
   /** The schemas of the fields that `load` adds to an event. */
@@ -63,13 +64,14 @@ export type Events<Rows = unknown, Payload = z.ZodRawShape> = {
 }
 
 /**
- * How an erasure reaches the rows that a module stores by e-mail address. Each such row has a random id with
- * the prefix `o`, because the log and the backups record an erasure by ids and never by address.
+ * Lets an erasure of personal data find and delete the rows that a module stores by e-mail address. Each of
+ * these rows has a random id with the prefix `o`, because the log and the backups record an erasure by ids
+ * and never by address.
  */
 export type PersonalData<Rows = unknown, Id extends string = string> = {
   /**
-   * Whether the rows are also erased when a shopper deletes an account that has verified the address. Staff
-   * always erase them.
+   * Whether the rows are also erased when a shopper deletes an account that has verified the address. An
+   * erasure by staff always includes the rows.
    */
   readonly isErasedWithAccount: boolean
   /**
@@ -77,9 +79,15 @@ export type PersonalData<Rows = unknown, Id extends string = string> = {
    * `toComparableEmail`. `afterId` is empty for the first page, and an empty page is the end.
    */
   findIds(log: LogClient, emailKey: string, afterId: string): Promise<Id[]>
-  /** Submits the command that erases a page from `findIds`, and that appends the ids to `erasures`. */
+  /**
+   * Submits a command that erases one page of rows from `findIds` and appends their ids to the `erasures`
+   * table.
+   */
   erase(log: LogClient, ids: Id[]): Promise<unknown>
-  /** Erases a row again in a restored backup. It also gets the ids of other modules, and must ignore those. */
+  /**
+   * Repeats the erasure of a row after an older backup was restored. It is also called with other modules'
+   * ids, and must ignore them.
+   */
   eraseRestored(rows: Rows, id: Id): void
 }
 
@@ -93,9 +101,12 @@ export type ModuleState<
   LocalRows = unknown,
 > = StorageDefinition & {
   readonly name: string
-  /** SQL triggers on the tables of `shop.db`, by which the module follows the writes of another. */
+  /** SQL triggers on the tables of `shop.db`, with which this module reacts to another module's writes. */
   readonly triggers?: readonly Trigger[]
-  /** The JSON that commands rewrite. The primary warns if that drops a field which the schema lacks. */
+  /**
+   * The JSON columns that this module's commands overwrite. The primary logs a warning if a write drops a
+   * field that is not in the schema, such as one added by a newer release.
+   */
   readonly jsonColumns?: readonly JsonColumn[]
 
   /**

@@ -13,7 +13,9 @@ export type JsonColumn = { readonly table: string; readonly column: string; read
 
 type DroppedField = Omit<JsonColumn, 'schema'> & { readonly key: RowKey; readonly field: string }
 
-/** Compares the rows that commands have written with those that they replace. */
+/**
+ * Finds JSON fields that a write has dropped, by comparing the written rows with the rows that they replace.
+ */
 export class DroppedFields {
   readonly #connection: Connection
   readonly #columns: readonly (JsonColumn & { readonly keyLength: number; readonly sql: string })[]
@@ -30,8 +32,9 @@ export class DroppedFields {
   }
 
   /**
-   * Yields one unknown field of each value that loses any in `written`. `unapplied` are the changes between
-   * `shop.db` and `written`. A value that is deleted whole does not count.
+   * For each JSON value in `written` that has lost fields unknown to this release, yields one of those
+   * fields. `unapplied` holds earlier changes that are not yet in `shop.db`. Deleting a whole value is not
+   * reported.
    */
   *find(unapplied: Changeset, written: Changeset): Generator<DroppedField> {
     for (const { table, column, schema, keyLength, sql } of this.#columns) {
@@ -44,7 +47,8 @@ export class DroppedFields {
         if (typeof previous !== 'string' || typeof value !== 'string' || previous === value) continue
         const before = tryParseJson(previous)
         const after = tryParseJson(value)
-        // Most writes keep every field, which is much cheaper to check than the schema.
+        // First check whether any field is missing at all. That is much cheaper than consulting the schema,
+        // and most writes keep every field.
         const field = findMissingField(before, after) && findDroppedField(schema, before, after)
         if (field !== null) yield { table, column, key, field }
       }

@@ -16,13 +16,19 @@ import { tryParseJson } from '#util/json.ts'
 
 /** The format of an entry's data. In version 1, that of 1.0.0-rc.2, it held the command itself. */
 const entryVersion = 2
-/** Rows with more characters are compressed, because an import repeats each text in several tables. */
+/**
+ * An entry's rows are compressed if their JSON has more characters than this. Compression pays off because an
+ * import repeats each text in several tables.
+ */
 const plainLengthMax = 32 * 1024
 /** The most characters of compressed rows. It is half of a frame of the peer protocol. */
 const compressedLengthMax = 4 * 1024 * 1024
 const decompressedSizeBytesMax = 2 * changesetLengthMax
 const zstdOptions = { params: { [constants.ZSTD_c_compressionLevel]: 1 } }
-/** Slower, but finds a text that another table repeats megabytes later. */
+/**
+ * Options for very large entries. They are slower, but also find a text that is repeated megabytes later in
+ * another table.
+ */
 const longZstdOptions = {
   params: { ...zstdOptions.params, [constants.ZSTD_c_enableLongDistanceMatching]: 1 },
 }
@@ -30,16 +36,24 @@ const longZstdOptions = {
 /** Validates the data of a log entry of the kind `command`. */
 export const entryDataSchema = z.object({
   v: z.literal(entryVersion),
-  /** The position for which the rows were computed. They are wrong at any other. */
+  /**
+   * The log position for which the rows were computed. The rows must not be applied at any other position.
+   */
   index: z.int(),
   term: z.int(),
-  /** The checksum of the log before this entry, which tells two histories with equal positions apart. */
+  /**
+   * The checksum of the log before this entry. It detects an entry from a forked copy of the log, such as on
+   * a cloned host, that has the same index and term.
+   */
   previousChecksum: z.int(),
   /** The id, kind and time of the command. */
   id: text(),
   kind: text(),
   atMs: z.number(),
-  /** Set if an idle shop writes such entries too, so that a backup may lack this one. */
+  /**
+   * Marks routine entries that even an idle shop writes. A backup that lacks only these entries has lost no
+   * data.
+   */
   isHousekeeping: z.literal(true).optional(),
   effect: z.object({ type: text(), data: z.unknown().optional() }).optional(),
   /** The changeset, or its JSON as zstd in base64. */
@@ -85,12 +99,18 @@ export function decodeEntry({ index, term, data }: LogEntry): EntryData {
   return entry
 }
 
-/** Returns the checksum of the log after an entry's data. It begins with 0, and covers only commands. */
+/**
+ * Returns the log's running checksum after adding one entry's data. The checksum starts at 0, and covers only
+ * command entries.
+ */
 export function extendChecksum(previousChecksum: number, data: string): number {
   return crc32(data, previousChecksum)
 }
 
-/** Returns whether storing an entry is enough work for one turn of the event loop. */
+/**
+ * Returns whether an entry is large (its rows are compressed). Storing one is enough work for one turn of the
+ * event loop.
+ */
 export function isLargeEntry({ rows }: EntryData): boolean {
   return typeof rows === 'string'
 }

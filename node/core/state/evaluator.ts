@@ -31,10 +31,16 @@ import type { ShopDatabase } from './shop.ts'
 
 /** A batch ends once its entries have this many characters: about 30 ms of work. */
 const batchLengthMax = 192 * 1024
-/** The most characters of unapplied entries that a batch stores first. With more, it waits for them. */
+/**
+ * Before it runs a batch, the evaluator temporarily stores the log's unapplied entries. If they have more
+ * characters than this, it waits until they are applied instead.
+ */
 const unappliedLengthMax = 48 * 1024
 
-/** The commands that an idle cluster runs too, and whose effects no restore keeps. */
+/**
+ * The kinds of housekeeping commands: those that even an idle cluster runs, and whose effects a restore
+ * discards.
+ */
 const housekeeping = new Set<string>(clusterCommands.map(({ kind }) => kind)).difference(
   new Set([createCluster.kind, finalizeUpgrade.kind]),
 )
@@ -48,7 +54,10 @@ type EvaluatorOptions = Pick<Environment, 'logger'> & {
 /** Computes what commands write, without changing `shop.db`. */
 export class Evaluator implements CommandEvaluator {
   readonly #options: EvaluatorOptions
-  /** What the rule of a request has thrown. The next batch records that instead of running it again. */
+  /**
+   * The error that a request's command has thrown. The next batch records this error instead of running the
+   * command again.
+   */
   readonly #errors = new WeakMap<CommandRequest, unknown>()
 
   constructor(options: EvaluatorOptions) {
@@ -81,11 +90,12 @@ export class Evaluator implements CommandEvaluator {
       })
     } catch (error) {
       if (isStorageFailure(error)) throw error
-      // An earlier entry can't be stored. The applier reports that when it gets there.
+      // No request has run yet, so the error came from storing an earlier log entry. Evaluate nothing; the
+      // applier reports the error when it reaches that entry.
       if (running === undefined) return []
       if (this.#errors.has(running)) throw error
-      // The rollback has undone the command, and the entries before it stand. So no command needs a
-      // savepoint.
+      // Remember the error for the next batch. The rollback has undone the failed command, and the
+      // evaluations before it remain valid, so commands need no savepoints of their own.
       this.#noteError(running, error)
       if (evaluations.length === 0) return this.evaluate(requests, log)
     }
@@ -96,8 +106,8 @@ export class Evaluator implements CommandEvaluator {
   }
 
   /**
-   * Returns the entries that lead from `shop.db` to the end of the log, and the checksum there. Returns null
-   * if they are too large.
+   * Returns the log's command entries that are not yet applied to `shop.db`, and the checksum at the end of
+   * the log. Returns null if the entries are too large.
    */
   readUnapplied(log: LogView): { entries: EntryData[]; checksum: number } | null {
     const { shop } = this.#options
@@ -144,14 +154,16 @@ export class Evaluator implements CommandEvaluator {
   }
 
   /**
-   * A failure gets an entry too, because only its commit proves that no other primary has run the command.
+   * Builds the outcome of a command that threw. The failure gets a log entry too, because only the commit of
+   * that entry proves that no other primary has run the command.
    */
   #recordFailure({ id, body }: Command, error: unknown, { index }: LogPosition): ApplyOutcome {
     const { shop } = this.#options
     const isRefusal = isSoukError(error) && (isTooLarge(error) || error.code === 'conflict')
     const outcome = isRefusal ? failed(error.code, error.source.message) : ruleFailed()
     if (!isTooLarge(error)) shop.setFailedCommand(body.kind)
-    // An id that comes back, such as that of a payment, must get another chance once the rule is fixed.
+    // Store the failure only for a random command id. A deterministic id, such as a payment's, is submitted
+    // again later, and that command must be able to succeed once the bug is fixed.
     if (isRandomCommandId(id) && shop.results.get(id) === null) shop.results.put(id, index, outcome.result)
     return outcome
   }

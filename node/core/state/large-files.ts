@@ -24,7 +24,7 @@ import { Semaphore } from '#util/concurrency.ts'
 
 /** The bytes that one step flushes or frees. */
 export const stepSizeBytes = 8 * 1024 * 1024
-/** SQLite writes about one step in this time. */
+/** How often `flushWhile` checks the file. SQLite writes about `stepSizeBytes` in this time. */
 const watchIntervalMs = 25
 
 /**
@@ -64,14 +64,16 @@ export async function flushWhile<T>(path: string, writing: Promise<T>): Promise<
     if (isFlushing || size < stepSizeBytes) return
     isFlushing = true
     flushing = flush()
-    // A failure ends the flushing, and is thrown below.
+    // Prevent an unhandled rejection. A failed flush stops further flushes, and is rethrown by the `await`
+    // below.
     flushing.catch(() => undefined)
   }
   watchFile(path, { interval: watchIntervalMs, persistent: false }, onChange)
   await Promise.allSettled([writing])
   unwatchFile(path, onChange)
   await Promise.allSettled([flushing])
-  // Close only now, because that releases the writer's POSIX locks on the file.
+  // Close the descriptor only after the writer has finished. Closing any descriptor of a file releases all of
+  // the process's POSIX locks on it, including the writer's.
   if (descriptor !== undefined) await promisify(close)(descriptor)
   const result = await writing
   await flushing
@@ -79,12 +81,13 @@ export async function flushWhile<T>(path: string, writing: Promise<T>): Promise<
 }
 
 /**
- * Deletes a file if it exists, and frees its blocks in the background, in steps. That truncates it, so nobody
- * may have it open. A file that has another hard link keeps its content.
+ * Deletes a file if it exists, and frees its blocks in the background by truncating it in steps. Nobody may
+ * have the file open. A file that has another hard link keeps its content.
  */
 export async function removeInSteps(path: string): Promise<void> {
   const stats = await lstat(path).catch(() => undefined)
-  // If the file can't be opened, `rm` frees it at once, or reports the reason.
+  // If the file can't be opened, skip the steps: `rm` then frees it all at once, or throws the underlying
+  // error.
   const descriptor = needsSteps(stats) ? await promisify(open)(path, 'r+').catch(() => null) : null
   try {
     await rm(path, { force: true })
@@ -93,7 +96,7 @@ export async function removeInSteps(path: string): Promise<void> {
   }
 }
 
-/** Like `removeInSteps`, but blocks until the name is gone. It is for startup. */
+/** Like `removeInSteps`, but blocks until the file is unlinked. Use it only at startup. */
 export function removeInStepsSync(path: string): void {
   const descriptor = needsSteps(lstatSync(path, { throwIfNoEntry: false })) ? openSync(path, 'r+') : null
   try {
@@ -106,8 +109,8 @@ export function removeInStepsSync(path: string): void {
 }
 
 /**
- * Another link may be a database in use, whose POSIX locks this process would release by closing a
- * descriptor.
+ * Returns whether a file is large and has no other hard link. Another link may be a database in use, and
+ * opening and closing the file would release this process's POSIX locks on it.
  */
 function needsSteps(stats: Stats | undefined): boolean {
   return stats !== undefined && stats.isFile() && stats.nlink === 1 && stats.size > stepSizeBytes
@@ -123,7 +126,8 @@ function freeLater(descriptor: number): void {
       await promisify(fdatasync)(descriptor)
     }
   }
-  // A failure or a crash loses nothing: the kernel frees the rest of a deleted file when it is closed.
+  // Ignore errors. Even after a failure or a crash, the kernel frees the rest of a deleted file when it is
+  // closed.
   freeing
     .run(free)
     .finally(() => promisify(close)(descriptor))

@@ -8,7 +8,10 @@ import type { StateDefinition, StateModules } from './definition.ts'
 import { addRows } from './rows.ts'
 import { RunningNote } from './running-note.ts'
 
-/** A request during which a process of this node ended, and the wall-clock time of the next start. */
+/**
+ * The fingerprint of the request that was running when this node crashed, and the wall-clock time of the
+ * restart.
+ */
 type Crash = { readonly fingerprint: number; readonly atMs: number }
 
 /** `local.db`: the node's data that is not derived from the log. */
@@ -64,7 +67,10 @@ export class LocalDatabase {
     return this.#meta.get('hold', emptyHoldNote)
   }
 
-  /** Stores the note durably. */
+  /**
+   * Durably stores this node's record of the hold, the state in which the cluster elects no primary until
+   * `souk recover` is run.
+   */
   setHoldNote(note: HoldNote): void {
     this.transaction(() => this.#meta.set('hold', note))
   }
@@ -96,7 +102,10 @@ export class LocalDatabase {
     this.#connection.run(`DELETE FROM meta WHERE key = 'reserve'`)
   }
 
-  /** Gives the next fsync a page to write, and changes no row. Call it within a transaction. */
+  /**
+   * Rewrites one page without changing any row, so that the next fsync has something to write. Call it within
+   * a transaction.
+   */
   rewritePage(): void {
     rewriteFirstPage(this.#connection.database)
   }

@@ -63,7 +63,10 @@ export function openForRecovery<Modules extends StateModules>(
        */
       rebindShop: (clusterId: ClusterId, member: MemberRecord, logStart: AppliedState) =>
         rebindShop(stores, clusterId, member, logStart),
-      /** Rewrites `local.db`: a hold ends, and this node becomes the home server of every user it knows. */
+      /**
+       * Rewrites `local.db` for the new cluster: clears the hold, and makes this node the home server of
+       * every user that it knows.
+       */
       rebindLocal: (clusterId: ClusterId, member: MemberId) =>
         stores.local.transaction(() => {
           for (const module of application.modules) module.forgetMembers?.(stores.local)

@@ -13,7 +13,10 @@ import { DirectoryStorage, MemoryStorage, storeNames, type StoreName } from './s
 /** The databases of a restore in progress. */
 export type RestoringStores = Stores &
   Omit<StoreHandles, 'close'> & {
-    /** Deletes the source cluster's own rows, which only a replay of its log needs. */
+    /**
+     * Deletes the rows that describe the backed-up cluster itself, such as its members. They are needed only
+     * while its log is replayed.
+     */
     forgetCluster(): void
     /** Initializes the new cluster, with a log that starts after `index`. */
     begin(clusterId: ClusterId, index: LogIndex): void
@@ -75,7 +78,7 @@ function begin({ log, shop, local }: Stores, clusterId: ClusterId, index: LogInd
   const config = { voters: [log.identity().memberId], learners: [] }
   shop.transaction(() => {
     shop.setClusterId(clusterId)
-    // `cluster.create` gives the new cluster the level of its first node.
+    // Clear the feature level. `cluster.create` then sets it to the level of the new cluster's first node.
     shop.setClusterLevel(null)
     shop.setReplicationMode('log')
     shop.setApplied({ index, term: 1, config })

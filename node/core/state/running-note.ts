@@ -4,25 +4,31 @@ import { translateError } from '#node/core/sqlite/connection.ts'
 import { ownerOnly } from '#node/core/sqlite/open.ts'
 
 /**
- * The file `running` of a data directory, with the fingerprint of the request that is running, or 0. It has
- * to outlast only the process, so it needs no fsync. A row of `local.db` would cost as much as the request.
+ * The file `running` in the data directory, which holds the fingerprint of the request that is currently
+ * running, or 0. `CrashGuard` reads it after a crash. The file only has to survive the process, so it needs
+ * no fsync. Writing a row of `local.db` instead would cost as much as the request itself.
  */
 export class RunningNote {
   readonly #path: string | null
   #descriptor: number | null = null
 
-  /** A null `directory` means memory, where nothing outlasts the process. */
+  /** With a null `directory` (an in-memory node), nothing is recorded. */
   constructor(directory: string | null) {
     this.#path = directory === null ? null : join(directory, 'running')
   }
 
-  /** Returns what the previous process has left. Call it once, before `write`. */
+  /**
+   * Returns the fingerprint that the previous process left in the file, or 0. Call it once, before `write`.
+   */
   read(): number {
     const bytes = this.#use((descriptor) => readFileSync(descriptor))
     return bytes?.length === 4 ? bytes.readUInt32BE() : 0
   }
 
-  /** @throws `disk-full`, StorageError */
+  /**
+   * Records the fingerprint of the running request, or 0 for none.
+   * @throws `disk-full`, StorageError
+   */
   write(fingerprint: number): void {
     const bytes = Buffer.allocUnsafe(4)
     bytes.writeUInt32BE(fingerprint)

@@ -28,7 +28,7 @@ export class ShopDatabase extends CoreRows {
   readonly changesets: Changesets
   readonly droppedFields: DroppedFields
   readonly ranges: RowRanges
-  /** Call its `step` within `exclusively`. */
+  /** Runs the steps of reports. Call its `step` method only within `exclusively`. */
   readonly reportSteps: StepExecutor
   readonly #fileLock = new Semaphore(1)
   readonly #directory: string | null
@@ -74,8 +74,8 @@ export class ShopDatabase extends CoreRows {
   }
 
   /**
-   * Returns a sink that receives a snapshot and installs it in place of this database. With `isRewind`, it
-   * may be older than these rows.
+   * Returns a sink that receives a snapshot and installs it in place of this database. With `isRewind`, the
+   * sink also accepts a snapshot that is older than the current rows.
    */
   receive(kind: SnapshotKind, isRewind = false): SnapshotSink {
     const options = { kind, connection: this.connection, rows: this, own: () => this.#minimumState(isRewind) }
@@ -84,12 +84,18 @@ export class ShopDatabase extends CoreRows {
       : new FileSink(options, this.#temporaryFile(incomingFilePrefix), this.#threads, this.#fileLock)
   }
 
-  /** Keeps snapshots from replacing the file until `reading`, which opened it by path, settles. */
+  /**
+   * Prevents a snapshot from replacing `shop.db` until `reading` settles. `reading` is work that has opened
+   * the file by its path.
+   */
   async whileReading<T>(reading: Promise<T>): Promise<T> {
     return await this.#threads.whileReading(reading)
   }
 
-  /** Runs `work` in turn with the steps of reports, the steps of a wipe, and the swap of a snapshot. */
+  /**
+   * Runs `work` under the file lock. Report steps, wipe steps and the swap of a snapshot hold the same lock,
+   * so they never overlap.
+   */
   async exclusively<T>(work: () => Promise<T>): Promise<T> {
     return await this.#fileLock.run(work)
   }

@@ -44,9 +44,9 @@ export type Connections = { readonly [N in StoreName]: Connection }
 export type SerializedStores = { readonly [N in StoreName]: Buffer | undefined }
 
 /**
- * A file that exists while the databases are being written: by a new node, `souk restore` or `souk recover`.
- * After a crash, the first two start over, and a recovery resumes. No node starts in an unfinished restore or
- * recovery.
+ * A marker file that exists while a new node (`creating`), `souk restore` or `souk recover` writes the
+ * databases. After a crash, a creation or restore starts over, and a recovery resumes. A node refuses to
+ * start while a restore or recovery is unfinished.
  */
 type Marker = 'creating' | 'restoring' | 'recovering'
 type Schemas = { readonly [N in StoreName]: Schema }
@@ -142,7 +142,7 @@ export function makeDirectory(path: string): void {
   try {
     mkdirSync(path, { mode: ownerOnlyDirectory })
   } catch (error) {
-    // Another process may have created it concurrently.
+    // Ignore the error if another process has just created the directory.
     if (!isDirectory(path)) throw error
   }
 }
@@ -152,9 +152,11 @@ export function makeDirectory(path: string): void {
  * the files of two copies, or has a format that this release can't use. It changes no data in the directory.
  */
 export function findDirectoryRefusal(directory: string): string | null {
-  // The files of an interrupted creation or restore are incomplete, and the next attempt deletes them.
+  // Skip the checks after an interrupted creation or restore. Its files are incomplete, and the next attempt
+  // deletes them.
   if (['creating', 'restoring'].some((marker) => existsSync(join(directory, marker)))) return null
-  // An unusable database is never opened. It is set aside together with its WAL, or the node does not start.
+  // Find databases whose WAL was left by an earlier copy of the directory. Skip those marked unusable, which
+  // are never opened: they are either set aside together with their WAL, or the node doesn't start.
   const stale = storeNames.filter((name) => {
     const path = join(directory, `${name}.db`)
     return hasStaleWal(path) && !existsSync(path + unusableSuffix)
@@ -172,18 +174,20 @@ export function findDirectoryRefusal(directory: string): string | null {
 }
 
 /**
- * Returns whether 1.0.0-rc.3 has yet to migrate a `shop.db`. That may show only in the WAL, so SQLite has to
- * read the file. If there is a WAL, SQLite rebuilds its index in `shop.db-shm`, which holds no data.
+ * Returns whether `shop.db` is so old that release 1.0.0-rc.3 must migrate it first. The latest migrations
+ * may exist only in the WAL, so this opens the file with SQLite instead of reading its header. That may
+ * rebuild the WAL index in `shop.db-shm`, which holds no data.
  */
 function isFromOldRelease(path: string): boolean {
   if (readHeader(path) === null) return false
   try {
-    // On closing, a writable connection would move an existing WAL into the database, and a read-only
-    // connection would leave behind the empty WAL that it has created.
+    // Open read-only exactly if a WAL exists, so that closing changes no file. A writable connection would
+    // checkpoint an existing WAL into the database, and a read-only connection would leave a newly created
+    // WAL behind.
     using shop = closing(new Database(path, { readonly: existsSync(`${path}-wal`) }))
     return predatesBaseline(shop, { core: coreStorage.migrations!.shop! })
   } catch {
-    // Opening the database reports the damage.
+    // Ignore a damaged file here. The damage is reported when the node opens the database.
     return false
   }
 }
@@ -387,7 +391,7 @@ export class DirectoryStorage implements StorageBackend {
     syncDirectory(this.directory)
   }
 
-  /** Returns the argument of an unfinished `beginRecovery`, or null. */
+  /** Returns the marker that `beginRecovery` wrote, or null if no recovery is unfinished. */
   recoveryMarker(): unknown {
     const path = join(this.directory, 'recovering')
     return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : null

@@ -13,10 +13,16 @@ const columnsSql = `SELECT t.name AS "table", c.name, c.pk > 0 AS isKey,
     ifnull(c.dflt_value, 'NULL') AS defaultSql
   FROM sqlite_schema t, pragma_table_info(t.name) c
   WHERE t.type = 'table' AND t.name <> 'migrations' ORDER BY t.name, c.pk = 0, c.pk, c.cid`
-/** Finds what would write rows by itself, and so would do that a second time when an entry is stored. */
+/**
+ * Finds triggers, foreign keys and AUTOINCREMENT, which write rows implicitly. They are forbidden, because a
+ * log entry already contains those rows, and applying it would write them a second time.
+ */
 const writersSql = `SELECT name FROM sqlite_schema t WHERE type = 'trigger' OR name = 'sqlite_sequence'
   OR EXISTS (SELECT 1 FROM pragma_foreign_key_list(t.name))`
-/** The statements that give the same result before and after any log entry. */
+/**
+ * Matches the statements that an additive migration may contain. Their result is the same whether they run
+ * before or after any log entry.
+ */
 const additivePattern = /^(CREATE TABLE \S+ ?\(|(CREATE|DROP) INDEX |ALTER TABLE \S+ ADD COLUMN |$)/i
 
 function getLevel(migration: Migration): number {

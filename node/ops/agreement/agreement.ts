@@ -7,14 +7,18 @@ import type { Trouble } from '#util/troubles.ts'
 import { fingerprintsRpc, settingsHeartbeat, type Fingerprints } from './messages.ts'
 
 /**
- * The settings in which all members must agree, by flag or variable. Each has the forms of its value, and two
- * members agree if they have one form in common. The forms may be secret.
+ * The settings that must be equal on all members, by flag or environment variable. Each maps to a list of
+ * equivalent forms of its value, and two members agree if their lists have one form in common. The values may
+ * be secret.
  */
 export type SharedSettings = { readonly [flag: string]: readonly string[] }
 
 /** What the process injects into the agreement module. */
 export type AgreementPorts = {
-  /** Returns the settings in effect: the same object until a reload. Without it, nothing is compared. */
+  /**
+   * Returns the settings in effect. It must return the same object until the settings are reloaded. If this
+   * function is absent, nothing is compared.
+   */
   readonly readSharedSettings?: (() => SharedSettings) | undefined
   readonly signer: {
     readonly changed: Emitter
@@ -32,7 +36,10 @@ const signatureLength = 12
 const intersects = (one: readonly string[], other: readonly string[]): boolean =>
   one.some((signature) => other.includes(signature))
 
-/** Returns the members that have a flag in their release, in groups that agree. The largest comes first. */
+/**
+ * Groups the members by their value of `flag`, largest group first. Members whose release lacks the flag are
+ * left out.
+ */
 function groupBySetting(members: readonly Member[], flag: string): string[][] {
   const groups: { readonly signatures: readonly string[]; readonly node: string }[][] = []
   const all = members.flatMap(({ node, fingerprints }) =>
@@ -50,7 +57,10 @@ function groupBySetting(members: readonly Member[], flag: string): string[][] {
     .sort((one, other) => other.length - one.length || (one[0]! < other[0]! ? -1 : 1))
 }
 
-/** Returns an issue for each set of members that differ from most others in the same flags. */
+/**
+ * Returns one trouble for each set of members that differ from the largest group, listing all flags in which
+ * they differ.
+ */
 function findDifferences(members: readonly Member[]): Trouble[] {
   const flags = new Set(members.flatMap(({ fingerprints }) => fingerprints.flags.map(({ name }) => name)))
   const differences = [...flags].sort().flatMap((flag) => {
@@ -103,7 +113,10 @@ export class AgreementMonitor {
     repeatingTask(this.#core, pollIntervalMs, () => this.#fetchChanged(), 'could not compare the settings')
   }
 
-  /** Returns the differences among this node and the live members whose current fingerprints it has. */
+  /**
+   * Returns the settings that differ among this node and the live members. A member is left out until its
+   * current fingerprints have been fetched.
+   */
   listIssues(): readonly Trouble[] {
     if (this.#peers.size === 0) return []
     const { members, nodeConfig, selfId } = this.#core

@@ -8,20 +8,24 @@ const digest = text().max(32)
 const signatures = z.array(digest).max(64)
 
 const fingerprintsSchema = z.object({
-  /** Changes with any of the other fields. */
+  /** A digest of the other fields, which changes whenever they do. */
   digest,
-  /** Identifies the keys that have signed. Fingerprints can be compared only if they share one. */
+  /**
+   * Identifies the signing keys. Two members' fingerprints can be compared only if they have a key in common.
+   */
   keys: signatures,
   /** For each flag, a signature of each form of its value by each key. */
   flags: z.array(z.object({ name: text().max(64), signatures })).max(256),
 })
-/** What a member tells the others about its shared settings. */
+/**
+ * Signatures of a member's shared settings, which let other members compare the values without seeing them.
+ */
 export type Fingerprints = z.infer<typeof fingerprintsSchema>
 
 /** Heartbeat field with the digest of a member's fingerprints. */
 export const settingsHeartbeat = fields(heartbeatSchema, { settingsDigest: digest.optional() })
 
-/** Returns the fingerprints that a member's heartbeat names. */
+/** Returns a member's fingerprints. Its heartbeat carries only their digest. */
 export const fingerprintsRpc = rpc('setting-fingerprints', {
   request: z.object({}),
   response: fingerprintsSchema,

@@ -2,7 +2,7 @@ import { defineModule } from '#node/core/module.ts'
 import { AgreementMonitor, type AgreementPorts } from './agreement.ts'
 import { fingerprintsRpc, settingsHeartbeat } from './messages.ts'
 
-/** Reports the flags in which members differ, although they must agree. */
+/** Reports flags that must be equal on all members but differ. */
 export const agreementModule = defineModule({
   name: 'agreement',
   fields: [settingsHeartbeat],

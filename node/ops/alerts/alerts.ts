@@ -17,14 +17,20 @@ import { renderRetirement, renderTest } from './text.ts'
 
 const tickMsMax = 5_000
 const ticksPerAlertMin = 10
-/** One failed request to a monitor is no health issue. */
+/**
+ * Consecutive failed requests to `--heartbeat-url` before that is reported as a health issue. A single
+ * failure is ignored.
+ */
 const heartbeatFailuresMin = 2
 
 type AlertContext = Omit<NotifierContext, 'listRecipients' | 'tickMs'> & {
   readonly settings: SettingsService
 }
 
-/** Tells the owners of lasting troubles by e-mail, and a monitor that the shop is alive. See README.md. */
+/**
+ * E-mails the shop's owners about health issues (troubles) that persist, and sends an external monitor a
+ * heartbeat to show that the shop is alive. See README.md.
+ */
 export class AlertService {
   readonly #context: AlertContext
   readonly #tickMs: number
@@ -51,10 +57,12 @@ export class AlertService {
   start(): void {
     const { clock, failureDetector, members } = this.#context
     every(clock, this.#tickMs, () => {
-      // Until every live member has sent a heartbeat, this node may not know of the last notice.
+      // Do nothing on a non-member, or on a restored copy of the shop. Also wait until every live member has
+      // sent a heartbeat, because until then this node may not know which alert e-mail was sent last.
       if (!members.selfIsMember() || !failureDetector.isWarmedUp() || this.#context.fence.isCopy()) return
       this.#notifier.tick()
-      // If e-mail reaches nobody, the silence makes the monitor raise the alarm.
+      // Withhold the heartbeat while an alert e-mail has reached nobody, so that the external monitor raises
+      // the alarm instead.
       this.#heartbeat.poll(this.#notifier.isUnheard())
     })
   }
@@ -66,7 +74,10 @@ export class AlertService {
     return failureDetector.livePeers().some((id) => readReport(this.#context, id)?.troubles !== undefined)
   }
 
-  /** Returns the ways in which the shop can't reach people. */
+  /**
+   * Returns health issues of alerting itself: alert e-mails that can't be sent, and a failing heartbeat to
+   * the monitor.
+   */
   listIssues(): HealthIssue[] {
     const mailError = this.#notifier.duty.findError(1)
     const pingError = this.#heartbeat.duty.findError(heartbeatFailuresMin)
@@ -112,7 +123,10 @@ export class AlertService {
     }
   }
 
-  /** Tells the owners at once, because no node of this cluster will be left to raise an alert. */
+  /**
+   * E-mails the owners immediately that this node is stopping for good because another cluster has taken
+   * over. A regular alert would come too late, since no node of this cluster will be left to send it.
+   */
   async beforeRetirement(reason: string): Promise<void> {
     const { log, logger, mail, nodeConfig, readShopProfile, selfId, stores } = this.#context
     if ((log.primary()?.id ?? selfId) !== selfId || !mail.canSend()) return
@@ -120,7 +134,8 @@ export class AlertService {
       ...renderRetirement(readShopProfile(), nodeConfig.node, reason),
       isSentDespite: 'replaced' as const,
     }
-    // Members that stop one after the other send one Message-ID.
+    // Derive the Message-ID from the cluster and the reason, so that members that stop one after another send
+    // the same id, and mail clients can drop the duplicates.
     const key = `retirement ${stores.local.clusterId()} ${reason}`
     const send = async (to: string): Promise<void> => {
       const { problem, answer } = await mail.sendDirectly({ ...content, to }, `${key} ${to}`)
@@ -138,7 +153,8 @@ export class AlertService {
     const mails: AlertTest['mails'][number][] = []
     for (const to of this.#listRecipients()) {
       const previous = mails.at(-1)
-      // A server that is unusable would make each further address wait for its timeout too.
+      // If the SMTP server was unavailable for the previous address, reuse that result. Each further attempt
+      // would only wait for another timeout.
       const isFutile =
         previous !== undefined && previous.problem !== null && outcomes[previous.problem] === 'unavailable'
       const { problem, answer } = isFutile
@@ -164,7 +180,10 @@ export class AlertService {
     }
   }
 
-  /** A shop without an owner's account falls back to the address for the merchant's copies. */
+  /**
+   * Returns the addresses that get alerts: the owners, and the extra addresses in the alert settings. If the
+   * shop has no owner account, the address that gets the merchant's copies of e-mails takes its place.
+   */
   #listRecipients(): string[] {
     const { readShopProfile, settings } = this.#context
     const { owners } = readShopProfile()

@@ -4,7 +4,10 @@ import type { MemberId } from '#util/ids.ts'
 import { backoffMs } from '#util/timing.ts'
 import { alertsHeartbeat, type AlertsReport, type DutyReport } from './messages.ts'
 
-/** Returns the last report of a member, or null if it is down or its release has no alerts. */
+/**
+ * Returns the alerting report in a member's last heartbeat, or null if the member is down or its release has
+ * no alerts.
+ */
 export function readReport({ failureDetector }: Core, id: MemberId): AlertsReport | null {
   const heartbeat = failureDetector.alive(id) ? failureDetector.lastHeartbeat(id) : null
   return alertsHeartbeat.read(heartbeat ?? {}).alerts ?? null
@@ -12,15 +15,15 @@ export function readReport({ failureDetector }: Core, id: MemberId): AlertsRepor
 
 type DutyOptions = {
   readonly name: 'mail' | 'ping'
-  /** Returns whether this node is configured for it. */
+  /** Returns whether this node is configured to do the job. */
   readonly isAble: () => boolean
   readonly retryDelays: { readonly minMs: number; readonly maxMs: number }
   readonly failureMessage: string
 }
 
 /**
- * A job that one member does for all, without an election: the first live one that is able to. While it
- * fails, it keeps retrying, and the next one tries too.
+ * A job that one member does for the whole cluster, without an election: the first live member that is
+ * configured for it. While that member fails, it keeps retrying, and the next member tries too.
  */
 export class Duty {
   readonly #core: Core
@@ -34,12 +37,18 @@ export class Duty {
     this.#options = options
   }
 
-  /** Returns this node's part of the heartbeat, or undefined if it is not able. */
+  /**
+   * Returns this node's report for the cluster heartbeat, or undefined if this node isn't configured for the
+   * job.
+   */
   report(): DutyReport | undefined {
     return this.#options.isAble() ? this.#report : undefined
   }
 
-  /** Returns the reports of the live members that are able, in the order in which they take the duty. */
+  /**
+   * Returns the reports of the live members that are configured for the job, in the order in which they take
+   * it on.
+   */
   listReports(): (DutyReport & { readonly id: MemberId; readonly node: string })[] {
     const { members, selfId } = this.#core
     return members.list().flatMap(({ id, node }) => {
@@ -49,7 +58,8 @@ export class Duty {
   }
 
   /**
-   * Returns the error if every able member has failed at least `failuresMin` times in a row, or else null.
+   * Returns an error text if every member that is configured for the job has failed at least `failuresMin`
+   * times in a row. Otherwise returns null.
    */
   findError(failuresMin: number): string | null {
     const reports = this.listReports()
@@ -57,7 +67,8 @@ export class Duty {
   }
 
   /**
-   * Starts `work` if it `isNeeded`, and it is this node's turn. `work` resolves to an error text, or to null.
+   * Starts `work` if `isNeeded` is true, it is this node's turn, and no retry delay is pending. `work`
+   * resolves to an error text, or to null on success.
    */
   poll(isNeeded: boolean, work: () => Promise<string | null>): void {
     const { clock, selfId } = this.#core

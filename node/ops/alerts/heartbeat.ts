@@ -24,7 +24,7 @@ export class HeartbeatSender {
     })
   }
 
-  /** Sends a heartbeat if one is due from this node, unless it `isWithheld`. */
+  /** Sends a heartbeat if one is due from this node and `isWithheld` is false. */
   poll(isWithheld: boolean): void {
     const { clock } = this.#context
     this.duty.poll(!isWithheld, async () => {
@@ -36,7 +36,10 @@ export class HeartbeatSender {
     })
   }
 
-  /** Sends one heartbeat. Returns why that failed, without any part of the URL, or null. */
+  /**
+   * Sends one heartbeat. Returns null on success, or else an error text that contains no part of the secret
+   * URL.
+   */
   async send(): Promise<string | null> {
     const { heartbeatUrl, metrics, post } = this.#context
     const url = heartbeatUrl()
@@ -44,7 +47,8 @@ export class HeartbeatSender {
     const { status, text } = await post({ url, headers: { 'user-agent': 'Souk' }, body: '' })
     if (status !== null && status >= 200 && status < 300) return null
     metrics.add('heartbeat_requests_failed_total')
-    // The body of a response may repeat the URL, and the text of an error its host.
+    // Keep the secret URL out of the error text. Omit the response body, which may repeat the URL, and redact
+    // the URL and its host from a network error.
     if (status !== null) return `it responds with status ${status}`
     return text.replaceAll(url, '[URL]').replaceAll(new URL(url).hostname, '[host]')
   }

@@ -20,30 +20,36 @@ const troubleSchema = z.object({
   key,
   sentence: text().max(troubleTextLengthMax),
   remedy: text().max(troubleTextLengthMax).nullable(),
-  /** The node whose view this is. */
+  /** The node that observed the trouble. */
   seenBy: node,
 })
-/** A health issue, or its part that concerns one node. */
+/** A health issue. An issue that concerns several nodes is split into one trouble per node. */
 export type Trouble = z.infer<typeof troubleSchema>
 
 const alertSchema = troubleSchema.extend({ sinceMs: z.int(), isNew: z.boolean() })
-/** A trouble that has lasted. It `isNew` until somebody has been told. */
+/**
+ * A trouble that has lasted for `--alert-after`. `isNew` is true until an e-mail about it has reached
+ * somebody.
+ */
 export type Alert = z.infer<typeof alertSchema>
 
-/** Validates a notice. Its times are those of the calendar. */
+/**
+ * Validates a notice (the content of one alert e-mail). Its times are calendar times: cluster time plus
+ * downtime.
+ */
 export const noticeSchema = z.object({
-  /** One more than that of the last notice that reached somebody. */
+  /** The notice's number: one more than the number of the last notice that reached somebody. */
   sequence: count,
-  /** How many notices with this `sequence` it has replaced. */
+  /** How many undelivered notices with the same `sequence` this notice has replaced. */
   revision: count,
-  /** Random. The Message-IDs are derived from it. */
+  /** A random id, from which the Message-IDs of the e-mails are derived. */
   id: text().max(32),
   atMs: z.int(),
   open: z.array(alertSchema).max(troublesMax),
   ended: z.array(alertSchema.extend({ untilMs: z.int() })).max(troublesMax),
-  /** The addresses that it has yet to be sent to. */
+  /** The addresses to which the notice has not been sent yet. */
   owed: z.array(text().max(254)).max(recipientsMax),
-  /** Whether the SMTP server has accepted it for any address. */
+  /** Whether the SMTP server has accepted the notice for at least one address. */
   isTold: z.boolean(),
 })
 /** The content of one e-mail to the owners: all open alerts, and those that have ended since the last one. */
@@ -52,11 +58,11 @@ export type Notice = z.infer<typeof noticeSchema>
 const versionSchema = noticeSchema
   .pick({ sequence: true, revision: true, id: true, isTold: true })
   .extend({ owedCount: count })
-/** What tells the later of two notices. */
+/** The fields of a notice that decide which of two notices is newer (see `isLater`). */
 export type NoticeVersion = z.infer<typeof versionSchema>
 
 const dutySchema = z.object({ failures: count, error: text().max(300).optional() })
-/** How often in a row a member has failed at a duty, and why. */
+/** How many times in a row a member has failed at a shared job (see `Duty`), and the last error. */
 export type DutyReport = z.infer<typeof dutySchema>
 
 const alertsReportSchema = z.object({
@@ -68,13 +74,16 @@ const alertsReportSchema = z.object({
   /** Present if the member has `--heartbeat-url`. */
   ping: dutySchema.optional(),
 })
-/** A member's part in alerting. */
+/** A member's alerting state, as sent in its heartbeats. */
 export type AlertsReport = z.infer<typeof alertsReportSchema>
 
-/** Heartbeat field with a member's part in alerting. */
+/** The heartbeat field that carries a member's alerting state. */
 export const alertsHeartbeat = fields(heartbeatSchema, { alerts: alertsReportSchema.optional() })
 
-/** Returns what a member's heartbeat only names: its notice, and the troubles that it has seen lately. */
+/**
+ * Returns a member's last notice and the troubles that it has seen recently. Its heartbeat carries only the
+ * notice's version and the troubles' keys.
+ */
 export const alertDetailsRpc = rpc('alert-details', {
   request: z.object({}),
   response: z.object({ notice: noticeSchema.nullable(), troubles: z.array(troubleSchema).max(troublesMax) }),

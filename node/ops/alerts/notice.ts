@@ -1,4 +1,7 @@
-/** Decides when the owners get an e-mail, and what it lists. It reads no clock. */
+/**
+ * Decides when the owners get an alert e-mail, and what the e-mail lists. The content of one e-mail is called
+ * a notice. These functions take the time as an argument, and read no clock.
+ */
 
 import { dayMs } from '#util/durations.ts'
 import { troublesMax, type Alert, type Notice, type NoticeVersion, type Trouble } from './messages.ts'
@@ -7,7 +10,7 @@ import { holdKey, type TroubleTracker } from './troubles.ts'
 /** The time between reminders. It is also how long an e-mail is retried. */
 const reminderIntervalMs = dayMs
 
-/** What a decision depends on. */
+/** The inputs for deciding whether to create or send a notice. */
 export type Situation = {
   readonly last: Notice | null
   readonly tracker: TroubleTracker
@@ -22,8 +25,8 @@ export function toVersion({ sequence, revision, id, isTold, owed }: Notice): Not
 }
 
 /**
- * Returns whether a notice supersedes another. What somebody was told outranks what a host that was cut off
- * could not send, however many notices that host has made.
+ * Returns whether notice `one` supersedes notice `other`. A delivered notice outranks an undelivered one with
+ * the same sequence number, however many revisions a partitioned host has made while it couldn't send.
  */
 export function isLater(one: NoticeVersion, other: NoticeVersion | null): boolean {
   if (other === null) return true
@@ -33,28 +36,36 @@ export function isLater(one: NoticeVersion, other: NoticeVersion | null): boolea
   return one.id === other.id ? one.owedCount < other.owedCount : one.id > other.id
 }
 
-/** A notice that a wrong clock dated in the future must not delay the next one. */
+/**
+ * Returns the notice's age as an absolute value, so that a notice that a wrong clock dated in the future
+ * doesn't delay the next notice.
+ */
 function getAgeMs({ atMs }: Notice, nowMs: number): number {
   return Math.abs(nowMs - atMs)
 }
 
-/** Returns whether a trouble has started to last or has ended, or whether it is time for a reminder. */
+/**
+ * Returns whether a new notice is needed: a trouble has lasted long enough to alert, an alerted trouble has
+ * ended, or a reminder is due.
+ */
 export function isNoticeDue({ last, tracker, nowMs, afterMs }: Situation): boolean {
   const ageMs = last === null ? Infinity : getAgeMs(last, nowMs)
   if (ageMs < afterMs) return false
   const open = last?.open.map(({ key }) => key) ?? []
-  // During a hold, send only the daily reminder. Other troubles follow from the hold, or concern a clone.
+  // While the shop is on hold (it elects no primary until `souk recover` is run), send only the daily
+  // reminder. Any other trouble is a consequence of the hold, or concerns a cloned host.
   if (open.includes(holdKey) && tracker.getState(holdKey) === 'present') return ageMs >= reminderIntervalMs
   if (open.length < troublesMax && tracker.listLasting().some((key) => !open.includes(key))) return true
   const states = open.map((key) => tracker.getState(key))
-  // Troubles that end together get one e-mail.
+  // Wait while another trouble is about to end, so that troubles that end together are reported in one
+  // e-mail.
   if (states.includes('ending')) return false
   return states.includes('ended') || (states.includes('present') && ageMs >= reminderIntervalMs)
 }
 
 /**
- * Returns whether the last notice should be sent now. Once its troubles are gone, only their end is worth an
- * e-mail.
+ * Returns whether the last notice should be sent now to the addresses that still lack it. A notice about
+ * troubles that have all gone away is not sent; a later notice reports their end.
  */
 export function isDeliveryDue({ last, tracker, nowMs }: Situation): boolean {
   if (last === null || last.owed.length === 0 || getAgeMs(last, nowMs) >= reminderIntervalMs) return false
@@ -63,8 +74,8 @@ export function isDeliveryDue({ last, tracker, nowMs }: Situation): boolean {
 }
 
 /**
- * Returns the notice that follows the last one, or null if it would have nothing to say. `troubles` has the
- * latest texts.
+ * Returns the next notice, or null if there is nothing to report. `troubles` supplies the current wording of
+ * each trouble.
  */
 export function createNotice(
   { last, tracker, nowMs }: Situation,
@@ -72,7 +83,7 @@ export function createNotice(
   { id, owed }: Pick<Notice, 'id' | 'owed'>,
 ): Notice | null {
   const before = last?.open ?? []
-  // Whatever the last notice has told nobody is still news.
+  // If the last notice reached nobody, carry its new and ended alerts over into this notice.
   const untold = last?.isTold === false ? last : null
   const hasEnded = ({ key }: Alert): boolean => tracker.getState(key) === 'ended'
   const kept = before

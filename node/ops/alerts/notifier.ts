@@ -21,7 +21,8 @@ import { renderNotice } from './text.ts'
 import { toTroubles, TroubleTracker } from './troubles.ts'
 
 /**
- * Members take turns to make a notice that is due. Each waits this many ticks longer than the previous one.
+ * When a notice is due, each member waits this many ticks longer than the member before it in the list, so
+ * that normally only one member creates the notice.
  */
 const staggerTicks = 3
 
@@ -38,7 +39,8 @@ export type NotifierContext = Core<unknown, { readonly alertNotice: NoticeRow }>
   }
 
 /**
- * Turns the troubles of all live members into notices, and sends each to the owners. It never uses the log.
+ * Turns the troubles of all live members into notices (alert e-mails), and sends each notice to the owners.
+ * It never uses the Raft log, so it also works without a primary.
  */
 export class Notifier {
   readonly duty: Duty
@@ -83,13 +85,16 @@ export class Notifier {
     }
   }
 
-  /** Returns whether an open alert's trouble is present, and the last notice about it has reached nobody. */
+  /** Returns whether the last notice has reached nobody, although one of its troubles has not ended. */
   isUnheard(): boolean {
     const notice = this.#notice
     return notice?.isTold === false && notice.open.some(({ key }) => this.#tracker.getState(key) !== 'ended')
   }
 
-  /** Call it every `tickMs`, on a member that has heard from its live peers. */
+  /**
+   * Observes the current troubles, then adopts, creates or sends a notice as needed. Call it every `tickMs`,
+   * once this member has heard from its live peers.
+   */
   tick(): void {
     const { clock, logger, members, selfId } = this.#context
     const reports = members.list().flatMap(({ id }) => {
@@ -117,7 +122,8 @@ export class Notifier {
     const troubles = toTroubles(issues, state === 'waiting', nodeConfig.node)
     this.#ownKeys = troubles.map(({ key }) => key)
     const nowMs = clock.monotonicMs()
-    // A process that was paused has not seen how long anything lasted.
+    // Count at most two ticks of elapsed time. If this process was paused, it doesn't know whether the
+    // troubles lasted throughout the pause.
     const elapsedMs = Math.min(nowMs - this.#tickedAtMs, 2 * tickMs)
     this.#tickedAtMs = nowMs
     const open = this.#notice?.open.map(({ key }) => key) ?? []
@@ -134,8 +140,8 @@ export class Notifier {
   }
 
   /**
-   * Adopts the latest notice of the live peers. If it is this node's turn and one is still due, makes the
-   * next.
+   * Fetches the live peers' notices and adopts the newest. Then, if it is this node's turn and a notice is
+   * still due, creates the next notice.
    */
   async #exchange(isTurn: boolean): Promise<void> {
     const { listRecipients, logger, random } = this.#context
@@ -164,7 +170,8 @@ export class Notifier {
     if (clock.isStopped || !isLater(toVersion(notice), this.#notice && toVersion(this.#notice))) return
     this.#notice = notice
     failureDetector.announce()
-    // A full disk is a trouble that must be reported, so nothing waits for this write.
+    // Save the notice without waiting for the write. The write fails on a full disk, and that is a trouble
+    // for which the alert must still go out.
     writeDurably(stores.local, () => stores.local.alertNotice.set(notice)).catch((error: unknown) => {
       if (!clock.isStopped) logger.warn({ reason: String(error) }, 'an alert may be repeated after a restart')
     })
@@ -174,7 +181,7 @@ export class Notifier {
     this.duty.poll(isDeliveryDue(this.#situation()), () => this.#deliver(this.#notice!))
   }
 
-  /** Makes one attempt for each address that is owed the notice. Returns the last error, or null. */
+  /** Tries once to send the notice to each address that still lacks it. Returns the last error, or null. */
   async #deliver(notice: Notice): Promise<string | null> {
     const { listRecipients, logger, mail, metrics, readShopProfile } = this.#context
     const content = { ...renderNotice(notice, readShopProfile()), isSentDespite: 'on-hold' as const }

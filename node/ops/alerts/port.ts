@@ -11,10 +11,10 @@ export type ShopProfile = {
 
 /** What the process injects into the alerts module. */
 export type AlertPorts = Pick<WebhookPorts, 'post'> & {
-  /** How long a trouble must last until the owners are told. */
+  /** How long a trouble must last before the owners get an e-mail. */
   readonly alertAfterMs: number
   /** Returns `--heartbeat-url`, which is a secret, or null without one. */
   readonly heartbeatUrl: () => string | null
-  /** Reads the local replica, so it needs no primary. */
+  /** Returns the shop's name, URL and owners from this node's own database, so it works without a primary. */
   readonly readShopProfile: () => ShopProfile
 }

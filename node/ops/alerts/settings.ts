@@ -7,7 +7,7 @@ export const extraAddressesMax = 10
 
 const alertSettingsSchema = z.object({ addresses: z.array(text().max(254)).max(extraAddressesMax) })
 
-/** Who gets alerts besides the owners, such as whoever runs the hosts. */
+/** Extra addresses that get alerts besides the owners, such as that of the hosts' administrator. */
 export const alertSetting: Setting<z.infer<typeof alertSettingsSchema>> = {
   name: 'alerts',
   secretFields: ['addresses'],
@@ -17,7 +17,10 @@ export const alertSetting: Setting<z.infer<typeof alertSettingsSchema>> = {
 
 const alertTestSchema = z.object({ at: text(), cluster: text() }).nullable()
 
-/** The last test alert that went out. It names its cluster, because a restored shop runs on other hosts. */
+/**
+ * When a test alert was last sent, and by which cluster. The cluster id is stored because a restored shop
+ * runs on other hosts, where the test has to be repeated.
+ */
 export const alertTestSetting: Setting<z.infer<typeof alertTestSchema>> = {
   name: 'alert-test',
   isAudited: false,

@@ -1,7 +1,7 @@
 import type { MailProblem } from '#node/shop/mail/status.ts'
 import type { Trouble } from './messages.ts'
 
-/** Who is told of troubles, and of which. */
+/** The state of alerting: who gets alerts, which nodes can send them, and which alerts are open. */
 export type AlertStatus = {
   /** `--alert-after`. */
   readonly afterMs: number
@@ -14,12 +14,13 @@ export type AlertStatus = {
   readonly testedAt: string | null
   readonly open: readonly (Omit<Trouble, 'seenBy'> & { readonly since: string })[]
   /**
-   * The last alert, reminder or resolution. It `isSent` once the SMTP server has accepted it for any address.
+   * The last alert, reminder or resolution e-mail. `isSent` is true once the SMTP server has accepted it for
+   * at least one address.
    */
   readonly lastNotice: { readonly at: string; readonly isSent: boolean } | null
 }
 
-/** What came of a test alert. */
+/** The result of a test alert. */
 export type AlertTest = {
   /** The node that sent it. */
   readonly node: string
@@ -32,8 +33,8 @@ export type AlertTest = {
   /** Null if the node has no `--heartbeat-url`. */
   readonly heartbeat: { readonly error: string | null } | null
   /**
-   * Whether it has completed the checklist's step. That takes an accepted e-mail for every address, and a
-   * primary.
+   * Whether the test was recorded, which completes its step in the setup checklist. That requires a primary,
+   * and that the SMTP server accepted the e-mail for every address.
    */
   readonly isRecorded: boolean
 }

@@ -9,7 +9,10 @@ import { waitingKey } from './troubles.ts'
 
 /** An e-mail without its recipient. */
 export type AlertMail = Omit<Mail, 'to'>
-/** A paragraph. In HTML, the first of several lines is bold, and a URL that ends a single one is a link. */
+/**
+ * The lines of a paragraph. In HTML, a paragraph of several lines has a bold first line, and a URL at the end
+ * of a one-line paragraph becomes a link.
+ */
 type Paragraph = readonly string[]
 
 const subjectLengthMax = 150
@@ -46,17 +49,26 @@ function describeFooter({ url }: ShopProfile): Paragraph[] {
   ]
 }
 
-/** One issue can concern several nodes, and so be several alerts with the same sentence. */
+/**
+ * Groups alerts by their sentence. A health issue that concerns several nodes produces one alert per node,
+ * all with the same sentence.
+ */
 function groupBySentence<Item extends Alert>(alerts: readonly Item[]): (readonly [Item, ...Item[]])[] {
   return [...Map.groupBy(alerts, ({ sentence }) => sentence).values()] as [Item, ...Item[]][]
 }
 
-/** Returns what a trouble is, without what follows from it, which may no longer be true. */
+/**
+ * Returns the first sentence of an alert, which names the trouble. Later sentences describe consequences,
+ * which may no longer be true.
+ */
 function toHeadline({ sentence }: Alert): string {
   return sentence.split(/\.(?: |$)/)[0]!
 }
 
-/** The nodes of one issue may come back one at a time. */
+/**
+ * Returns the headline of an ended issue. If the issue continues on other nodes, adds the nodes for which it
+ * is over.
+ */
 function describeEnded(same: readonly [Alert, ...Alert[]], { open }: Notice): string {
   const [family, node] = same[0].key.split(' ')
   const isPartial = node !== undefined && open.some(({ key }) => key.startsWith(`${family} `))
@@ -75,7 +87,7 @@ function describeSubject(notice: Notice): string {
   return `${label}: ${describeEnded(ended[0], notice)}${more(ended.length)}`
 }
 
-/** Renders a notice. */
+/** Renders a notice as an e-mail. */
 export function renderNotice(notice: Notice, shop: ShopProfile): AlertMail {
   const open = groupBySentence(notice.open).map((same): Paragraph => {
     const [{ key, sentence, remedy, seenBy }] = same
@@ -126,7 +138,9 @@ export function renderTest(shop: ShopProfile, node: string, afterMs: number): Al
   ])
 }
 
-/** Returns the e-mail with which a running node says that another has taken over the shop. */
+/**
+ * Renders the e-mail that a running node sends when it stops because another cluster has taken over the shop.
+ */
 export function renderRetirement(shop: ShopProfile, node: string, reason: string): AlertMail {
   return render(shop, `${node} has stopped for good, because another host has the shop`, [
     [`${node} was running ${shop.name}, and has stopped for good.`, `The reason: ${reason}`],

@@ -1,10 +1,16 @@
-/** Decides which troubles have lasted, and which have ended. It reads no clock. */
+/**
+ * Decides which troubles (health issues) have lasted long enough for an alert, and which have ended. The
+ * caller passes in the elapsed time, so this file reads no clock.
+ */
 
 import type { HealthIssue } from '#node/ops/monitoring/health.ts'
 import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
 import { troublesMax, troubleTextLengthMax, type Trouble } from './messages.ts'
 
-/** Kinds that describe the same trouble. Members may disagree about which applies, and it may change. */
+/**
+ * Maps related kinds of health issue to one key, so that they count as the same trouble. For example, one
+ * member may see a node as `silent` and another as `dead`, and the kind may change over time.
+ */
 const families: { readonly [kind in HealthIssue['kind']]?: string } = {
   'storage-failed': 'down',
   dead: 'down',
@@ -12,15 +18,18 @@ const families: { readonly [kind in HealthIssue['kind']]?: string } = {
   stopped: 'down',
   'backup-repaired': 'backup-damaged',
 }
-/** The key of whatever keeps orders from being committed. */
+/** The key of the trouble that keeps orders from being committed, whatever its kind. */
 export const waitingKey = 'waiting'
-/** The key of a hold. A hold never ends by itself, so its alert does not wait for `--alert-after`. */
+/**
+ * The key of the trouble that the shop is on hold (it elects no primary until `souk recover` is run). A hold
+ * never ends by itself, so its alert doesn't wait for `--alert-after`.
+ */
 export const holdKey = 'on-hold'
-/** A trouble of the severity `info` must last this many times as long as others. */
+/** A trouble of severity `info` must last this many times `--alert-after` before it causes an alert. */
 const slowFactor = 6
 /**
- * A trouble that has lasted this many times, with pauses below `flappingFactor`, ends only after such a
- * pause.
+ * A trouble is flapping once it has reached the alert threshold this many times. It then counts as ended only
+ * after it has been absent for `flappingFactor` times `--alert-after`.
  */
 const flappingCountMin = 3
 const flappingFactor = 12
@@ -34,13 +43,14 @@ function join(texts: readonly (string | null)[]): string {
 }
 
 /**
- * Returns a trouble for each node of each issue, so that the nodes of a rolling restart don't add up to one
- * long outage. `isWaiting` says that the first issue blocks orders.
+ * Splits health issues into one trouble per affected node. Otherwise the short outages of different nodes
+ * during a rolling restart would add up to one long outage. `isWaiting` means that the first issue blocks
+ * orders.
  */
 export function toTroubles(issues: readonly HealthIssue[], isWaiting: boolean, seenBy: string): Trouble[] {
   const keyed = issues.flatMap((issue, position) => {
     if (position === 0 && isWaiting) return [{ key: issue.kind === holdKey ? holdKey : waitingKey, issue }]
-    // An e-mail can't report that it was not sent.
+    // Skip the issue that alert e-mails are failing, because it can't be reported by e-mail.
     if (issue.kind === 'alerts-failing') return []
     const family = families[issue.kind] ?? issue.kind
     if (issue.subject !== undefined) return [{ key: `${family} ${issue.subject}`, issue }]
@@ -56,35 +66,43 @@ export function toTroubles(issues: readonly HealthIssue[], isWaiting: boolean, s
 }
 
 type Entry = {
-  /** Grows while the trouble is present, and falls half as fast while it is not. */
+  /**
+   * Grows with time while the trouble is present, and falls half as fast while it is absent. The trouble has
+   * lasted when the score reaches its threshold.
+   */
   scoreMs: number
-  /** The time since its score was last 0. */
+  /** The time since the trouble began, which is when its score was last 0. */
   ageMs: number
-  /** The time since it was last present. */
+  /** The time since the trouble was last present. */
   quietMs: number
   hasLasted: boolean
   isOpen: boolean
   lastedCount: number
 }
 
-/** Follows troubles over time, by their keys. */
+/** Tracks, by key, how long each trouble has been present or absent. */
 export class TroubleTracker {
   readonly #afterMs: number
   readonly #entries = new Map<string, Entry>()
 
-  /** `afterMs` is how long a trouble must be present to have lasted, and how long absent to have ended. */
+  /**
+   * `afterMs` is how long a trouble must be present before it counts as lasting, and how long it must be
+   * absent before it counts as ended.
+   */
   constructor(afterMs: number) {
     this.#afterMs = afterMs
   }
 
   /**
-   * Records which troubles were present during the last `elapsedMs`. An `open` alert is followed in any case.
+   * Records which troubles were present during the last `elapsedMs`. `open` has the keys of the open alerts,
+   * which are tracked even if their trouble is absent.
    */
   observe(present: ReadonlySet<string>, open: readonly string[], elapsedMs: number): void {
     for (const [key, entry] of this.#entries) {
       const thresholdMs = this.#thresholdMs(key)
-      // After a partition, the other side's notice may lack it. It was told, so it must last again to be
-      // news.
+      // Reset the score of an alert that the latest notice no longer lists as open. That can happen after a
+      // partition, when the other side's notice wins. The owners have already had an e-mail, so the trouble
+      // must last again before they get another.
       if (entry.isOpen && !open.includes(key)) Object.assign(entry, { scoreMs: 0, hasLasted: false })
       entry.isOpen = open.includes(key)
       entry.ageMs = entry.scoreMs === 0 && !entry.hasLasted ? elapsedMs : entry.ageMs + elapsedMs
@@ -113,7 +131,8 @@ export class TroubleTracker {
   }
 
   /**
-   * Returns the troubles that are at least halfway to having lasted. They join an e-mail that is sent anyway.
+   * Returns the present troubles that are at least halfway to their alert threshold. If an e-mail is sent
+   * anyway, it includes them.
    */
   listImminent(): string[] {
     return [...this.#entries].flatMap(([key, { scoreMs, quietMs }]) =>
@@ -122,7 +141,8 @@ export class TroubleTracker {
   }
 
   /**
-   * Returns where a trouble stands. It is `ending` or `flapping` while it is absent, but may still return.
+   * Returns the state of a trouble. `ending` and `flapping` mean that it is absent, but not yet for long
+   * enough to count as ended.
    */
   getState(key: string): 'present' | 'ending' | 'flapping' | 'ended' {
     const { quietMs = 1, lastedCount = 0 } = this.#entries.get(key) ?? {}
@@ -138,7 +158,7 @@ export class TroubleTracker {
     return { ageMs: Math.round(ageMs), quietMs: Math.round(quietMs) }
   }
 
-  /** Returns whether a trouble is still followed. */
+  /** Returns whether a trouble is still tracked. */
   has(key: string): boolean {
     return this.#entries.has(key)
   }

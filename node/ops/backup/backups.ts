@@ -35,7 +35,7 @@ const appliedIndexQuery = query('applied-index', { level: 1, request: z.object({
 
 type OpenedSnapshot = ResponseOf<typeof backupOpenRpc> & { readonly voter: MemberId }
 
-/** They are told what a full backup contains, while it is read. */
+/** Callbacks that receive the carts and the snapshot metadata of a full backup while it is being produced. */
 type BaseListeners = {
   readonly onCarts: (batch: readonly CartCopy[]) => void
   readonly onSnapshot: (snapshot: SnapshotMetadata) => void
@@ -59,7 +59,8 @@ function describeSnapshot({ applied, catalog, stats }: SnapshotMetadata) {
 }
 
 /**
- * Takes online backups of the shop. Carts are read before orders, so that a checked-out item is never lost.
+ * Takes online backups of the shop. It reads carts before orders, so an item that a checkout removes from a
+ * cart meanwhile is in the backup's orders, and is never lost.
  */
 export class BackupService {
   readonly #context: BackupContext
@@ -95,9 +96,9 @@ export class BackupService {
   }
 
   /**
-   * Returns a backup file that the log can continue, without images. Only a voter can take one. It has the
-   * cluster's own rows too, because replaying a command depends on the members and on the results of earlier
-   * commands.
+   * Returns a base backup: a backup file without images, on top of which the log can be replayed. Only a
+   * voter can take one. Unlike an ordinary backup, it includes the cluster's own rows, because the replay
+   * depends on the members and on the results of earlier commands.
    */
   takeBase(listeners: BaseListeners): AsyncIterable<Uint8Array> {
     return encodeBackup(this.#baseParts(listeners))

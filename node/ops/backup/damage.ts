@@ -5,8 +5,8 @@ import { hourMs } from '#util/durations.ts'
 import { damageHeartbeat, type Damage } from './messages.ts'
 
 /**
- * How long repaired damage stays a health issue. A repair may take seconds, and the owners must still be
- * told.
+ * How long repaired damage is still shown as a health issue. A repair may take only seconds, and the owners
+ * must still get an alert.
  */
 const repairedShownMs = hourMs
 
@@ -16,8 +16,9 @@ function isLater(one: Damage, other: Damage): boolean {
 }
 
 /**
- * The latest damage that a member has found in the backup. Every member with `--backup-to` repeats it in its
- * heartbeat, so that it outlives the member that found it, and another can repair it.
+ * Tracks the latest damage that any member has found in the backup. Every member with `--backup-to` repeats
+ * the finding in its heartbeat, so that the finding survives the member that made it, and another member can
+ * repair the damage.
  */
 export class BackupDamage {
   readonly #core: Core
@@ -60,7 +61,10 @@ export class BackupDamage {
     logger.warn({ reason }, 'the backup is damaged')
   }
 
-  /** Records that the newest state can be restored again, unless more was found since `damage`. */
+  /**
+   * Records that the newest state can be restored again. Does nothing if newer damage was found after
+   * `damage`.
+   */
   markRepaired(damage: Damage): void {
     if (this.unrepaired()?.foundAtMs !== damage.foundAtMs) return
     this.#own = { ...damage, repairedAtMs: getTrustedMs(this.#core.clusterTime) }

@@ -1,6 +1,6 @@
 /**
- * Moves the order numbers and event ids in `shop.db` to a new range (a timeline), for `souk restore` and
- * `souk recover`.
+ * Begins a new timeline (the life of one cluster id) for `souk restore` and `souk recover`, and moves the
+ * order numbers and event ids in `shop.db` to a new range.
  */
 
 import { mergeIndexes, skipAhead, type Timeline } from '#node/core/cluster/timelines/timeline.ts'
@@ -11,8 +11,8 @@ import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { ClusterId } from '#util/ids.ts'
 
 /**
- * Describes a restore or recovery: the new timeline, and the members of its parent. `replaces` need not
- * repeat what the parent has replaced.
+ * Describes a restore or recovery: the new timeline, and the members of the parent cluster whose data it
+ * continues. `replaces` may omit the clusters that the parent had already replaced.
  */
 export type Fork = Timeline & { readonly members: readonly FormerMember[] }
 

@@ -58,7 +58,10 @@ export const backupCartsRpc = rpc('backup-carts', {
 /** The most abandoned timelines that a member reports. */
 export const abandonedMax = 3
 
-/** The `location` of a member's backup directory, or null if the member can't read it. */
+/**
+ * Heartbeat field with the hash that identifies a member's backup directory, or null if the member can't read
+ * the directory.
+ */
 export const directoryHeartbeat = fields(heartbeatSchema, { backupDirectory: hash.nullish() })
 
 const bucketReportSchema = z.object({
@@ -70,11 +73,13 @@ const bucketReportSchema = z.object({
   cartsChangedAtMs: index,
   lagMs: index,
   isSlow: z.boolean(),
-  /** False if the next voter should take over. A failed deletion is an `error`, but no reason for that. */
+  /**
+   * False if the next voter should take over writing. A failed deletion sets `error`, but leaves this true.
+   */
   canWrite: z.boolean(),
   error: text().max(300).nullable(),
   failingMs: index,
-  /** The names of clusters and of histories. */
+  /** The ids of the clusters and histories whose changes are in the bucket, but not in this shop. */
   abandoned: z.array(clusterIdSchema.or(generationIdSchema)).max(abandonedMax),
 })
 /** What a member knows about its bucket. */
@@ -91,7 +96,9 @@ const damageSchema = z.object({
   /** When the newest state could be restored again, or null until then. */
   repairedAtMs: index.nullable(),
 })
-/** Damage that a member has found in `--backup-to`. Its times are those of the calendar. */
+/**
+ * Damage that a member has found in `--backup-to`. Its times are calendar times (cluster time plus downtime).
+ */
 export type Damage = z.infer<typeof damageSchema>
 
 /** The latest damage that a member knows of. */

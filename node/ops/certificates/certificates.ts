@@ -10,11 +10,14 @@ import { Renewer } from './renewer.ts'
 import { acmeSetting } from './state.ts'
 
 /**
- * The operator's own certificate is due this long before it expires, but not before tools such as certbot
- * would renew it.
+ * How long before its expiry the operator's own certificate is reported as due: 30 days, or a quarter of its
+ * lifetime if that is shorter. Tools such as certbot would have renewed it by then.
  */
 const ownWarning = { msMax: 30 * dayMs, shareOfLifetime: 1 / 4 }
-/** The alphabet of a challenge token is base64url (RFC 8555, section 8.3). Nothing else is ever echoed. */
+/**
+ * The valid ACME challenge tokens, which are base64url (RFC 8555, section 8.3). The response repeats the
+ * token, so no other text is accepted.
+ */
 const tokenPattern = /^[\w-]{1,256}$/
 
 /** The `certificate` of `/api/cluster`. The OpenAPI document describes its fields. */
@@ -38,7 +41,7 @@ type CertificateServiceOptions = Core & {
  */
 export class CertificateService {
   readonly #options: CertificateServiceOptions
-  /** By name. Empty without ACME. */
+  /** The renewer of each name's certificate. The map is empty without ACME. */
   readonly #renewers = new Map<string, Renewer>()
 
   constructor(options: CertificateServiceOptions) {
@@ -61,9 +64,9 @@ export class CertificateService {
   }
 
   /**
-   * Makes all certificates due, and gives up the account, whose key can pass this cluster's challenges.
-   * Returns the time of the request.
-   * @throws `conflict` without ACME, and like a setting's write
+   * Makes all certificates due for renewal, and discards the ACME account, because anybody with its key can
+   * pass this cluster's challenges. Returns the time of the request.
+   * @throws `conflict` if this node doesn't use ACME, and the errors of `settings.update`.
    */
   async replace(): Promise<number> {
     const { settings, clusterTime } = this.#options
@@ -108,7 +111,10 @@ export class CertificateService {
     return https && this.#describe(https.name)
   }
 
-  /** Returns the status of each alias's certificate. The operator's own covers all names. */
+  /**
+   * Returns the status of each alias's certificate. The list is empty with the operator's own certificate,
+   * which covers all names.
+   */
   listAliases(): CertificateStatus[] {
     return [...this.#renewers.keys()].slice(1).map((name) => this.#describe(name))
   }

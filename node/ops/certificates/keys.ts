@@ -1,9 +1,9 @@
 import type { Cipher, Ciphertexts } from './port.ts'
 import type { AcmeState } from './state.ts'
 
-/** Enough for the account and all retained certificates. */
+/** The most decrypted keys that are cached, which is enough for the account and all stored certificates. */
 const decryptedMax = 16
-/** Twice the most keys that a cluster secret can have. */
+/** The most ciphertexts stored per private key: twice the most keys that a cluster secret can have. */
 const ciphertextsMax = 32
 
 /**
@@ -11,7 +11,10 @@ const ciphertextsMax = 32
  */
 export class PrivateKeys {
   readonly #cipher: Cipher
-  /** By thumbprint or chain. It lets this node encrypt a key again even if the old secret is already gone. */
+  /**
+   * The decrypted private keys, by account thumbprint or certificate chain. With them, this node can
+   * re-encrypt a key for a new secret even if the old secret is already gone.
+   */
   readonly #decrypted = new Map<string, string>()
 
   constructor(cipher: Cipher) {

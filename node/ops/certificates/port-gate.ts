@@ -6,8 +6,8 @@ import type { HttpsPorts } from './port.ts'
 
 const pollIntervalMs = 400
 /**
- * How long an impaired node must reach the same verdict before it acts. It outlasts an election, here or
- * among the others.
+ * How long an impaired node must keep reaching the same decision before it opens or closes its ports. It is
+ * longer than an election takes.
  */
 const holdMs = 3_000
 
@@ -16,16 +16,16 @@ type PortGateOptions = Core & { readonly https: HttpsPorts | null; readonly cert
 type Impairment = { readonly kind: 'not-ready' | 'expired' | 'no-primary'; readonly reason: string }
 
 /**
- * Decides whether this node's public ports are open. A browser tries the domain's next address after a
- * refused connection, but not after a 503. An impaired member closes only while another one serves better, so
- * the best remaining nodes always stay open.
+ * Decides whether this node's public ports are open. A node that can't serve closes them, because a browser
+ * tries the domain's next address after a refused connection, but not after a 503. It does so only while
+ * another node serves better, so the best remaining nodes always stay open.
  */
 export class PortGate {
   /** Emits after each check, a few times a second. */
   readonly checked = new Emitter()
   readonly #options: PortGateOptions
   #isOpen = false
-  /** Since when the verdict has differed from `#isOpen`, in monotonic time. */
+  /** The monotonic time since which the desired state of the ports has differed from `#isOpen`. */
   #differsSinceMs: number | null = null
 
   constructor(options: PortGateOptions) {
@@ -51,7 +51,8 @@ export class PortGate {
 
   async #poll(https: HttpsPorts): Promise<void> {
     const { members, clock, draining } = this.#options
-    // The HTTP server closes the ports of a node that is stopping, without the delay.
+    // Do nothing while this node is stopping. The HTTP server then closes the ports itself, without waiting
+    // for `holdMs`.
     if (draining.ownReason() === 'stopping') return
     if (!members.selfIsMember()) return this.#set(false, 'is not a member')
     const impairment = this.#findImpairment()
@@ -84,8 +85,8 @@ export class PortGate {
   }
 
   /**
-   * Asks as a shopper would, because the peer protocol can't tell a partition from the loss of all other
-   * members.
+   * Returns whether another member can serve shoppers better than this node. It asks over HTTPS, as a shopper
+   * would, because the peer protocol can't tell a partition from the loss of all other members.
    */
   async #hasBetterPeer(https: HttpsPorts, { kind }: Impairment): Promise<boolean> {
     const { members, selfId } = this.#options
@@ -100,7 +101,8 @@ export class PortGate {
     )
       return true
     const addresses = await https.resolve(https.name)
-    // The fault that cut this node off may also have taken its DNS.
+    // If the domain doesn't resolve, use the hosts of the members' peer addresses. The fault that cut this
+    // node off may also have broken its DNS.
     const hosts = addresses.length > 0 ? addresses : peers.map(({ p2p }) => p2p.replace(/^\[|\]?:\d+$/g, ''))
     const orders = kind === 'no-primary'
     const names = await Promise.all(hosts.map((host) => https.findReadyNode(host, { orders })))

@@ -31,7 +31,10 @@ export type OrderFailure = {
 
 /** When the CA wants a certificate to be renewed (RFC 9773, section 4.2). Times are Unix milliseconds. */
 export type RenewalInfo = {
-  /** It is in the past if the certificate is revoked. Null if the CA has no advice. */
+  /**
+   * The suggested renewal window. It is in the past if the certificate is revoked, and null if the CA has no
+   * suggestion.
+   */
   readonly window: { readonly startMs: number; readonly endMs: number } | null
   /** The CA's page about the reason, such as an incident report. */
   readonly explanationUrl?: string | undefined
@@ -75,8 +78,8 @@ export type HttpsPorts = {
   /** Requests an HTTP-01 challenge from one address. Returns the body, or null on failure. */
   fetchChallenge(address: string, token: string): Promise<string | null>
   /**
-   * Returns the name of the node that passes `/readyz` over HTTPS at `host`, or null. `orders` is that of
-   * `/readyz?orders`.
+   * Returns the name of the node that passes `/readyz` over HTTPS at `host`, or null. With `orders`, it
+   * requests `/readyz?orders`, which also requires that the node can take orders.
    */
   findReadyNode(host: string, options: { readonly orders: boolean }): Promise<string | null>
 }

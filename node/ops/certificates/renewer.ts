@@ -33,7 +33,10 @@ import {
 } from './state.ts'
 
 const pollIntervalMs = 1_000
-/** How long the other members leave an attempt to a live member: the order, and time to store its outcome. */
+/**
+ * How long other members wait for a live member's certificate order before they try themselves: the order's
+ * timeout, plus time to store the outcome.
+ */
 const attemptLeaseMs = orderTimeoutMs + 30_000
 /**
  * A node whose order failed lets the others go first for this many polls, because the fault may be in its own
@@ -66,7 +69,10 @@ export class Renewer {
   readonly #keys: PrivateKeys
   /** The latest self-check, while a certificate is due. */
   #check: SelfCheck | null = null
-  /** Adds what the CA has told this node to the state. It is retained until the log has committed it. */
+  /**
+   * A pending update of the ACME state with the CA's latest response. It is retained and retried until the
+   * log has committed it.
+   */
   #storeOutcome: ((state: AcmeState) => AcmeState) | null = null
   /** This node's latest request for renewal information. */
   #inquiry: { chain: string; atMs: number; delayMs: number; failures: number } | null = null
@@ -187,7 +193,8 @@ export class Renewer {
       return
     if (this.#pollsToYield-- > 0) return
     const attempt = this.#createAttempt(entry.attempt, reach)
-    // After a wait for another name's order, the revision is stale, and the next poll starts over.
+    // Place one order at a time. If this had to wait for another name's order, `revision` is stale, so the
+    // write fails and the next poll starts over.
     await this.#options.orders.run(async () => {
       await write(withEntry(state, { ...entry, attempt }))
       this.#isRequested = false
@@ -225,8 +232,8 @@ export class Renewer {
   }
 
   /**
-   * Requests a challenge from every address. Returns null if the result is incomplete and has just changed,
-   * as while a host starts.
+   * Checks how many of the name's addresses answer an HTTP-01 challenge. Returns null if some don't answer
+   * and the count has just changed, as while a host is starting.
    */
   async #measureReach(thumbprint: string): Promise<Reach | null> {
     const { https, name, members, draining, clock } = this.#options
@@ -304,7 +311,8 @@ export class Renewer {
 
   #withCertificate(state: AcmeState, issued: Certificate): AcmeState {
     const entry = this.#entry(state)
-    // This node was cut off for so long that another one has obtained a newer certificate.
+    // Discard the issued certificate if another node has already stored a newer one. That happens if this
+    // node was cut off for a long time.
     if ((this.#decrypt(entry)?.notBeforeMs ?? 0) > issued.notBeforeMs && entry.attempt === null) return state
     const former = entry.certificate
     const certificate = {
@@ -313,7 +321,8 @@ export class Renewer {
       obtainedAtMs: this.#nowMs(),
       earlyRenewals: former !== null && isWantedEarly(former) ? (former.earlyRenewals ?? 0) + 1 : 0,
     }
-    // A retired secret may have leaked, and whoever has the account key can pass this cluster's challenges.
+    // Discard the ACME account if its key is still encrypted with a retired cluster secret. That secret may
+    // have leaked, and anybody with the account key can pass this cluster's challenges.
     const account =
       state.account !== null && this.#keys.hasRetiredKey(state.account.key) ? null : state.account
     return withEntry({ ...state, account }, { ...entry, certificate, attempt: null })

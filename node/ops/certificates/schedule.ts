@@ -5,8 +5,9 @@ import { exponentialDelayMs } from '#util/timing.ts'
 import type { Attempt, Reach, StoredCertificate } from './state.ts'
 
 /**
- * Let's Encrypt allows five failed validations per hour. Retries leave two for the moment when the cause is
- * fixed.
+ * How many failed validations per hour may be used, by the reason for the attempt. Let's Encrypt allows five.
+ * Plain retries use only three, which leaves attempts for when more addresses answer (`improved`) or the
+ * cause is `fixed`.
  */
 export const validationsPerHour = { retry: 3, improved: 4, fixed: 5 } as const
 const backoff = { minMs: 5_000, maxMs: hourMs }
@@ -22,17 +23,19 @@ const lastingFailure = { attempts: 100, delayMs: 6 * hourMs }
 const incompleteDelayMs = hourMs / 4
 const retryAfterMsMax = 24 * hourMs
 /**
- * Only private CAs issue certificates with a shorter lifetime. For those, the delays shrink in proportion.
+ * The shortest lifetime of a public CA's certificate. For a private CA's shorter-lived certificates, the
+ * retry delays shrink in proportion.
  */
 const publicLifetimeMsMin = 96 * hourMs
 /**
- * How far the calendars of two members may differ. A time further ahead was recorded under a wrong clock, and
- * delays nothing.
+ * How far the calendar times of two members may differ. A stored time that is further in the future was
+ * recorded under a wrong clock, and is ignored.
  */
 const skewMsMax = 60_000
 /**
- * The least age at which a certificate follows its window, by the number of early renewals in a row before
- * it. A CA that wants every new certificate replaced thus gets five orders in a week, which is its limit.
+ * The minimum age of a certificate before it is renewed early at the CA's request, indexed by the number of
+ * consecutive early renewals so far. Even a CA that wants every new certificate replaced gets only five
+ * orders in a week, which is its rate limit.
  */
 const earlyRenewalAgesMs = [0, hourMs, 6 * hourMs, 36 * hourMs]
 /** The delays between requests for renewal information. Let's Encrypt asks for at least two a day. */
@@ -43,15 +46,17 @@ function remainingMs(sinceMs: number, delayMs: number, nowMs: number): number {
 }
 
 /**
- * Returns when a certificate is due for renewal: on request, in the CA's window, or else after two thirds of
- * its lifetime. Whatever the window says, a sixth of the lifetime remains for failed attempts.
+ * Returns when a certificate is due for renewal: immediately if an operator asked for that, else in the CA's
+ * suggested window, or else after two thirds of its lifetime. Even with a late window, a sixth of the
+ * lifetime is left for retries.
  */
 export function getRenewalMs(certificate: StoredCertificate, nowMs: number): number {
   const { notBeforeMs, notAfterMs, obtainedAtMs, withdrawnAtMs, window, earlyRenewals = 0 } = certificate
   if (withdrawnAtMs !== undefined) return Math.min(withdrawnAtMs, nowMs)
   const thirdMs = (notAfterMs - notBeforeMs) / 3
   const wantedMs = Math.min(window?.chosenMs ?? notAfterMs - thirdMs, notAfterMs - thirdMs / 2)
-  // With clocks that are far ahead, every new certificate would otherwise be due at once.
+  // Renew no certificate before it has reached a minimum age. Otherwise, with clocks that are far ahead,
+  // every new certificate would be due immediately.
   const ageMsMin = Math.min(thirdMs, (window && earlyRenewalAgesMs[earlyRenewals]) ?? Infinity)
   return Math.max(wantedMs, obtainedAtMs > nowMs + skewMsMax ? 0 : obtainedAtMs + ageMsMin)
 }

@@ -12,8 +12,8 @@ const ciphertexts = z.record(text(), text())
 
 const reachSchema = z.object({
   /**
-   * The addresses that answer the challenge, or the members in service if they are more, as behind a NAT
-   * without hairpinning.
+   * The number of addresses that answer the challenge, or the number of members in service if that is higher.
+   * It can be higher behind a NAT that doesn't let hosts reach their own public address.
    */
   count: z.int(),
   /** Whether every address of the domain answers the challenge. */
@@ -25,13 +25,16 @@ const attemptSchema = z.object({
   number: z.int(),
   /** The member that is ordering, or null once the attempt has failed. */
   member: memberIdSchema.nullable(),
-  /** When it started or, once it has, failed. */
+  /** When the attempt started, or when it failed if it has. */
   atMs: z.number(),
   reach: reachSchema,
   /** The most recent error. It stays while the next attempt runs. */
   error: text().nullable(),
   retryAfterMs: z.number(),
-  /** When the most recent validations failed. An attempt counts as one until its outcome is known. */
+  /**
+   * The times of the most recent failed validations. A running attempt counts as failed until its outcome is
+   * known.
+   */
   failedValidationsAtMs: z.array(z.number()),
 })
 
@@ -45,9 +48,12 @@ const entrySchema = z.object({
       notBeforeMs: z.number(),
       notAfterMs: z.number(),
       obtainedAtMs: z.number(),
-      /** When an operator asked to replace it. */
+      /** When an operator asked to replace the certificate. */
       withdrawnAtMs: z.number().optional(),
-      /** The window in which the CA wants it to be renewed, and the random time that was chosen in it. */
+      /**
+       * The window in which the CA wants the certificate to be renewed, and the random time that was chosen
+       * within it.
+       */
       window: z.object({ startMs: z.number(), endMs: z.number(), chosenMs: z.number() }).optional(),
       /** How many certificates in a row before this one were renewed early, at the CA's request. */
       earlyRenewals: z.int().optional(),
@@ -61,7 +67,7 @@ const stateSchema = z.object({
   entries: z.array(entrySchema),
 })
 
-/** How much of the domain the CA can be expected to reach. */
+/** The result of the self-check that predicts how many of the domain's addresses the CA can reach. */
 export type Reach = z.infer<typeof reachSchema>
 /** The latest attempt to order a certificate, unless it succeeded. */
 export type Attempt = z.infer<typeof attemptSchema>
@@ -69,7 +75,10 @@ export type Attempt = z.infer<typeof attemptSchema>
 export type Entry = z.infer<typeof entrySchema>
 /** A certificate with its encrypted key, and what decides its renewal. */
 export type StoredCertificate = NonNullable<Entry['certificate']>
-/** What the cluster knows about ACME. Times are those of the calendar. */
+/**
+ * The cluster's ACME account, certificates and order attempts. Times are calendar times (cluster time plus
+ * downtime).
+ */
 export type AcmeState = z.infer<typeof stateSchema>
 
 /** The replicated ACME state. Its private keys are encrypted. */

@@ -42,6 +42,7 @@ export function watchCertificates({ nodeConfig, troubles }: Core, certificates: 
     return status?.source === source ? checkCertificate(status, nodeConfig.node) : []
   }
   troubles.add(() => [...check('acme'), ...checkAliases(certificates.listAliases())])
-  // Each host has its own files.
+  // Check the operator's own certificate on each node separately, because each host has its own certificate
+  // files.
   troubles.addLocal(() => check('files'))
 }

@@ -18,7 +18,8 @@ import { handlerSenderRpcs, type ExtensionReport } from './messages.ts'
 import { handlerTimeoutMs, type ExtensionPorts } from './port.ts'
 
 /**
- * The extensions that get events. They are records, so that a primary without one still dispatches for it.
+ * The extensions that subscribe to events. Subscriptions are replicated records, so that a primary that has
+ * not loaded an extension still dispatches its events to the nodes that have.
  */
 export const subscriptions = defineRecords({
   name: 'extension-subscriptions',
@@ -99,7 +100,8 @@ export class HandlerChannel implements Channel<ReceiverResponse> {
     if (own === undefined) return 'declined'
     const handles = ({ eventTypes = [] }: { readonly eventTypes?: readonly string[] | undefined }) =>
       eventTypes.length > 0 && matchesTypeFilter(eventTypes, event.type)
-    // During an update, only the other version may have the handler.
+    // Decline the event if only another member's version of the extension handles it, which can happen while
+    // the extension is being updated.
     if (!handles(own) && this.#members.list().some((one) => one.name === name && handles(one)))
       return 'declined'
     return { recipient: '', transmit: async () => ({ status: await this.#run(name, event), answer: '' }) }

@@ -13,24 +13,30 @@ import { HandlerChannel, handlersPart, subscriptions, type ExtensionContext } fr
 import { extensionsHeartbeat, partLengthMax, type ExtensionReport } from './messages.ts'
 import type { LoadedExtension } from './port.ts'
 
-/** How long a failure is a trouble. It is below `--alert-after`, so a single one sends no e-mail. */
+/**
+ * How long an extension's failure is reported as a health issue. It is below the default `--alert-after`, so
+ * a single failure sends no e-mail.
+ */
 export const failingForMs = 120_000
 const logIntervalMs = 60_000
 
-/** An extension as one live member has it. */
+/** The state of an extension on one live member. */
 export type ExtensionState = ExtensionReport & { readonly node: string }
 
 function toReport({ name, hash, eventTypes }: LoadedExtension): ExtensionReport {
   return { name, hash, ...(eventTypes.length > 0 && { eventTypes: [...eventTypes] }) }
 }
 
-/** Has the extensions' event handlers run, and reports their failures. See README.md. */
+/** Dispatches events to the extensions' handlers, and reports the extensions' failures. See README.md. */
 export class ExtensionService {
   readonly #context: ExtensionContext
   readonly #log: ThrottledLog
   /** The last failure of each extension on this node, in monotonic time. */
   readonly #failures = new Map<string, { readonly part: string; readonly atMs: number }>()
-  /** Since when no live member has had a subscribed extension, in monotonic time. */
+  /**
+   * For each subscribed extension that no live member has loaded, the monotonic time since which that has
+   * been so.
+   */
   readonly #absentSinceMs = new Map<string, number>()
   #own: readonly ExtensionReport[]
   readonly #dispatcher: Dispatcher<ReceiverResponse>
@@ -56,7 +62,10 @@ export class ExtensionService {
     await this.#dispatcher.finishAttempts()
   }
 
-  /** Logs and counts an error of an extension's code, and makes it a trouble. `part` says where it was. */
+  /**
+   * Logs and counts an error in an extension's code, and reports it as a health issue. `part` names the
+   * failing part, such as `the slot footer`.
+   */
   reportFailure(name: string, part: string, error: unknown): void {
     const { clock, metrics } = this.#context
     metrics.add('extension_failures_total')
@@ -130,7 +139,8 @@ export class ExtensionService {
     const { name, kinds } = extension
     const { clock, records } = this.#context
     const last = this.#failures.get(name)
-    // The retries of an event can be an hour apart.
+    // Report the handlers as failing for as long as an event is waiting for a retry. Retries can be an hour
+    // apart, so the last failure alone may be too old to show.
     const delivery = this.#dispatcher.states()?.find((reader) => reader.name === name)?.state
     const waiting = delivery !== undefined && delivery.failingSince !== null ? handlersPart : undefined
     const failing = last !== undefined && clock.monotonicMs() - last.atMs < failingForMs ? last.part : waiting
@@ -155,7 +165,10 @@ export class ExtensionService {
     }
   }
 
-  /** The types only grow, so that two versions of an extension do not undo each other's writes. */
+  /**
+   * Creates an extension's subscription, or adds missing event types to it. Types are never removed, so that
+   * two versions of an extension don't undo each other's writes.
+   */
   async #subscribe({ name, eventTypes }: LoadedExtension): Promise<void> {
     const { feed, random, records } = this.#context
     const find = () => records.find(subscriptions, name)?.value
@@ -168,7 +181,10 @@ export class ExtensionService {
     })
   }
 
-  /** Otherwise an extension that returns after months would get all events since then. */
+  /**
+   * Deletes the subscriptions of extensions that no member has loaded for three days. Otherwise an extension
+   * that returns after months would get all events since then.
+   */
   async #deleteAbandoned(): Promise<void> {
     const { clock, logger, records } = this.#context
     const nowMs = clock.monotonicMs()

@@ -12,9 +12,15 @@ export const partLengthMax = 60
 const reportSchema = z.object({
   name: text().max(20),
   hash: text().max(16),
-  /** The events that its version handles, as a filter. It is absent without handlers. */
+  /**
+   * The event types that this version of the extension handles, as a filter. It is absent if the extension
+   * has no handlers.
+   */
   eventTypes: z.array(text().max(60)).max(200).optional(),
-  /** The part that has failed lately, such as `the slot footer`. It never quotes the error. */
+  /**
+   * The part of the extension that has failed recently, such as `the slot footer`. It never contains the
+   * error's text.
+   */
   failing: text().max(partLengthMax).optional(),
   /** How many of its records the member can't read. */
   invalidCount: z.int().min(1).optional(),

@@ -11,7 +11,7 @@ export const handlerTimeoutMs = 15_000
 /** What the node knows of an extension that its process has loaded. */
 export type LoadedExtension = {
   readonly name: string
-  /** Identifies its code. */
+  /** A hash of the extension's code. */
   readonly hash: string
   /** The events that it handles, as a filter for `matchesTypeFilter`. Empty if it handles none. */
   readonly eventTypes: readonly string[]

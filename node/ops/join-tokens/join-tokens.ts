@@ -11,13 +11,19 @@ const idSizeBytes = 6
 
 const recordSchema = z.object({
   id: text(),
-  /** A restore or recovery begins another cluster, so it can't bring back a revoked token. */
+  /**
+   * The id of the cluster that created the token, and the only one that accepts it. A restore or recovery
+   * begins a new cluster, so it can't bring back a revoked token.
+   */
   cluster: text(),
   expiresAtMs: z.number(),
-  /** The first IP addresses that have fetched the secrets with it. */
+  /** The first IP addresses that have used the token to fetch the cluster's secrets. */
   usedBy: z.array(text()),
 })
-/** A join token as it is stored. Its secret is not: that is derived from `id` and the cluster secret. */
+/**
+ * A join token as it is stored. The token's secret part is not stored, but derived from `id` and the cluster
+ * secret.
+ */
 export type JoinTokenRecord = Readonly<z.infer<typeof recordSchema>>
 
 /** The join tokens that were created. */
@@ -28,11 +34,14 @@ export const joinTokenRecords = defineRecords({
   idField: 'id',
   countMax: tokensMax,
   secretFields: 'all',
-  // A token's secret is derived from its id.
+  // Keep the token's id out of the audit log's subject, because the token's secret is derived from the id.
   toAudited: (token) => ({ subject: '', fields: token }),
 })
 
-/** Records which join tokens are valid. Each change throws the errors of a log proposal. */
+/**
+ * Stores which join tokens are valid. The methods that change them go through the Raft log, and throw its
+ * errors, such as `no-primary`.
+ */
 export class JoinTokenService {
   readonly #core: Core
   readonly #records: RecordService

@@ -5,16 +5,21 @@ import type { Trouble } from '#util/troubles.ts'
 
 /** How far this node's wall clock is ahead of other clocks. Negative if it is behind. */
 export type ClockLeads = {
-  /** One for each live member. */
+  /** The lead over each live member's clock. */
   readonly peersMs: readonly number[]
-  /** One for each outside service that has responded lately, such as a payment provider. */
+  /**
+   * The lead over the clock of each outside service that has responded recently, such as a payment provider.
+   */
   readonly servicesMs: readonly number[]
 }
 
-/** A skew must last this long, because the heartbeats that a paused process reads first are old. */
+/**
+ * How long a clock skew must last before it is reported. After a process pause, the first heartbeats that it
+ * reads are old, and look like a skew.
+ */
 const confirmAfterMs = 10_000
 
-/** Decides whether one node's wall clock is wrong. It reads no clock. */
+/** Decides whether one node's wall clock is wrong. The caller passes in all times. */
 export class ClockSkew {
   readonly #node: string
   #wrongSinceMs: number | null = null
@@ -24,8 +29,9 @@ export class ClockSkew {
   }
 
   /**
-   * Returns a trouble if every service contradicts the clock, or if it agrees with no majority of the
-   * members. Of two members that disagree, both are named. `nowMs` is monotonic time.
+   * Returns a trouble if the clock differs from those of all outside services, or from those of more than
+   * half of the other members. In a cluster of two that disagree, both nodes report one. `nowMs` is monotonic
+   * time.
    */
   check({ peersMs, servicesMs }: ClockLeads, nowMs: number): Trouble[] {
     const toleranceMs = this.#wrongSinceMs === null ? clockToleranceMs : clockToleranceMs / 2

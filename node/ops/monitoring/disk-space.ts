@@ -11,8 +11,9 @@ export type DiskSamples = readonly (readonly [atMs: number, freeBytes: number])[
 
 const sampleIntervalMs = 10 * minuteMs
 /**
- * A trend counts if the disk has filled in each of the last three steps, so one large import is none. The
- * shorter the steps, the less far it is extrapolated.
+ * The time scales on which the disk's trend is measured. A trend counts only if the disk has filled in each
+ * of the last three steps, so a single large import is not a trend. Shorter steps are extrapolated to a
+ * shorter horizon.
  */
 const trends = [
   { stepMs: sampleIntervalMs, horizonMs: 6 * hourMs },
@@ -21,7 +22,10 @@ const trends = [
 ]
 const stepCount = 3
 const samplesMax = stepCount * (dayMs / sampleIntervalMs + 1) + 1
-/** A warning ends only with this much more space, or time, than it began with. */
+/**
+ * Factors by which the free space, or the time until the disk is full, must exceed the warning threshold
+ * before the warning ends.
+ */
 const hysteresis = { space: 1.2, time: 2 }
 
 /** Returns the space that should stay free: 10 GB, but between 5% and 10% of the disk. */
@@ -43,7 +47,10 @@ function listRates(samples: DiskSamples, now: DiskSamples[number], stepMs: numbe
   return rates
 }
 
-/** Follows the free space of one node's disk. It reads no clock. */
+/**
+ * Tracks the free space of one node's disk, and forecasts when it will be full. The caller passes in all
+ * times.
+ */
 export class DiskForecast {
   readonly #node: string
   readonly #save: (samples: DiskSamples) => void
@@ -90,7 +97,7 @@ export class DiskForecast {
   #record(freeBytes: number, nowMs: number): void {
     const [lastMs = -Infinity] = this.#samples.at(-1) ?? []
     if (Math.abs(nowMs - lastMs) < sampleIntervalMs) return
-    // A recovery can set cluster time back.
+    // Drop samples that are dated in the future, which happens when a recovery sets cluster time back.
     const earlier = this.#samples.filter(([atMs]) => atMs < nowMs)
     this.#samples = [...earlier, [nowMs, freeBytes] as const].slice(-samplesMax)
     if (earlier.length > 0) this.#save(this.#samples)
@@ -100,7 +107,8 @@ export class DiskForecast {
   #forecast(freeBytes: number, nowMs: number): number {
     const forecasts = trends.map(({ stepMs, horizonMs }) => {
       const rates = listRates(this.#samples, [nowMs, freeBytes], stepMs) ?? [0]
-      // One quiet step, such as a Sunday, does not end a warning.
+      // Start a warning by the slowest step's rate, but keep it by the average rate, so that one quiet step,
+      // such as a Sunday, doesn't end it.
       const rate = this.#isFilling ? sum(rates) / stepCount : Math.min(...rates)
       const limitMs = horizonMs * (this.#isFilling ? hysteresis.time : 1)
       return freeBytes < rate * limitMs ? freeBytes / rate : Infinity

@@ -147,7 +147,8 @@ export function explainPrimaryChange(former: FormerPrimary, isFinal: boolean): s
     if (report?.movedTerm === term) return `${node} handed over, because orders commit sooner there`
     const ineligible = isEligible ? null : 'it is no longer eligible to vote'
     const cause = trouble ?? (isDraining ? 'it is draining' : ineligible)
-    // The entry that caused the transfer may be applied here only after the election.
+    // If no cause is known yet, wait for one. This node may apply the log entry that caused the handover only
+    // after the election.
     if (cause === null && !isFinal) return null
     return `${node} handed over, because ${cause ?? 'an operator asked for it'}`
   }

@@ -120,7 +120,8 @@ export class EventMonitor {
 
   #recordPrimary({ id }: Primary, reason: string | null): void {
     const { members, selfId, nodeConfig, clusterEvents } = this.#options
-    // The first primary of a cluster is not in the member list yet.
+    // Fall back to this node's configured name, because the first primary of a cluster is not in the member
+    // list yet.
     const node = members.get(id)?.node ?? (id === selfId ? nodeConfig.node : id)
     const why = reason === null ? '' : `: ${reason}`
     clusterEvents.record({ kind: 'primary', node, sentence: `${node} is the primary${why}.` })

@@ -31,9 +31,12 @@ export const selfReportSchema = z.object({
   failedBackups: count,
   /** The last term in which the member transferred the primary role, or 0. */
   transferredTerm: count,
-  /** The last term in which it did so because another voter was nearer to the shoppers. */
+  /**
+   * The last term in which the member transferred the primary role because another voter was nearer to the
+   * shoppers.
+   */
   movedTerm: count.optional(),
-  /** The kind of the last command whose rule has thrown, for a day. */
+  /** The kind of the last command that threw an unexpected error. It is reported for a day. */
   failedCommand: text().max(60).optional(),
 })
 /** What a member reports about itself in its heartbeat. */

@@ -33,7 +33,8 @@ export class ClusterEvents {
 
   /** Subscribes to future events. Returns a function that unsubscribes. */
   follow(listener: (event: ClusterEvent) => void): () => void {
-    // One entry per subscription, even if the same function subscribes twice.
+    // Wrap the listener, so that the set has one entry per subscription even if the same function subscribes
+    // twice.
     const own = (event: ClusterEvent): void => listener(event)
     this.#listeners.add(own)
     return () => void this.#listeners.delete(own)

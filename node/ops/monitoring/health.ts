@@ -87,7 +87,7 @@ export type HealthInput = {
   readonly isHandingOver?: boolean
   /** Why all reachable members reject this node, or null. */
   readonly refusal: string | null
-  /** Why the shop is on hold, or null. */
+  /** Why the shop is on hold (it elects no primary until `souk recover` is run), or null. */
   readonly hold?: HoldCause | null
   /** The primary, if this node knows one with a valid lease. */
   readonly primary: string | null
@@ -100,12 +100,15 @@ export type HealthInput = {
   readonly members: readonly MemberState[]
   /** The nodes of other live clusters that stem from the same shop, for example through a restored backup. */
   readonly siblings: readonly string[]
-  /** Set while the members' clocks contradict the calendar: the dates that each shows, as `2027-01-31`. */
+  /**
+   * Set while the members' clocks contradict the cluster's own calendar. It has the date that each shows,
+   * such as `2027-01-31`.
+   */
   readonly doubtedDates?: DoubtedDates | undefined
   readonly bucket?: BucketStatus | null
   /** The members that don't see the same backup directory as the others. */
   readonly unsharedBackups?: readonly string[]
-  /** The clusters and histories in the bucket that have changes which this shop lacks. */
+  /** The ids of the clusters and forked histories that have changes in the bucket which this shop lacks. */
   readonly abandoned?: readonly string[]
   readonly backupDamage?: Damage | null
   /** The troubles that modules have registered. */
@@ -174,7 +177,10 @@ export function computeHealth(input: HealthInput): Health {
   }
 }
 
-/** Ends an issue's remedy with its page, so that the status, the console, the log and alerts all name it. */
+/**
+ * Appends the link to a trouble's documentation page to its remedy, so that the status, the console, the log
+ * and alerts all show the link.
+ */
 function withPage(trouble: Trouble): HealthIssue {
   const reference = seePage(`troubles/${troubleKinds[trouble.kind].page}`)
   const remedy = trouble.remedy === null ? reference : `${formatMessage(trouble.remedy)} ${reference}`
@@ -214,7 +220,8 @@ function describeHold(cause: HoldCause, dead: readonly string[]): HealthIssue {
     typeof cause === 'string'
       ? holdTexts[cause]
       : `an old copy of the disk was started at ${formatList(stale, 'and')}`
-  // A voter that is only down may have the current data, and then ends the hold by returning.
+  // Advise starting the voters that are merely down before recovering. One of them may have the current data,
+  // and its return then ends the hold.
   const absent = dead.filter((node) => !stale.includes(node))
   const first = absent.length === 0 ? '' : `First try to start ${formatList(absent, 'and')}. `
   return blockingIssue('on-hold', [], `the shop is on hold, because ${why}`, first + holdRemedy)
@@ -238,7 +245,10 @@ function formatChoice(dead: readonly string[], missing: number): string {
 type MemberIssueInput = Pick<HealthInput, 'members' | 'primary' | 'voters'>
 type MemberIssueKind = (typeof memberIssueKinds)[number]
 
-/** `removal` follows the remedy while there is a primary, which must commit it. */
+/**
+ * The texts of an issue. `removal` is appended to the remedy only while there is a primary, because removing
+ * a member needs one.
+ */
 type IssueTexts = readonly [what: string, remedy: string, removal?: string]
 
 /** The texts for each kind. `names` lists the affected nodes, and `are` is "is" or "are". */

@@ -35,7 +35,10 @@ export function watchClock(core: Core, { readServiceLeadsMs }: MonitoringPorts):
   })
 }
 
-/** Reports corrupt rows for an hour. The node repairs them by itself, but not the disk that has caused it. */
+/**
+ * Reports a trouble for an hour after this node has found corrupt rows. The node repairs the rows by itself,
+ * but the disk that caused the corruption may need replacing.
+ */
 export function watchDivergences({ clock, metrics, nodeConfig: { node }, troubles }: Core): void {
   let last = { count: 0, atMs: -Infinity }
   troubles.addLocal(() => {

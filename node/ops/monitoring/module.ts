@@ -36,7 +36,7 @@ function createClusterApi(status: StatusReporter, { control, upgrades }: Core) {
     listTroubles: () => status.listTroubles(),
     ready: () => status.ready(),
     confirmClocks: control.confirmClocks.bind(control),
-    /** Finalizes the upgrade, and returns where it stands. */
+    /** Finalizes the upgrade, and returns its new status. */
     finalizeUpgrade: async () => {
       await upgrades.finalize()
       return status.upgrade()

@@ -84,7 +84,7 @@ export class StatusReporter {
     }
   }
 
-  /** Returns where an upgrade stands. */
+  /** Returns the status of the rolling upgrade. */
   upgrade() {
     const { clusterTime, members, upgrades } = this.#options
     return describeUpgrade({ ...upgrades.status(), members: members.list(), nowMs: clusterTime.calendarMs() })

@@ -13,8 +13,8 @@ import { localTroublesMax, troublesHeartbeat, troublesRpc, type LocalTroubles } 
 const pollIntervalMs = 1_000
 const requestTimeoutMs = 2_000
 /**
- * How long the troubles of the whole shop outlast the member that has found them. By then the next primary
- * has found them too.
+ * How long a shop-wide trouble is still listed after the member that found it has gone silent. By then the
+ * next primary has found the trouble too.
  */
 const handOverMs = minuteMs
 const none: LocalTroubles = { digest: '', troubles: [] }
@@ -65,7 +65,8 @@ export class TroubleExchange {
       try {
         return check()
       } catch (error) {
-        // A check may read a disk that has failed. That must hide no other trouble.
+        // Log a check that throws, and continue. A check may read a failed disk, and that must not hide the
+        // other troubles.
         this.#log.log('warn', { reason: String(error) }, 'a health check failed')
         return []
       }
@@ -84,7 +85,9 @@ export class TroubleExchange {
     return { digest: hash('sha256', JSON.stringify(troubles)).slice(0, 16), troubles }
   }
 
-  /** After a failure, the member's next heartbeat tries again. */
+  /**
+   * Fetches a member's local troubles. If that fails, the member's next heartbeat triggers another attempt.
+   */
   async #fetch(id: MemberId): Promise<void> {
     if (this.#fetching.has(id)) return
     this.#fetching.add(id)
@@ -93,7 +96,10 @@ export class TroubleExchange {
     if (response !== null) this.#peers.set(id, response)
   }
 
-  /** Lists a trouble that several members have found once, in the words of the first. */
+  /**
+   * Returns the local troubles of all members. A trouble that several members report is listed once, with the
+   * first member's wording.
+   */
   #list(): Trouble[] {
     const { failureDetector, members, selfId } = this.#core
     if (this.#own === none && this.#peers.size === 0) return []

@@ -4,12 +4,13 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 
 type Input = UpgradeStatus & {
   readonly members: readonly Pick<MemberRecord, 'node' | 'level' | 'release'>[]
-  /** The calendar's time, in Unix milliseconds. */
+  /** The current calendar time (cluster time plus downtime), in Unix milliseconds. */
   readonly nowMs: number
 }
 
 /**
- * Returns where an upgrade stands, for `/api/cluster`. `sentence` is null while this node is in no cluster.
+ * Returns the status of a rolling upgrade, for `/api/cluster`. `sentence` is null while this node is in no
+ * cluster.
  */
 export function describeUpgrade({ state, level, finalizesInMs, members, nowMs }: Input) {
   const finalizesAt = finalizesInMs === null ? null : formatInstant(nowMs + finalizesInMs)

@@ -12,7 +12,8 @@ import { idSchema } from '#util/id-schemas.ts'
 import { parseNodeName, type NodeName } from '#util/ids.ts'
 
 /**
- * Long enough to wait two minutes for a release that never gets ready, and to go back to the previous one.
+ * How long a node may hold the restart lease. That is long enough to wait two minutes for a release that
+ * never gets ready, and then to go back to the previous release.
  */
 const leaseDurationMs = 5 * 60_000
 
@@ -52,7 +53,8 @@ const releaseLease = command('restart.release', {
 })
 
 /**
- * The issues of the whole cluster that a restart would make worse. A failing backup, for example, is not one.
+ * The cluster-wide issues that a restart would make worse, and that therefore block it. A failing backup, for
+ * example, doesn't block a restart.
  */
 const redundancyIssues = new Set<HealthIssue['kind']>(['few-voters', 'few-disks', 'replicating', 'cut-link'])
 
@@ -83,15 +85,17 @@ export const restartsModule = defineModule({
   create: ({ log, nodeConfig: { node } }, { cluster }) => ({
     restartLease: {
       /**
-       * Acquires or renews the lease for this node, which should then stop at once.
-       * @throws `conflict` if the cluster can't spare the node now; `needs-confirmation` if it is too small
-       * to ever do so.
+       * Acquires or renews the restart lease for this node, which should then stop immediately.
+       * @throws `conflict` if the cluster can't spare the node now.
+       * @throws `needs-confirmation` if the cluster is too small to ever spare it, unless `acceptsDowntime`
+       * is set.
        */
       async acquire(acceptsDowntime = false): Promise<void> {
         checkDispensable(cluster.view(), acceptsDowntime)
         await log.submit(acquireLease, { node })
         try {
-          // The commit may have waited for an election, because a member has just failed.
+          // Check the cluster again after the commit. A member may have failed in the meantime, in which case
+          // the commit had to wait for an election.
           checkDispensable(cluster.view(), acceptsDowntime)
         } catch (error) {
           await log.submit(releaseLease, { node })

@@ -4,8 +4,8 @@ import type { Connection } from '#node/core/sqlite/connection.ts'
 export type Reader = Pick<Connection, 'one' | 'all' | 'numbers' | 'filter'>
 
 /**
- * Work that yields between its steps, and returns a `Result`. A `yield` evaluates to whether the report is
- * overdue. One that reads a page must then return what it has found, with a cursor.
+ * A generator that yields between its steps, and returns a `Result`. Each `yield` evaluates to true if the
+ * report is overdue. A paginated report must then return the rows found so far, with a cursor.
  */
 export type Steps<Result> = Generator<void, Result, boolean>
 
@@ -29,7 +29,7 @@ export type Report<Request, Result> = {
  * time.
  */
 export type StepExecutor = {
-  /** Runs the next step of the run `id`, which begins with its first step. */
+  /** Runs the next step of the report run `id`. An unknown `id` starts a new run. */
   step<Request, Result>(
     id: number,
     report: Report<Request, Result>,
@@ -38,7 +38,7 @@ export type StepExecutor = {
   ): Promise<IteratorResult<void, Result>>
   /** Frees the state of a run, whether or not it is complete. */
   end(id: number): void
-  /** Ends all runs and frees all memory. The next step starts again. */
+  /** Ends all runs and frees all memory. The executor restarts on the next call of `step`. */
   release(): void
 }
 

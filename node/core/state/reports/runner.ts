@@ -8,8 +8,8 @@ import type { Report } from './report.ts'
 /** The most reports that are in progress at once. They take turns, one step each. */
 export const reportsMax = 16
 /**
- * A report is overdue after this long. A limit on rows could not prevent a timeout, because the time for a
- * row depends on the disk, the load and the other reports.
+ * After this time, a paginated report is asked to return early. Limiting the number of rows instead could not
+ * prevent a timeout, because the time per row depends on the disk, the load and the other reports.
  */
 export const overdueMs = reportTimeoutMs / 2
 

@@ -54,7 +54,7 @@ export class ReportThread implements StepExecutor {
   }
 
   release(): void {
-    // A running statement can't be interrupted, so the current step ends first.
+    // The thread exits only after its current step, because a running SQL statement can't be interrupted.
     this.#thread?.close()
     this.#thread = null
   }

@@ -12,7 +12,10 @@ import { serve } from '#util/thread.ts'
 import type { Report, Steps } from './report.ts'
 import type { StepRequest, StepResponse, ThreadRequest } from './thread.ts'
 
-/** Opening the file parses its whole schema, so the steps that begin within this time share one opening. */
+/**
+ * Consecutive steps that begin within this time share one database connection, because opening the file
+ * parses its whole schema.
+ */
 const sharedOpeningMs = 30
 
 const file = workerData as string
@@ -30,7 +33,8 @@ async function runStep({ id, url, request, isOverdue }: StepRequest): Promise<It
   const report = await loadReport(url)
   using database = closing(new Database(file, { readonly: true }))
   limitPageCache(database)
-  // A temporary file could hold personal data, and erasure would not find it.
+  // Keep SQLite's temporary data in memory. A temporary file could hold personal data, and an erasure would
+  // not find it.
   database.exec('PRAGMA temp_store = MEMORY; BEGIN')
   connection?.replace(database)
   const reader = (connection ??= new Connection(file, database))
@@ -45,7 +49,8 @@ async function runStep({ id, url, request, isOverdue }: StepRequest): Promise<It
 function handleFailure(thrown: unknown): StepResponse {
   const error = translateError(file, thrown)
   if (error instanceof CorruptDatabaseError) return { corruption: error.reason }
-  // A failed read, such as one without a free descriptor, has changed nothing, so the node need not stop.
+  // Report a storage error as an ordinary `internal` error, which doesn't stop the node. A failed read, such
+  // as for lack of file descriptors, has changed nothing.
   throw error instanceof StorageError ? new SoukError('internal', `the database ${error.reason}`) : error
 }
 

@@ -65,7 +65,10 @@ export class RowRanges {
     this.#connection.run('PRAGMA shrink_memory')
   }
 
-  /** Brings a range into the cache in time slices, because `read` must not yield. Throws like `read`. */
+  /**
+   * Loads a range of rows into SQLite's page cache in short time slices. `read` is synchronous, and would
+   * block the event loop on a cold cache. Throws the same errors as `read`.
+   */
   async prefetch(clock: Clock, name: string, after: RowKey | null): Promise<void> {
     const slice = new TimeSlice(clock)
     for (let start = after, count = 0, sizeBytes = 0; count < rowsMax && sizeBytes < sizeBytesMax;) {
@@ -117,7 +120,7 @@ export class RowRanges {
     const start = after === null ? 'true' : `(${keys}) > (${after.map(() => '?').join(', ')})`
     const filter = name === 'meta' ? this.#metaFilter : 'true'
     const from = `FROM ${quote(name)} WHERE ${start} AND ${filter} ORDER BY ${keys} LIMIT ?`
-    // octet_length does not load the value.
+    // Measure rows with `octet_length`, which doesn't load the value.
     const size = table.columns.map((column) => `ifnull(octet_length(${quote(column)}), 0)`).join(' + ')
     return { table, size, keys, from }
   }
@@ -146,7 +149,10 @@ export class RowRanges {
   }
 }
 
-/** Returns the key of the last of `limit` rows, or null if the table has ended before it. */
+/**
+ * Returns the key after which the next range starts: that of row number `limit`. Returns null if there are
+ * fewer rows, because the table has ended.
+ */
 function findNext({ keys }: Table, rows: readonly Row[], limit: number): RowKey | null {
   const last = rows[limit - 1]
   return last === undefined ? null : (keys.map((key) => last[key]) as RowKey)

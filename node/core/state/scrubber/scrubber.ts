@@ -69,8 +69,8 @@ export class Scrubber {
   /** Start time of the latest pass over all rows that found no corruption. */
   #verifiedAtMs = Number.NEGATIVE_INFINITY
   /**
-   * Another voter will copy this node's rows once a scrubber pass that starts after this time finds them
-   * intact.
+   * The scrubber owes another voter a pass that starts after this time. That voter is corrupt, and copies
+   * this node's rows only once such a pass has found them intact.
    */
   #wantedAfterMs = Number.NEGATIVE_INFINITY
   #fileReplacedAtMs = Number.NEGATIVE_INFINITY
@@ -139,7 +139,10 @@ export class Scrubber {
     this.#setUnrepaired('files', isDamaged)
   }
 
-  /** Returns whether a majority of the voters is in service without this node. */
+  /**
+   * Returns whether this node may stop serving: true if the other voters that are in service still form a
+   * majority.
+   */
   isDispensable(): boolean {
     const { selfId, draining, primaryTracker } = this.#options
     return isMajority(primaryTracker.voters(), (voter) => voter !== selfId && draining.acceptsUsers(voter))
@@ -155,8 +158,8 @@ export class Scrubber {
   }
 
   /**
-   * Halts a node that can't store a log entry, and requests a snapshot unless that has happened recently. The
-   * halt ends with a restart, because another release may be able to store the entry.
+   * Halts this node because it can't store a log entry, and requests a snapshot unless an entry has already
+   * failed recently. A restart ends the halt, because another release may be able to store the entry.
    */
   #onEntryFailed(reason: string): void {
     const { clock, logger, metrics, raftDriver } = this.#options
@@ -251,8 +254,9 @@ export class Scrubber {
   }
 
   /**
-   * Compares one range with the voters. Returns null if no majority responds or scrubbing is no longer
-   * possible. Skips the rest of the table if the majority is missing because a voter refuses the range.
+   * Compares one range of rows with the voters. Returns null if no majority responds or scrubbing is no
+   * longer possible. If a majority responds only when counting voters whose release doesn't compare this
+   * table, skips the rest of the table.
    */
   async #compare(request: RangeRequest): Promise<{ verdict: Verdict; next: RowKey | null } | null> {
     const { clock, random, selfId, shop, primaryTracker } = this.#options
@@ -314,7 +318,10 @@ export class Scrubber {
     if (this.#position(request) !== null) await shop.ranges.prefetch(clock, request.table, request.after)
   }
 
-  /** Returns how current this node's rows are, or null if it has none that can be compared. */
+  /**
+   * Returns how current this node's rows are (its applied index or catalog version), or null if they can't be
+   * compared with the requester's.
+   */
   #position({ format, scope }: RangeRequest): number | null {
     const { shop, primaryTracker, raftDriver } = this.#options
     if (format !== shop.ranges.format()) return null
@@ -352,7 +359,8 @@ export class Scrubber {
       await pause(clock, cooldownMs)
     }
     for (let attempt = 1; this.#catalogDamage !== null; attempt += 1) {
-      // A node that has become a learner meanwhile needs a full snapshot.
+      // If this node has become a learner in the meantime, request a full snapshot instead of a catalog
+      // snapshot.
       if (primaryTracker.followsLog()) return raftDriver.haltDiverged(reason, { repair: true })
       const voters = primaryTracker.voters()
       const from = voters[Math.floor(random.next() * voters.length)]
@@ -366,7 +374,10 @@ export class Scrubber {
     }
   }
 
-  /** Ends the repair of a non-voter's catalog. Any snapshot does that, whoever has requested it. */
+  /**
+   * Marks a non-voter's corrupt catalog as repaired after a snapshot install. Any snapshot counts, even one
+   * that the scrubber didn't request.
+   */
   #onReplaced(): void {
     if (this.#catalogDamage === null) return
     this.#catalogDamage = null

@@ -20,8 +20,9 @@ export type Round = { readonly own: Sample; readonly voters: ReadonlyMap<MemberI
 export type Verdict = 'confirmed' | 'outvoted' | 'disputed' | 'unknown'
 
 /**
- * Rounds in which a voter's digest must differ before that counts, if the nodes never sampled at the same log
- * index or catalog version. A single mismatch may come from a row that changed and changed back (ABA).
+ * The number of rounds in which a voter's digest must differ to count as a real mismatch, if the two nodes
+ * never sampled at the same log index or catalog version. A single mismatch may come from a row that changed
+ * and changed back (ABA).
  */
 const repeatsMin = 6
 

@@ -7,10 +7,16 @@ import { createFlushCounter } from '#node/core/state/large-files.ts'
 import { Thread } from '#util/thread.ts'
 import { blockSizeBytes, compressBlocks, decompressBlocks } from './format.ts'
 
-/** From this size on, a second thread saves more time than its start takes. */
+/**
+ * Files of at least this size are compressed by two threads. For smaller files, starting the second thread
+ * takes longer than it saves.
+ */
 export const splitSizeBytesMin = 64 * 1024 * 1024
 
-/** The bytes of the file `from` that go into the new file `to`. By default, all of them. */
+/**
+ * A byte range of the file `from`, to be compressed into the new file `to`. By default, the range is the
+ * whole file.
+ */
 export type Part = {
   readonly from: string
   readonly to: string
@@ -29,13 +35,14 @@ export async function compressFile(from: string, to: string): Promise<void> {
   if (size < splitSizeBytesMin) return await compressPart({ from, to })
   const middle = Math.floor(size / 2)
   const secondHalf = toSecondHalfPath(to)
-  // The thread inherits the priority of this one, and ends with it.
+  // The second thread inherits this thread's priority, and ends when this thread does.
   const thread = new Thread<Part, null>(new URL('./compression-worker.ts', import.meta.url))
   const halves = [
     thread.call({ from, to: secondHalf, start: middle }),
     compressPart({ from, to, end: middle }),
   ]
-  // After a failure, the caller deletes the files, so neither half may still be writing.
+  // Wait for both halves even if one fails. The caller deletes the files after a failure, so nothing may
+  // still be writing to them.
   await Promise.allSettled(halves)
   await Promise.all(halves)
   await using file = await open(secondHalf, 'r')
@@ -49,13 +56,14 @@ export async function compressPart({ from, to, start, end }: Part): Promise<void
   await writeAll(to, 'ax', freeAfterUse(compressBlocks(readBlocks(file.fd, start, end), position)))
 }
 
-/** Decompresses a snapshot into a new file. Takes `read`, and throws, like `decompressBlocks`. */
+/** Decompresses a snapshot into a new file. See `decompressBlocks` for `read` and for the errors. */
 export async function decompressFile(read: (sizeBytes: number) => Uint8Array, to: string): Promise<void> {
   await writeAll(to, 'ax', freeAfterUse(decompressBlocks(read)))
 }
 
 /**
- * Yields every block in the same buffer, because V8 lets 64 MiB of dead buffers pile up before it frees them.
+ * Reads a file in blocks, reusing one buffer for all of them, because V8 lets 64 MiB of dead buffers pile up
+ * before it frees them.
  */
 function* readBlocks(descriptor: number, start = 0, end = Infinity): Generator<Uint8Array> {
   const block = Buffer.allocUnsafe(blockSizeBytes)
@@ -67,7 +75,10 @@ function* readBlocks(descriptor: number, start = 0, end = Infinity): Generator<U
   }
 }
 
-/** Frees each of zlib's buffers at once, so that the next gets the same memory. Small ones may be shared. */
+/**
+ * Yields each block and then frees its buffer immediately, so that the next block reuses the memory. Small
+ * buffers are not freed, because they may belong to a shared pool.
+ */
 function* freeAfterUse(blocks: Iterable<Uint8Array>): Generator<Uint8Array> {
   for (const block of blocks) {
     yield block
@@ -75,7 +86,10 @@ function* freeAfterUse(blocks: Iterable<Uint8Array>): Generator<Uint8Array> {
   }
 }
 
-/** Appends to a file that only its owner can read. It flushes one step while it writes the next. */
+/**
+ * Appends to a file that only its owner can read. It flushes after every `stepSizeBytes`, and keeps writing
+ * while the flush runs.
+ */
 async function writeAll(path: string, flags: 'a' | 'ax', parts: Iterable<Uint8Array>): Promise<void> {
   await using file = await open(path, flags, ownerOnly)
   const isFlushDue = createFlushCounter()

@@ -102,7 +102,8 @@ export function checkNotOlder(copy: ShopState, own: ShopState, kind: SnapshotKin
       `its catalog version ${copy.catalog.version} is older than ${own.catalog.version} here`,
     )
   if (own.replicationMode !== 'log') return
-  // A non-voter can become a learner while it waits for a catalog snapshot, which lacks the private rows.
+  // Reject a catalog snapshot if this node now follows the log. A non-voter can become a learner while it
+  // waits for the snapshot, and a learner also needs the private rows, which a catalog snapshot lacks.
   if (kind === 'catalog') throw snapshotRejected('it has only the catalog, and this node follows the log')
   if (copy.applied.index < own.applied.index)
     throw snapshotRejected(`its log index ${copy.applied.index} is before ${own.applied.index} here`)

@@ -8,8 +8,8 @@ import { SoukError } from '#util/errors.ts'
 
 const magic = Buffer.from('soukcop1')
 /**
- * The uncompressed size of a block. It is below `MALLOC_MMAP_THRESHOLD_`, from which on the kernel would have
- * to provide and clear new pages for each block.
+ * The uncompressed size of a block. It is below `MALLOC_MMAP_THRESHOLD_`. At or above that threshold, the
+ * kernel would have to map and clear new pages for each block.
  */
 export const blockSizeBytes = 512 * 1024
 /** The largest block that the format allows. It bounds decompression, against zip bombs. */
@@ -17,7 +17,8 @@ const blockSizeBytesMax = 1024 * 1024
 const lengthSizeBytes = 4
 /** Level 1 compresses about 400 MB/s, and higher levels gain little. The checksum detects corruption. */
 const zstdOptions = {
-  // A frame that fits in one chunk is not copied, and the chunk's unused pages never become resident.
+  // Make zlib's output chunk as large as a block, so that it needn't join several chunks into one frame. The
+  // chunk's unused pages cost no physical memory.
   chunkSize: blockSizeBytes,
   params: { [constants.ZSTD_c_compressionLevel]: 1, [constants.ZSTD_c_checksumFlag]: 1 },
 }
@@ -52,7 +53,8 @@ export function* compressBlocks(
 
 function decompressFrame(frame: Uint8Array): Buffer {
   try {
-    // With room to spare in one chunk, zlib neither allocates a second nor copies the block.
+    // Make the output chunk one byte larger than a block. Then zlib neither allocates a second chunk nor
+    // copies the result.
     return zstdDecompressSync(frame, { chunkSize: blockSizeBytes + 1, maxOutputLength: blockSizeBytesMax })
   } catch (error) {
     throw snapshotRejected(`a block can't be decompressed (${String(error)})`)

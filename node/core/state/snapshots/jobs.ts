@@ -36,7 +36,10 @@ export type PrepareJob = JobFiles & {
   readonly kind: 'prepare'
   readonly snapshot: SnapshotKind
   readonly own: ShopState
-  /** Shared memory, which is 1 while `path` is still being written, and is notified after each write. */
+  /**
+   * A flag in shared memory that is 1 while `path` is still being written. The writer calls `Atomics.notify`
+   * on it after each write.
+   */
   readonly isGrowing: Int32Array
 }
 
@@ -44,7 +47,10 @@ export type PrepareJob = JobFiles & {
  * How long a snapshot thread waits for a SQLite lock on `shop.db`. The main thread holds locks only briefly.
  */
 const busyTimeoutMs = 10_000
-/** A copy and a check read pages in order, so they are fastest with a cache that fits in the processor's. */
+/**
+ * SQLite's page cache for copying and checking a snapshot. Both read pages in order, so they are fastest with
+ * a small cache that fits in the CPU's cache.
+ */
 const cacheSizeKibibytes = 512
 
 /** Returns the path of the uncompressed database that belongs to the snapshot at `path`. */
@@ -65,8 +71,8 @@ export async function removeWorkFiles(path: string): Promise<void> {
 }
 
 /**
- * Returns a sequential reader, which returns fewer bytes than requested only at the end of the file. It waits
- * there for as long as `isGrowing` says that more may follow.
+ * Returns a function that reads a file sequentially, and returns fewer bytes than requested only at the end
+ * of the file. While the flag `isGrowing` is set, it waits at the end for more bytes instead.
  */
 export function createFileReader(
   descriptor: number,
@@ -76,7 +82,8 @@ export function createFileReader(
     const bytes = Buffer.allocUnsafe(sizeBytes)
     let filled = 0
     while (filled < sizeBytes) {
-      // Check before the read, because the last bytes may arrive right after it.
+      // Load the flag before reading. In the other order, the writer could append its last bytes and clear
+      // the flag in between, and those bytes would be missed.
       const mayGrow = isGrowing !== undefined && Atomics.load(isGrowing, 0) === 1
       const count = readSync(descriptor, bytes, filled, sizeBytes - filled, null)
       filled += count
@@ -120,7 +127,8 @@ export async function createSnapshotFile(job: MakeJob, freeBytes = freeBytesAt):
 function copyDatabase(job: MakeJob, file: string): void {
   // Open `shop.db` read-only, so that this connection never checkpoints, even if it is the last one to close.
   using shop = closing(new Database(job.shopFile, { timeout: busyTimeoutMs, readonly: true }))
-  // SQLite would fsync the whole temporary file at the end. The main thread flushes it while it grows.
+  // Turn off SQLite's fsync, which would flush the whole temporary file at once at the end. The main thread
+  // flushes the file in steps while it grows (`flushWhile`).
   shop.pragma('synchronous = OFF')
   // Zero deleted bytes in the snapshot file, which inherits this setting. Otherwise its free pages could keep
   // personal data that a later erasure would miss.
@@ -151,7 +159,7 @@ export async function prepareSnapshotFile(job: PrepareJob): Promise<ShopState> {
 }
 
 function validateFile(file: string, job: PrepareJob): ShopState {
-  // SQLite would accept an empty file as an empty database.
+  // Reject an empty file explicitly, because SQLite would accept it as an empty database.
   if (statSync(file).size === 0) throw snapshotRejected('it is empty')
   try {
     // Closing the last connection checkpoints the WAL, so that a single rename moves all data.

@@ -117,7 +117,8 @@ export class FileSink implements SnapshotSink {
       throw translateError(this.#path, error)
     }
     Atomics.notify(this.#isGrowing, 0)
-    // A large snapshot is decompressed while it arrives. `install` throws the error of that.
+    // Once the snapshot is large enough to need a flush, start decompressing it while the rest arrives.
+    // Ignore an error here, because `install` awaits the same promise and throws it.
     if (flush) this.#prepare().catch(() => undefined)
   }
 
@@ -132,7 +133,8 @@ export class FileSink implements SnapshotSink {
     const copy = await this.#prepare().catch(reject)
     await removeInSteps(this.#path).catch(reject)
     const old = `${this.#path}.old`
-    // A backup or an integrity check may read `shop.db` for minutes, so let reports run while it does.
+    // Wait for readers before taking the file lock. A backup or an integrity check may read `shop.db` for
+    // minutes, and holding the lock that long would block all reports.
     await this.#threads.waitForReaders()
     const isInUse = await this.#fileLock.run(async () => {
       try {
@@ -209,7 +211,8 @@ export class FileSink implements SnapshotSink {
     const file = connection.file
     try {
       connection.close()
-      // The last connection to close deletes the WAL.
+      // If the WAL still exists, another connection has the file open, because the last connection to close
+      // deletes the WAL.
       const isOpenElsewhere = existsSync(`${file}-wal`)
       rmSync(`${file}-wal`, { force: true })
       rmSync(`${file}-shm`, { force: true })

@@ -50,7 +50,8 @@ async function createFile(
     await removeWorkFiles(path)
     return { ...created, file: await open(path, 'r') }
   } catch (error) {
-    // After closing, the directory may belong to the node's next run, which uses the same names.
+    // Delete the temporary files, unless the node has stopped. By then the directory may belong to the node's
+    // next run, which uses the same file names.
     if (!threads.isClosed) await removeSnapshotFiles(path)
     throw translateError(path, error)
   }

@@ -20,8 +20,9 @@ const stallTimeout = { minMs: 20_000, maxMs: 300_000 }
 const expiryMarginMs = 10_000
 
 /**
- * Returns how long a download that has run for `spentMs` may stall before it is given up. It is about what
- * starting over would cost. The limit bounds how long the sender's log can't be compacted.
+ * Returns how long a download that has run for `spentMs` may stall before it is abandoned. That is about as
+ * long as starting over would take, but between 20 seconds and 5 minutes. The upper limit matters because the
+ * sender can't compact its log during the download.
  */
 export function getStallTimeoutMs(spentMs: number): number {
   return Math.min(Math.max(spentMs, stallTimeout.minMs), stallTimeout.maxMs)
@@ -94,10 +95,10 @@ export class SnapshotStore {
   }
 
   /**
-   * Opens a snapshot for `member`, sharing a recent one if possible. Backups are never shared.
-   * A repeated request resumes the member's snapshot: a full snapshot or backup if it covers `index`, a
-   * catalog snapshot if it is recent and still unread.
-   * @throws `overloaded`
+   * Opens a snapshot for `member`, sharing a recent one with other members if possible. Backups are never
+   * shared. If the member already has a snapshot of this kind open, returns it again: a full snapshot or
+   * backup if it covers `index`, and a catalog snapshot if it is recent and still unread.
+   * @throws `overloaded` if too many snapshots or downloads are open.
    */
   async open(kind: CopyKind, member: MemberId, index: LogIndex = 0): Promise<OpenedSnapshot> {
     const existing = [...this.#readers.values()].find(

@@ -48,7 +48,7 @@ type Receiving = {
   readonly kind: SnapshotKind
   readonly snapshot: string
   readonly ended: Promise<void>
-  /** Whether the primary has offered another snapshot, which waits for this one to end. */
+  /** Set when the primary has offered a different snapshot, whose download waits until this download ends. */
   isSuperseded?: true
 }
 
@@ -252,7 +252,7 @@ export class SnapshotTransfer {
   ): Promise<Uint8Array> {
     const { clock, rpc, logger, members, random } = this.#options
     const startedMs = clock.monotonicMs()
-    // The link may have become too slow for the size that it has carried so far.
+    // Retry with the smallest chunk size, because the link may have become too slow for the current size.
     const retry = { ...first, sizeBytesMax: Math.min(first.sizeBytesMax, chunkSizeBytesMin) }
     for (let request = first; ; request = retry) {
       if (clock.isStopped) throw new SoukError('internal', 'this node is stopping')
@@ -261,7 +261,8 @@ export class SnapshotTransfer {
         return Buffer.from(bytes, 'base64')
       } catch (error) {
         const isGone = members.isRemoved(from) || (isSoukError(error) && error.code === 'not-found')
-        // A backup may be downloaded at the same time, and nothing supersedes that.
+        // Give up sooner on a download that a newer snapshot has superseded. Compare the snapshot ids,
+        // because this chunk may instead belong to a concurrent backup download, which is never superseded.
         const isSuperseded = this.#receiving?.snapshot === first.snapshot && this.#receiving.isSuperseded
         const timeoutMs = getStallTimeoutMs(isSuperseded === true ? 0 : spentMs)
         if (isGone || clock.monotonicMs() - startedMs > timeoutMs) throw error
@@ -292,7 +293,8 @@ export class SnapshotTransfer {
       return
     }
     const own = shop.versions.current().version
-    // Diverged rows may have versions that the cluster never had.
+    // Reject a snapshot with an older catalog, unless this node's rows have diverged. Diverged rows may have
+    // catalog versions that the cluster never had.
     if (request.catalogVersion < own && shop.diverged() === null)
       throw new SoukError(
         'conflict',

@@ -7,14 +7,20 @@ import { readSizeBytes, type Stored, type StoredObject, type StoredTimeline } fr
 
 /** The default of `replayShareMax`. */
 const defaultReplayShareMax = 0.2
-/** Estimates of what a restore spends on changes, in the bytes of a full backup that take as long. */
+/**
+ * Estimates of the time that a restore needs to apply changes: per downloaded object, per byte of log and per
+ * byte of carts. The unit is the time to restore one byte of a full backup.
+ */
 const costs = { object: 32 * 1024, logByte: 8, cartByte: 2 }
 /**
- * The most segments after the newest full backup, which bounds the writer's listing. A shop that never rests
- * writes 43,200 a day.
+ * The most log segments after the newest full backup. This bounds the writer's listing of the bucket. A shop
+ * that is busy around the clock writes 43,200 segments a day.
  */
 export const segmentsMax = 50_000
-/** With this many before the 43,200 of the busiest day, all of that day stays within `segmentsMax`. */
+/**
+ * A full backup is taken once this many segments follow the last one. Even if the busiest possible day then
+ * adds 43,200, the total stays within `segmentsMax`.
+ */
 const segmentsPerFullMax = 5_000
 
 /** The shop's state when a backup is due. */
@@ -40,9 +46,10 @@ export function isDifferentialEnough(
   { nowMs, erasedIndex, replayShareMax = defaultReplayShareMax }: Present,
 ): boolean {
   const list = findCartList(own, full)
-  // Erased data can leave the bucket only with the full backup that has it.
+  // Take a full backup after an erasure of personal data. The erased data leaves the bucket only when the
+  // full backup that contains it can be deleted.
   if (list === undefined || erasedIndex > full.index) return false
-  // Retention keeps each day's first full backup.
+  // Take a full backup on each new UTC day, because retention keeps each day's first full backup.
   if (Math.floor(nowMs / dayMs) !== Math.floor(full.atMs / dayMs)) return false
   const segments = own.log.filter(({ through }) => through > full.index)
   const cost =

@@ -13,12 +13,13 @@ import { text } from '#util/id-schemas.ts'
 /** Larger chunks need fewer digests, but one changed cart uploads more of its neighbors. */
 const usersPerChunkMean = 16
 const chunkSizeBytesMax = 128 * 1024
-/** 72 bits, in Base64. */
+/** The length of a chunk's digest in Base64 characters, which is 72 bits. */
 const digestLength = 12
 
 /**
- * Validates an item of a cart list: the digest of a chunk of the full backup that is unchanged, the carts of
- * any other chunk, or the summary at the end.
+ * Validates an item of a cart list, the object that describes all carts relative to one full backup. An item
+ * is the digest of an unchanged chunk of the full backup, the carts of a changed chunk, or the summary at the
+ * end.
  */
 export const cartListItemSchema = z.union([
   text(),
@@ -56,7 +57,8 @@ export class CartChunker {
     if (copies.length === 0) return []
     this.#copies = []
     this.#sizeBytes = 0
-    // Equal replicas may be encoded differently, so the digest covers their content hashes.
+    // Compute the digest from the carts' content hashes instead of their bytes, because equal replicas may be
+    // encoded differently.
     const lines = copies.map((copy) => `${copy.user} ${copy.hash} ${copy.isUnfinished}`).toSorted()
     return [{ digest: hash('sha256', lines.join('\n'), 'base64').slice(0, digestLength), copies, sizeBytes }]
   }

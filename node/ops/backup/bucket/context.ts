@@ -15,10 +15,13 @@ import type { BucketSettings } from './port.ts'
 import type { BucketProgress } from './progress.ts'
 import type { TaskStates } from './tasks.ts'
 
-/** Healthy servers fail a request now and then. That must not start a backup of thousands of parts over. */
+/**
+ * Delays before the retries of an upload. Even healthy servers fail a request now and then, and that must not
+ * restart a backup of thousands of parts.
+ */
 const retryDelaysMs = [200, 1_000]
 
-/** What the tasks of a writer depend on. */
+/** The dependencies of the tasks that write to the bucket. */
 export type BucketContext = Core<AccountRows> &
   BucketSettings & {
     readonly progress: BucketProgress
@@ -32,7 +35,10 @@ export type BucketContext = Core<AccountRows> &
     readonly historyMonitor: HistoryMonitor
   }
 
-/** Returns the timeline of a node that has applied the start of its log. */
+/**
+ * Returns the ids of this node's timeline, and the generations that its objects' keys are stamped with. Call
+ * it only after the node has applied the start of its log.
+ */
 export function getTimelineId({ stores: { shop } }: BucketContext): WriterId {
   return { origin: shop.timelines.origin()!, cluster: shop.clusterId()!, writtenBy: shop.generations() }
 }
@@ -55,11 +61,12 @@ async function uploadOnce(context: BucketContext, stem: string, bytes: Uint8Arra
 }
 
 /**
- * Returns the index through which this node's log is committed and worth shipping. Housekeeping waits for a
- * change.
+ * Returns the index through which the log should be uploaded: that of the last applied entry that is not
+ * housekeeping. Later housekeeping entries are uploaded together with the next real change.
  */
 export function findEndIndex({ log, shop }: Core['stores']): LogIndex {
   const { index, term } = shop.applied()
-  // Just after a snapshot is installed, the log may still hold entries that were never committed.
+  // Return 0 unless the log contains the applied entry. Just after a snapshot is installed, the log may still
+  // hold entries that were never committed.
   return log.termAt(index) === term ? shop.lastChange().index : 0
 }

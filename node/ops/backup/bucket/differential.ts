@@ -1,4 +1,7 @@
-/** Differential backups: the log has all other changes, so they hold only the carts that have changed. */
+/**
+ * Differential backups. Each is a cart list, which holds only the carts that have changed since a full
+ * backup. All other changes are in the uploaded log.
+ */
 
 import { getTrustedMs } from '#node/core/log/calendar.ts'
 import { CartExport } from '#node/ops/backup/cart-export.ts'
@@ -9,7 +12,7 @@ import { getTimelineId, upload, type BucketContext } from './context.ts'
 import { formatStem, matchesKey, type Stored } from './keys.ts'
 import { decodeObject, encodeBlock, encodeObject } from './objects.ts'
 
-/** A list is one object, which one turn of the event loop hashes. */
+/** The size limit of a cart list. A list is one object, and is hashed in one turn of the event loop. */
 const listSizeBytesMax = 8 * 1024 * 1024
 const blockSizeBytes = 64 * 1024
 const itemsPerTurn = 2_000
@@ -33,7 +36,7 @@ export class CartListEncoder {
     for (const chunk of this.#chunker.add(batch)) this.#addChunk(chunk)
   }
 
-  /** Returns the object, with `last` as its last items. */
+  /** Appends the items `last`, and returns the bytes of the complete cart list. */
   finish(...last: CartListItem[]): Buffer {
     for (const chunk of this.#chunker.flush()) this.#addChunk(chunk)
     return encodeObject([...this.#blocks, encodeBlock([...this.#items, ...last])])
@@ -51,7 +54,10 @@ export class CartListEncoder {
   }
 }
 
-/** Returns the chunks of the full backup that a list still refers to, or null if it can't be read. */
+/**
+ * Downloads a cart list, and returns the digests of the full backup's chunks that it still refers to. Returns
+ * null if the list is missing or damaged.
+ */
 async function readDigests({ bucket, clock }: BucketContext, key: string): Promise<Set<string> | null> {
   const bytes = await bucket.get(key)
   if (bytes === null || !matchesKey(key, bytes)) return null
@@ -64,7 +70,11 @@ async function readDigests({ bucket, clock }: BucketContext, key: string): Promi
   return digests
 }
 
-/** Only a full backup tells a restore that the shop itself lacked an image, which is no reason to refuse. */
+/**
+ * Returns whether this node lacks an image that is in use. A full backup is then needed, because only its
+ * manifest shows a restore that the shop itself lacked the image. Otherwise the restore would take the
+ * missing image for damage.
+ */
 async function lacksImage({ clock, imageInventory, imageMaintenance }: BucketContext): Promise<boolean> {
   await imageInventory.load()
   const slice = new TimeSlice(clock, itemsPerTurn)
@@ -94,7 +104,8 @@ export async function uploadDifferential(
     list.add(batch)
     if (list.sizeBytes > listSizeBytesMax) return false
   }
-  // An entry that a checkout has removed from these carts is in an order through `changedIndex`.
+  // Catch up with the log after reading the carts. If a checkout has removed an entry from one of these
+  // carts, its order is then at or before `changedIndex`.
   await backups.catchUp()
   const changedIndex = stores.shop.lastChange().index
   const fields = { ...start, upload: previous.upload, number: previous.number + 1, changedIndex }

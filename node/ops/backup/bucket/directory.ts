@@ -10,14 +10,18 @@ import { hashBucketUrl } from './status.ts'
 const pollIntervalMs = 5_000
 
 /**
- * Finds out which directory `--backup-to` is on this node. Unlike a URL, one path can name different storage
- * on each host, and two paths the same.
+ * Checks whether the members share the directory that `--backup-to` names, by comparing the id that is stored
+ * in it. Paths can't be compared: the same path can name different storage on each host, and different paths
+ * the same storage.
  */
 export class DirectoryMonitor {
   readonly #core: Core
   readonly #settings: BucketSettings | null
   readonly #peers: BucketPeers
-  /** Null if the directory can't be read, and undefined before the first attempt. */
+  /**
+   * A hash of the directory's id. It is null if the directory can't be read, and undefined before the first
+   * attempt.
+   */
   #location: string | null | undefined
 
   constructor(core: Core, settings: BucketSettings | null, peers: BucketPeers) {
@@ -53,7 +57,8 @@ export class DirectoryMonitor {
     const groups = Map.groupBy(reports, ({ location }) => location)
     groups.delete(null)
     const [largest] = [...groups.values()].toSorted(descending(({ length }) => length))
-    // If no member can read it, the writer reports why.
+    // Report nobody if no member can read the directory, because the backup writer reports that error. A
+    // restored copy of the shop doesn't use the directory.
     if (largest === undefined || fence.isCopy()) return []
     return reports.filter((report) => !largest.includes(report)).map(({ node }) => node)
   }

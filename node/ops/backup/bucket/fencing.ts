@@ -1,4 +1,7 @@
-/** Keeps fencing records in the bucket, where the hosts of a replaced cluster find them. */
+/**
+ * Stores fencing records in the bucket. A fencing record is the signed statement that a restored or recovered
+ * cluster replaces earlier clusters, whose hosts stop when they find it.
+ */
 
 import type { Core } from '#node/core/core.ts'
 import { fencingRecordSchema, type FencingRecord } from '#node/core/network/handshake.ts'
@@ -10,14 +13,18 @@ import { tryParseJson } from '#util/json.ts'
 import { createKey, formatFencingPrefix } from './keys.ts'
 import { concurrentRequestsMax, type Bucket, type ListedObject } from './port.ts'
 
-/** Each restore, recovery and change of the secret adds a record, and nothing deletes one. */
+/**
+ * The most fencing records that are read. Each restore, recovery and change of the secret adds a record, and
+ * none is ever deleted.
+ */
 const recordsMax = 1_000
 const recordSizeBytesMax = 8 * 1024
 const recordPattern = /\/fencing\/(?!probe-)[^/]+$/
 
 /**
- * Returns the valid fencing records of a shop, whoever signed them. A deleted record counts too, so that the
- * bucket's key can't bring a replaced cluster back. `cache` has the downloads of earlier calls, by key.
+ * Returns the well-formed fencing records of a shop, without checking their signatures. Deleted records are
+ * included, so that somebody with the bucket's access key can't revive a replaced cluster by deleting one.
+ * `cache` holds the downloads of earlier calls, by key.
  */
 export async function readFencingRecords(
   bucket: Bucket,
@@ -52,8 +59,9 @@ export async function putFencingRecord(
 }
 
 /**
- * Returns the bucket with writes that fail once the cluster has been replaced. It may still save its last
- * log entries, which a takeover waits for. Each upload first awaits `prepare`.
+ * Wraps a bucket so that writes and deletions fail unless this cluster is the live shop. A cluster that has
+ * just been replaced may still upload its last log entries, erasures and images, because the takeover waits
+ * for them. Each upload first awaits `prepare`.
  */
 export function guardBucket({ fence }: Core, bucket: Bucket, prepare: () => Promise<void>): Bucket {
   const checkPermit = async (isLastEntries: boolean): Promise<void> => {

@@ -13,7 +13,10 @@ import { uploadMsMax } from './retention.ts'
 /** Hashing a part of this size takes about 10 ms. */
 const partSizeBytesMin = 2 * 1024 * 1024
 
-/** Uploads a backup file without images in parts, and then the manifest that makes it count. */
+/**
+ * Uploads a full backup: first the parts of a backup file without images, then the manifest, which marks the
+ * backup as complete.
+ */
 export async function uploadFullBackup(context: BucketContext, imageShipper: ImageShipper): Promise<void> {
   const { backups, bucket, clock, clusterTime, logger, metrics, raftDriver, random } = context
   let id = getTimelineId(context)
@@ -36,7 +39,8 @@ export async function uploadFullBackup(context: BucketContext, imageShipper: Ima
         throw new SoukError('too-slow', 'the bucket is too slow for a full backup')
     }
   } catch (error) {
-    // The parts may be what fills the bucket. If this fails too, retention deletes them.
+    // Delete the parts uploaded so far, because they may be the reason that the bucket is full. If the
+    // deletion fails too, retention deletes them later.
     await mapConcurrently(keys, concurrentRequestsMax, (key) => bucket.delete(key)).catch(ignoreExpected)
     throw error
   }
@@ -50,10 +54,12 @@ export async function uploadFullBackup(context: BucketContext, imageShipper: Ima
     changedAtMs,
     erasedIndex,
   }
-  // A generation may have begun since the start.
+  // Reread the generations (the random ids of Raft terms) that keys are stamped with, because an election may
+  // have begun a new one during the upload.
   id = getTimelineId(context)
   await upload(context, formatStem(id, 'full', fields), await imageShipper.encodeManifest())
-  // If this fails, the backup still counts, and the next one is a full one too.
+  // Upload the cart list on which differential backups build. If this fails, the full backup is still valid,
+  // but the next backup has to be a full one too.
   await upload(context, formatStem(id, 'carts', { ...fields, number: 0 }), cartList.finish())
   metrics.add('backups_taken_total')
   logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')

@@ -21,8 +21,8 @@ export class ImageShipper {
   }
 
   /**
-   * Adopts a listing that began at the monotonic time `listedAtMs`. Images that have left the bucket are
-   * uploaded again.
+   * Updates the set of images known to be in the bucket from a listing that began at the monotonic time
+   * `listedAtMs`. Images that have disappeared from the bucket are uploaded again.
    */
   async adopt(images: readonly StoredImage[], listedAtMs: number): Promise<void> {
     const slice = new TimeSlice(this.#context.clock, namesPerTurn)
@@ -52,7 +52,8 @@ export class ImageShipper {
         new Set(page.images.map(({ name }) => name)),
         concurrentRequestsMax,
         async (name) => {
-          // An image that no member has is listed again when it returns.
+          // Skip an image that is already in the bucket, or that no member has. If a missing image returns,
+          // the inventory lists it again, and it is uploaded then.
           const file = this.#seenAtMs.has(name) ? null : await images.file(name)
           if (file === null) return
           await upload(context, formatImageStem(getTimelineId(context).origin, name), file)
@@ -85,8 +86,9 @@ export class ImageShipper {
   }
 
   /**
-   * Returns the images that only `expired` manifests name. One that no manifest names may be newer than this
-   * node knows.
+   * Returns the images that may be deleted: those that an `expired` manifest names, but neither a `kept`
+   * manifest nor this node's inventory. An image that no manifest names is not returned, because it may be
+   * too new for this node to know.
    */
   async findUnused(expired: readonly StoredObject[], kept: readonly StoredObject[]): Promise<Set<ImageName>> {
     const { imageInventory } = this.#context
@@ -101,7 +103,9 @@ export class ImageShipper {
     return unused
   }
 
-  /** Returns false if the manifest is gone or damaged. */
+  /**
+   * Calls `visit` for each image that a manifest names. Returns false if the manifest is missing or damaged.
+   */
   async #readManifest({ key }: StoredObject, visit: (name: ImageName) => unknown): Promise<boolean> {
     const bytes = await this.#context.bucket.get(key)
     if (bytes === null || !matchesKey(key, bytes)) return false

@@ -1,12 +1,17 @@
 /**
- * The keys of a bucket, without the suffix that encryption adds. A key holds all that writers and restores
- * must know to choose objects, so they download only the objects that they use.
+ * The object keys of a bucket, without the suffix that encryption adds. A key holds everything that writers
+ * and restores need to choose objects, so they download only the objects that they use.
  *
  *     shops/ORIGIN/CLUSTER/KIND/FIELD-…-gGENERATION-SIZE-NONCE-CHECKSUM_SIGNATURE
  *     shops/ORIGIN/images/NAME-SIZE-NONCE-CHECKSUM_SIGNATURE
  *     shops/ORIGIN/fencing/CLUSTER-SIZE-NONCE-CHECKSUM
  *
- * History records are in fencing/CLUSTER/history/, so that one request lists all that can stop a node.
+ * ORIGIN is the id of the shop's first cluster. CLUSTER is the id of a timeline: the life of one cluster,
+ * which begins with a bootstrap, a restore or a recovery. GENERATION is the random id of a Raft term. It
+ * tells apart the objects of two histories (sequences of log entries) that a snapshot or clone of a host has
+ * forked.
+ *
+ * History records are in fencing/CLUSTER/history/, so that one request lists everything that can stop a node.
  */
 
 import { createHash, hash } from 'node:crypto'
@@ -21,27 +26,31 @@ import type { Bucket, ListedObject } from './port.ts'
 /** The numbers in the key of each kind of object. The first is always a log index. */
 const fieldNames = {
   /**
-   * Completes a full backup through `index` that began at `atMs`. The last three fields describe its rows.
+   * The manifest that completes a full backup through log index `index`, begun at `atMs`. The last three
+   * fields give the last change and the last erasure in the backup's rows.
    */
   full: ['index', 'atMs', 'upload', 'parts', 'changedIndex', 'changedAtMs', 'erasedIndex'],
   /**
-   * A piece of the backup file with the random id `upload`, which began when the log was applied through
-   * `index`.
+   * Piece `number` of the backup file whose random id is `upload`. The backup began when the log was applied
+   * through `index`.
    */
   part: ['index', 'atMs', 'upload', 'number'],
   /**
    * A segment of the log. `atMs` is the time of its last command, and `lastCrc` identifies its last entry.
    */
   log: ['from', 'through', 'atMs', 'lastCrc'],
-  /** The ids that a range of the log erased. */
+  /** The ids of the accounts, guests and orders that a range of the log erased. */
   erased: ['from', 'through'],
   /**
-   * A cart list of the full backup `upload`. Its carts were read after the log entry `index`, and no order
-   * after `changedIndex` has changed them. Number 0 describes the full backup, and each other one is a
-   * differential backup.
+   * A cart list, which describes all carts relative to the full backup `upload`. Its carts were read after
+   * the log entry `index`, and no order after `changedIndex` has changed them. Number 0 describes the full
+   * backup itself, and each higher number is a differential backup.
    */
   carts: ['index', 'atMs', 'upload', 'number', 'changedIndex'],
-  /** A history record as of `index`. `startedAtMs` is the time of its upload. */
+  /**
+   * A history record, which lists the generations of one log as of `index`. `startedAtMs` is the time of its
+   * upload.
+   */
   history: ['index', 'startedAtMs'],
 } as const
 
@@ -50,17 +59,29 @@ export type Kind = keyof typeof fieldNames
 const kinds = Object.keys(fieldNames) as Kind[]
 type Fields<K extends Kind> = Readonly<Record<(typeof fieldNames)[K][number], number>>
 
-/** An object of Souk's. It `isWhole` if it has the size in its key, and the reader's encryption. */
+/**
+ * An object that Souk wrote. `isWhole` is true if it has the size that its key states, and is encrypted the
+ * way the reader expects.
+ */
 export type StoredObject = Omit<ListedObject, 'sizeBytes'> & { readonly isWhole: boolean }
-/** The last log entry that an object depends on, and its generation. */
+/**
+ * The index of the last log entry that an object depends on, and the generation (the random id of the Raft
+ * term) of that entry.
+ */
 export type Stamp = { readonly index: LogIndex; readonly generation: string }
-/** An object of a timeline. One of 1.0.0-rc.2 has no stamp. */
+/** An object of a timeline. Its `stamp` is null if release 1.0.0-rc.2 wrote it. */
 export type StampedObject = StoredObject & { readonly stamp: Stamp | null }
 /** An object with the fields of its key. */
 export type Stored<K extends Kind> = StampedObject & Fields<K>
-/** Names a timeline: the first cluster of its shop, and its own. */
+/**
+ * Identifies a timeline (the life of one cluster): `cluster` is its own cluster id, and `origin` is the id of
+ * the shop's first cluster.
+ */
 export type TimelineId = { readonly origin: ClusterId; readonly cluster: ClusterId }
-/** A timeline, and for a writer the generations with which it stamps its objects. */
+/**
+ * A timeline's ids. A writer adds `writtenBy`, the generations of its log, from which it stamps the keys of
+ * its objects.
+ */
 export type WriterId = TimelineId & { readonly writtenBy?: Generations }
 /** The objects of one timeline, each kind in log order. */
 export type StoredTimeline = TimelineId & { readonly [K in Kind]: Stored<K>[] } & {
@@ -78,7 +99,10 @@ export type Listing = {
 /** What all of Souk's keys start with. */
 export const root = 'shops/'
 const checksumLength = 32
-/** 80 bits. Each guess takes an upload, and a file's name may have only 255 bytes. */
+/**
+ * The length of a key's signature in hex digits, which is 80 bits. That is enough because each guess takes an
+ * upload, and it must be short because a file name may have only 255 bytes.
+ */
 const signatureLength = 20
 const signaturesMax = 2
 const keyPattern = new RegExp(
@@ -88,7 +112,7 @@ const keyPattern = new RegExp(
     String.raw`-(\d+)-[0-9a-f]{12}-[0-9a-f]{32}(?:_[0-9a-f]{20}){0,2}(?:\.plain|\.[0-9a-f]{8}\.age)?$`,
 )
 
-/** Marks an object that is not encrypted, in the listing of a reader with a backup key. */
+/** The suffix that marks an unencrypted object in the listing of a reader that has a backup key. */
 export const plainSuffix = '.plain'
 
 /** Returns the start of a key, up to the first field that is not given. */
@@ -124,12 +148,14 @@ export function formatFencingPrefix(origin: ClusterId): string {
   return `${root}${origin}/fencing/`
 }
 
-/** Returns whether a key is that of a fencing record or a probe, which are never encrypted. */
+/**
+ * Returns whether a key belongs to a fencing record or a liveness probe. Those objects are never encrypted.
+ */
 export function isFencingKey(key: string): boolean {
   return key.includes('/fencing/') && !key.includes('/history/')
 }
 
-/** Returns why an object's encryption is not the reader's, or null if it is. */
+/** Returns why the reader can't read an object because of its encryption, or null if it can. */
 export function describeEncryption(key: string): string | null {
   if (key.endsWith(plainSuffix)) return 'is not encrypted, so it is read only without --backup-key-file'
   return key.endsWith('.age')
@@ -138,8 +164,9 @@ export function describeEncryption(key: string): string | null {
 }
 
 /**
- * A writer replaces the objects that it can't read. It may do that to those that are not encrypted.
- * @throws `conflict` if one has another key.
+ * Checks that no manifest or image is encrypted with a key that this host lacks. The writer replaces objects
+ * that it can't read, which is acceptable only for unencrypted objects.
+ * @throws `conflict` if an object is encrypted with another key.
  */
 export function checkEncryption(timelines: readonly StoredTimeline[], images: readonly StoredImage[]): void {
   const lists = [...timelines.map(({ full }) => full), images]
@@ -156,20 +183,25 @@ function computeChecksum(keyStart: string, bytes: Uint8Array): string {
   return createHash('sha256').update(keyStart).update(bytes).digest('hex').slice(0, checksumLength)
 }
 
-/** Returns the shortened signatures of a key. During a rotation, the secret has two keys. */
+/**
+ * Returns the shortened signatures of an object key. There are two while the cluster secret is being rotated.
+ */
 function sign(unsigned: string, signer: FencingSigner): string[] {
   return signer.sign('fencing', unsigned).map((one) => hash('sha256', one).slice(0, signatureLength))
 }
 
-/** Returns whether a holder of the cluster secret has written a key, and so the bytes that match it. */
+/**
+ * Returns whether an object key was signed with the cluster secret. The key includes the checksum, so this
+ * also authenticates content that matches the key.
+ */
 export function isSigned(key: string, signer: FencingSigner): boolean {
   const [unsigned, ...signatures] = key.split('_')
   return sign(unsigned!, signer).some((signature) => signatures.includes(signature))
 }
 
 /**
- * Returns a key that was never used, because some servers delete the old object when an overwrite is
- * interrupted.
+ * Returns a new, unique object key for `bytes`. Keys are never reused, because some servers delete the old
+ * object when an overwrite is interrupted.
  */
 export function createKey(stem: string, bytes: Uint8Array, random: Random, signer?: FencingSigner): string {
   const start = `${stem}-${bytes.byteLength}-${random.bytes(6).toHex()}-`
@@ -177,7 +209,7 @@ export function createKey(stem: string, bytes: Uint8Array, random: Random, signe
   return [unsigned, ...(signer ? sign(unsigned, signer).slice(0, signaturesMax) : [])].join('_')
 }
 
-/** Returns the size that was written under a key. */
+/** Returns the object size that a key states. */
 export function readSizeBytes(key: string): number {
   return Number(key.split('-').at(-3))
 }
@@ -212,7 +244,8 @@ export async function parseObject(
     string | undefined,
     string,
   ]
-  // rclone lists an upload that is in progress, but does not serve it.
+  // If the listed size differs from the size in the key, download the object to find out why. rclone lists an
+  // upload that is still in progress, but doesn't serve it.
   const isReadable = describeEncryption(key) === null
   const storedBytes =
     sizeBytes === Number(size) || !isReadable || listed.isDeleted

@@ -37,11 +37,14 @@ const endIndex = 10 ** 15 - 2
 /** Fewer objects than this fit into one page of a listing, even if each has a delete marker. */
 const objectsPerPage = 500
 /**
- * How many segments before an index are listed at least. Two writers may upload overlapping segments, so the
- * segment that reaches furthest is not always the one that begins last.
+ * A listing includes at least this many segments before its start index. Two writers may upload overlapping
+ * segments, so the segment that reaches furthest is not always the one that begins last.
  */
 const earlierSegmentsMin = 20
-/** The longest step back from an index. A segment has at most 4 MiB, which is fewer entries than this. */
+/**
+ * The largest step, in log entries, by which a listing searches backward from an index. A segment has at most
+ * 4 MiB, which is fewer entries than this.
+ */
 const stepMax = 8 ** 5
 
 /** What `listBucket` looks for. */
@@ -117,8 +120,9 @@ export async function* listSegments(
   { from, through = endIndex, isWanted = () => true }: Range,
 ): AsyncGenerator<Stored<'log'>> {
   const [after, before] = [from, through + 1].map((index) => formatFolder(id, 'log') + formatIndex(index))
-  // S3 has no parameter for the end of a listing, and some servers ignore `after`. But every server lists by
-  // a prefix, and two prefixes cover any range: 1,950 through 2,049 is within 19xx and 20xx.
+  // List the range by at most two key prefixes, and filter the result here. For example, indexes 1,950
+  // through 2,049 are within 19xx and 20xx. S3 has no parameter for the end of a listing, and some servers
+  // ignore `after`, but every server supports prefixes.
   const { length } = String(through - from)
   for (const prefix of new Set([after!.slice(0, -length), before!.slice(0, -length)]))
     for await (const listed of bucket.list(prefix, { after: after! })) {
@@ -133,19 +137,21 @@ async function listLog(bucket: Bucket, id: TimelineId, range: Range): Promise<St
   const start = { index: range.from - 1, atMs: 0 }
   let log = sortByKey(await Array.fromAsync(listSegments(bucket, id, range)))
   const countMin = log.length + earlierSegmentsMin
-  // A listing can't go backward, so this lists ever longer ranges before the start.
+  // Find earlier segments that reach into the range. S3 can't list backward, so list ever longer ranges
+  // before the start: 1 index, then 8, then 64, and so on.
   for (let through = start.index, step = 1; through > 0 && step <= stepMax; through -= step, step *= 8) {
     if (log.length >= countMin && findReach({ log }, start).index >= log.at(-1)!.from) break
     const earlier = listSegments(bucket, id, { ...range, from: Math.max(1, through - step + 1), through })
-    // Writers never upload this many segments for so few entries, so the limit only cuts off planted keys.
+    // Limit the number of keys, in case an attacker has planted many. Real writers never upload this many
+    // segments for so few entries.
     log = sortByKey(log.concat(await take(earlier, objectsPerPage + 2 * step)))
   }
   return log
 }
 
 /**
- * Returns a history with the segments that continue its log after `index`, including the deleted ones. It
- * sends no request if the history has these segments already, as it does for its cluster's newest backup.
+ * Returns `history` with the log segments after `index` added, including deleted ones. Sends no request if
+ * `history` already has those segments, which is the case from its cluster's newest backup on.
  * @throws `storage-failed`
  */
 export async function extendLog<One extends StoredTimeline & Partial<Pick<History, 'generations'>>>(
@@ -163,7 +169,10 @@ export async function extendLog<One extends StoredTimeline & Partial<Pick<Histor
   return { ...history, log: sortByKey(log.concat(history.log)) }
 }
 
-/** Lists a folder other than that of the log. A long listing starts at the oldest object that exists. */
+/**
+ * Lists a folder other than the log's. If the folder has more than a page, the listing skips the deleted
+ * objects before the oldest existing one, unless `isThorough` is set.
+ */
 async function listFolder(bucket: Bucket, folder: string, { isThorough }: ListingScope) {
   const page = await take(bucket.list(folder), isThorough ? Infinity : objectsPerPage)
   if (isThorough || page.length < objectsPerPage) return page
@@ -177,8 +186,8 @@ async function listFolder(bucket: Bucket, folder: string, { isThorough }: Listin
 async function listTimeline(bucket: Bucket, id: TimelineId, scope: ListingScope): Promise<StoredTimeline> {
   const list = (kind: Kind) => listFolder(bucket, formatFolder(id, kind), scope)
   const isWanted = ({ isDeleted }: StoredObject): boolean => scope.withDeleted || !isDeleted
-  // A writer uploads a manifest or a segment after the objects that it needs. Listing in the opposite order
-  // finds those objects too, even while the shop runs.
+  // List manifests and segments first, and the objects that they depend on afterward. The writer uploads them
+  // in the opposite order, so even while the shop runs, every listed manifest has its parts listed too.
   const { full } = await parseTimeline(bucket, id, await list('full'))
   const listedAfter = full.at(-1)?.index ?? 0
   const log = await listLog(bucket, id, { from: listedAfter + 1 })
@@ -187,10 +196,10 @@ async function listTimeline(bucket: Bucket, id: TimelineId, scope: ListingScope)
     { ...(await parseTimeline(bucket, id, others.flat())), full, log, listedAfter },
     isWanted,
   )
-  // The log was listed only from the newest backup on, but a second history may have ended before that
-  // backup. Two histories always part where a generation begins, so list the segments at each of those
-  // indexes too. Skip the indexes before the oldest backup: if a history had parted there, retention would
-  // have kept an older backup for that history.
+  // Also list the segments at the start of each generation (Raft term). So far the log was listed only from
+  // the newest backup on, but a second history, such as a cloned host's, may have ended before that backup,
+  // and histories always fork where a generation begins. Skip the indexes before the oldest backup: if a
+  // history had forked there, retention would have kept an older backup for it.
   const oldestIndex = (full.find(({ isDeleted }) => !isDeleted) ?? full[0])?.index ?? 0
   const starts = (await splitHistories(bucket, timeline))
     .flatMap(({ generations }) => generations.map(({ index }) => index))
@@ -247,13 +256,14 @@ export async function listChangesAfter(
 ): Promise<StoredTimeline> {
   const [full, log] = [formatFolder(id, 'full'), formatFolder(id, 'log')]
   const next = log + formatIndex(index + 1)
-  // The segment with the next entry may begin earlier. Every server can list a block of 1,000 indexes by its
-  // prefix, also a server that ignores `after`.
+  // The segment that contains the next entry may begin earlier, so list the preceding 1,000 indexes too. List
+  // them by prefix, which also works on a server that ignores `after`.
   const after = log + formatIndex(Math.max(1, index - 999))
   const blocks = new Set([after.slice(0, -3), next.slice(0, -3)])
   const lists = await Promise.all([
     take(bucket.list(full, { after: full + formatIndex(index) }), 20_000),
-    // This finds the segments that follow a gap, or a segment that is longer than a block.
+    // Also list the first segments after the next entry. This finds changes that follow a gap, or that follow
+    // a segment of more than 1,000 entries.
     take(bucket.list(log, { after: next }), 100),
     ...blocks.values().map((block) => take(bucket.list(block, { after }), 2_000)),
   ])

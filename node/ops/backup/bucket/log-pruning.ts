@@ -6,12 +6,12 @@ import { formatFolder, formatIndex, parseObject, type Stored, type TimelineId } 
 import { listSegments, take } from './listing.ts'
 import { concurrentRequestsMax, type Bucket } from './port.ts'
 
-/** How many segments wait in memory for their deletion. */
+/** The most keys of segments that are collected in memory before they are deleted. */
 const batchLength = 500
 
 /**
- * Returns an index from which a listing finds the segments that retention has kept before `index`. Retention
- * deletes the oldest segments first, so this steps back until it meets a deleted segment.
+ * Returns the index at which a listing must start to find all remaining segments before `index`. Retention
+ * deletes the oldest segments first, so this steps backward until it meets a deleted segment.
  * @throws `storage-failed`
  */
 export async function findLogStart(bucket: Bucket, id: TimelineId, index: LogIndex): Promise<LogIndex> {
@@ -24,9 +24,9 @@ export async function findLogStart(bucket: Bucket, id: TimelineId, index: LogInd
 }
 
 /**
- * Deletes the segments that end at or before `through`, and for which `isUnwanted` holds. Without `through`,
- * it looks at the whole log. It deletes while it lists, so its memory is bounded, and a key that can't delete
- * ends it on the first page.
+ * Deletes the segments that end at or before `through` and for which `isUnwanted` returns true. Without
+ * `through`, it considers the whole log. It deletes while it lists, so its memory is bounded, and it fails on
+ * the first page if the access key isn't allowed to delete.
  * @throws `storage-failed`
  */
 export async function deleteSegments(
@@ -39,7 +39,9 @@ export async function deleteSegments(
     !segment.isDeleted && segment.through <= (through ?? Infinity) && isUnwanted(segment)
   let from = 0
   if (through !== undefined) {
-    // An old segment may be left among deleted ones, for example if a second history has needed it until now.
+    // Skip the already deleted start of the log, unless the oldest existing segment is itself due for
+    // deletion. Such a segment may be left among deleted ones, for example because a second history needed it
+    // until now.
     const [first] = await take(bucket.list(formatFolder(id, 'log'), { skipsDeleted: true }), 1)
     const oldest = first && ((await parseObject(bucket, first))?.object as Stored<'log'> | undefined)
     const isLeft = oldest && isWanted(oldest) && (await bucket.get(oldest.key)) !== null

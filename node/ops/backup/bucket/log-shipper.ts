@@ -30,8 +30,8 @@ export class LogShipper {
   }
 
   /**
-   * Returns whether the next segment can't follow the last one: there is none, or the entries after it were
-   * compacted.
+   * Returns whether there are changes to upload that can't continue the bucket's log: either nothing was
+   * uploaded yet, or the entries after the last segment have been compacted away.
    */
   isDetached(): boolean {
     const { progress, stores } = this.#context
@@ -41,7 +41,10 @@ export class LogShipper {
     )
   }
 
-  /** Continues at the end of the log. Only a new full backup makes the later segments useful. */
+  /**
+   * Skips the entries that were not uploaded, and continues at the applied index. The later segments become
+   * useful only with a new full backup.
+   */
   async skipToEnd(): Promise<void> {
     const { progress, raftDriver } = this.#context
     const through = raftDriver.appliedIndex
@@ -53,8 +56,8 @@ export class LogShipper {
   async ship(): Promise<void> {
     const { progress, stores, tasks } = this.#context
     const end = findEndIndex(stores)
-    // A segment is deleted as a whole. Ending one at the erasure keeps later entries from prolonging the
-    // erased data's stay.
+    // End a segment at the latest erasure of personal data. Segments are deleted as a whole, so later entries
+    // in the same segment would keep the erased data in the bucket longer.
     for (const through of [Math.min(stores.shop.erasedIndex(), end), end])
       while (progress.shippedIndex < Math.min(through, findEndIndex(stores)) && !this.isDetached()) {
         using _timing = tasks.timeUpload('log')
@@ -67,7 +70,7 @@ export class LogShipper {
     const { progress, stores, clock } = context
     const blocks: Buffer[] = []
     const fields = { from, through: from - 1, atMs: stores.shop.lastChange().atMs, lastCrc: 0 }
-    // Compaction may overtake this loop, which then ends the segment early.
+    // Stop early if log compaction removes the next entries while this loop yields.
     while (
       fields.through < throughMax &&
       fields.through >= stores.log.snapshotIndex() &&
@@ -88,7 +91,10 @@ export class LogShipper {
     progress.addSegment(from - 1, { index: fields.through, atMs: fields.atMs })
   }
 
-  /** Records erasures apart from the log, so that a restore which ends before them still repeats them. */
+  /**
+   * Uploads the erasures in a range of the log as separate objects, so that a restore to an earlier time can
+   * still repeat them.
+   */
   async #uploadErasures(after: LogIndex, through: LogIndex): Promise<void> {
     const context = this.#context
     for (const page of readErasures(context.stores.shop, after)) {

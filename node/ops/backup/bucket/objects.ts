@@ -18,7 +18,7 @@ import type { LogIndex } from '#util/ids.ts'
 const firstFormatVersion = 109
 const lengthSizeBytes = 4
 const blockSizeBytesMax = 64 * 1024 * 1024
-/** With up to 200 guests and orders each, a page has at most 1.5 MB. */
+/** The most erasures in one page. With up to 200 guests and orders per erasure, a page has at most 1.5 MB. */
 const erasuresPerPageMax = 100
 
 /** Validates an item of a segment. */
@@ -50,8 +50,9 @@ export function encodeObject(blocks: readonly Uint8Array[]): Buffer {
 }
 
 /**
- * Yields the items of an object that matches its checksum. No block may unpack to more than `sizeBytesMax`.
- * @throws `invalid-request` if it has another format.
+ * Yields the items of an object whose checksum the caller has verified. No block may decompress to more than
+ * `sizeBytesMax`.
+ * @throws `invalid-request` if the object has another format.
  */
 export function* decodeObject<Item>(
   object: Uint8Array,
@@ -73,7 +74,7 @@ export function computeEntryCrc({ term, data }: LogEntry): number {
   return crc32(data, crc32(String(term)))
 }
 
-/** Yields the erasures after a log index, in pages. Some have no ids. */
+/** Yields the erasures after a log index, in pages. An erasure's list of ids may be empty. */
 export function* readErasures(tables: AccountRows, afterIndex: LogIndex): Generator<Erasure[]> {
   for (let after = afterIndex; ;) {
     const rows = tables.erasures.since(after, erasuresPerPageMax)

@@ -7,10 +7,15 @@ import type { BucketProgress } from './progress.ts'
 import { hashBucketUrl, toBucketStatus, type BucketStatus } from './status.ts'
 import type { Task, TaskStates } from './tasks.ts'
 
-/** The next voter ships the log too while the upload of a segment takes longer than this. */
+/**
+ * If the writer's upload of a segment takes longer than this, the next voter starts uploading the log too.
+ */
 const slowAfterMs = 2_000
 
-/** Exchanges reports about the bucket by heartbeat, and derives from them which voter writes. */
+/**
+ * Exchanges reports about the bucket in heartbeats, and derives from them which voter is the writer (the one
+ * that uploads backups).
+ */
 export class BucketPeers {
   readonly #core: Core
   #urlHash: string | null
@@ -30,12 +35,18 @@ export class BucketPeers {
     core.logReaders.add(() => (this.#location === null ? null : progress.retainedAfter))
   }
 
-  /** Null if this node has no bucket, or belongs to a copy. It then only shows what the others report. */
+  /**
+   * The hash that identifies this node's bucket. It is null if the node has no bucket, or belongs to a
+   * restored copy of the shop; the node then only shows what other members report.
+   */
   get #location(): string | null {
     return this.#core.fence.isCopy() ? null : this.#urlHash
   }
 
-  /** Records which directory this node's path leads to now, or with null that it can't be read. */
+  /**
+   * Records the id hash of the backup directory that this node's path currently leads to. Null means that the
+   * directory can't be read.
+   */
   relocate(location: string | null): void {
     this.#urlHash = location ?? this.#urlHash
     this.relocatedAtMs = this.#core.clock.monotonicMs()
@@ -47,8 +58,8 @@ export class BucketPeers {
   }
 
   /**
-   * Returns whether this node should run a task: all voters before it are dead or fail. Two writers at once
-   * are harmless.
+   * Returns whether this node should run a task, which is when every voter before it is dead or can't write
+   * to the bucket. It is harmless if two voters run a task at once.
    */
   isWriter(task: Task): boolean {
     const { selfId, raftDriver, primaryTracker, failureDetector } = this.#core
@@ -68,12 +79,18 @@ export class BucketPeers {
     return toBucketStatus(this.#core, reports, this.#location)
   }
 
-  /** Reports the abandoned timelines in this node's last listing, while it is the writer. */
+  /**
+   * Sets the abandoned histories that this node reports in its heartbeat. The writer passes those of its last
+   * listing, and other nodes pass none.
+   */
   reportAbandoned(clusters: readonly string[]): void {
     this.#abandoned = clusters.slice(0, abandonedMax)
   }
 
-  /** Returns the names of the histories with changes in the bucket, and neither in this shop nor given up. */
+  /**
+   * Returns the names of the abandoned histories: those with changes in the bucket that this shop lacks, and
+   * that no operator has discarded.
+   */
   listAbandoned(): string[] {
     return [...new Set(this.#listVoters().flatMap((id) => this.#readReport(id)?.abandoned ?? []))]
   }

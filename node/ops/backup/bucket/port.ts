@@ -27,9 +27,9 @@ export type ListOptions = {
 }
 
 /**
- * Object storage, with keys relative to the prefix of `--backup-to`. Every call ends, if only by a timeout,
- * and fails with `storage-failed`, with `isRefused` in its data if the key or the server does not allow it. A
- * write that failed may still take effect, at any later time.
+ * Object storage, with keys relative to the prefix of `--backup-to`. Every call eventually settles, if only
+ * by a timeout. Failures have the code `storage-failed`, with `isRefused` in their data if the access key or
+ * the server doesn't allow the request. A write that failed may still take effect at any later time.
  */
 export interface Bucket {
   /** The `s3://` URL or the directory's path, without a trailing slash. */
@@ -50,13 +50,19 @@ export type BucketSettings = {
   readonly keep: number
   /** For how many days the first full backup of each day is kept too. */
   readonly keepDays: number
-  /** By which share the changes since a full backup may prolong its restore. The default is 0.2. */
+  /**
+   * How much longer a restore may take because it has to replay the changes since the last full backup, as a
+   * fraction. Beyond that, a new full backup is taken. The default is 0.2.
+   */
   readonly replayShareMax?: number | undefined
   /** Set if the bucket is a directory. */
   readonly directory?: BackupDirectory | undefined
 }
 
-/** What a directory needs besides the methods of a bucket. Calls end and fail as those do. */
+/**
+ * The methods that a backup directory has in addition to those of `Bucket`. They time out and fail in the
+ * same way.
+ */
 export interface BackupDirectory {
   /**
    * Returns an id that is the same on all hosts that share the directory. Prepares a new directory, and

@@ -5,21 +5,26 @@ import type { LogIndex } from '#util/ids.ts'
 import type { Position } from './retention.ts'
 import { getElapsedMs } from './tasks.ts'
 
-/** How long erased or damaged log entries are kept for a bucket that lacks them. */
+/**
+ * How long compaction of erased or damaged log entries may be delayed because they are not in the bucket yet.
+ */
 const compactionDelayMsMax = 20_000
 const waitingMax = 1_000
 
 type Mark = { readonly index: LogIndex; readonly sinceMs: number }
 
-/** How much of the shop is in the bucket, and which changes still wait, as far as this node knows. */
+/**
+ * Tracks how much of the shop is in the bucket and which changes still wait for upload, as far as this node
+ * knows.
+ */
 export class BucketProgress {
   readonly #core: Core
   /** Changes that can't be restored yet, oldest first. */
   #waiting: Mark[] = []
   #delayedCompaction: Mark | null = null
   /**
-   * The latest run of segments that this node shipped without a gap. They can be restored once a full backup
-   * reaches them.
+   * The latest unbroken sequence of segments that this node uploaded. They become restorable once a full
+   * backup reaches the start of the sequence.
    */
   #run: { readonly after: LogIndex; readonly end: Position } | null = null
   #copied: Position | null = null
@@ -51,7 +56,10 @@ export class BucketProgress {
     return this.copiedIndex < this.shippedIndex
   }
 
-  /** When a cart last changed on any member. The log has no carts. */
+  /**
+   * When a cart last changed on any member. This is tracked separately because cart changes are not in the
+   * log.
+   */
   get cartsChangedAtMs(): number {
     return this.#cartsChangedAtMs
   }
@@ -67,7 +75,7 @@ export class BucketProgress {
     return delayedMs > compactionDelayMsMax ? null : this.#shippedIndex
   }
 
-  /** Records that this node has acknowledged a cart change. The next `update` dates it. */
+  /** Records that this node has acknowledged a cart change. The next `update` assigns it a time. */
   addCartChange(): void {
     this.#hasNewCartChange = true
   }
@@ -77,7 +85,8 @@ export class BucketProgress {
     const { clock, clusterTime, stores } = this.#core
     for (const report of reports) {
       this.advance(report.shippedIndex, report.copied)
-      // A time from a clock that was ahead must not cause backups until it has passed.
+      // Ignore a reported time in the future, which comes from a clock that was ahead. Otherwise the carts
+      // would count as changed, and cause needless backups, until that time.
       if (report.cartsChangedAtMs <= getTrustedMs(clusterTime))
         this.#cartsChangedAtMs = Math.max(this.#cartsChangedAtMs, report.cartsChangedAtMs)
     }

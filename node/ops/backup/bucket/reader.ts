@@ -37,8 +37,8 @@ export class BucketReader {
   }
 
   /**
-   * Returns the bytes of the first intact copy, or else a text that names the damage. `stem` names an object
-   * without copies.
+   * Downloads the first intact copy of an object. If there is none, returns a text that describes the damage.
+   * That text names the key prefix `stem` if `copies` is empty.
    */
   async read(copies: readonly StoredObject[], stem = ''): Promise<Uint8Array | string> {
     let damage = `${this.locate(stem)}-* is missing`
@@ -72,10 +72,16 @@ export async function* readSegments(reader: BucketReader, segments: readonly Sto
   }
 }
 
-/** A history with the times of its backups. It `isDeleted` if it has only deleted objects to itself. */
+/**
+ * A history with the time span of its backups. `isDeleted` is true if all objects that it doesn't share with
+ * another history are deleted.
+ */
 type DatedTimeline = History & ReturnType<typeof findSpan> & { readonly isDeleted: boolean }
 
-/** Returns whether a cluster has taken over from another, which has not written since. */
+/**
+ * Returns whether cluster `one` has taken over from `other`, and `other` has not written anything later than
+ * `one`.
+ */
 function hasReplaced(one: DatedTimeline, other: DatedTimeline, records: readonly FencingRecord[]): boolean {
   return (
     other.endMs <= one.endMs &&
@@ -84,11 +90,11 @@ function hasReplaced(one: DatedTimeline, other: DatedTimeline, records: readonly
 }
 
 /**
- * Returns `all` histories that have a backup, oldest first, and those that were not given up (`kept`).
+ * Returns `all` histories that have a backup, oldest first, and the subset that was not given up (`kept`).
  *
- * A bucket with versioning still lists a history that was discarded, or a trial shop from before the bucket
- * was emptied. Such a history is given up: it is deleted, and competes with one that exists. A deleted
- * history without such a competitor is kept, because a thief may have deleted it.
+ * A bucket with versioning still lists deleted objects, such as those of a discarded history, or of a trial
+ * shop from before the bucket was emptied. A deleted history counts as given up if it competes with a history
+ * that still exists. Without such a competitor it is kept, because an attacker may have deleted it.
  */
 export function dateHistories(histories: readonly History[], records: readonly FencingRecord[]) {
   const all = histories
@@ -126,7 +132,10 @@ export function describeTimeline(
   )
 }
 
-/** Returns the clusters that have written to the bucket, with nothing of their logs given up. */
+/**
+ * Returns the ids of all clusters that have written to the bucket, each with index 0, which means that none
+ * of its log has been given up.
+ */
 export function listClusters(
   timelines: readonly StoredTimeline[],
   records: readonly FencingRecord[],
@@ -140,10 +149,11 @@ function selectNamed<One extends History>(histories: readonly One[], start: stri
 }
 
 /**
- * Returns the timeline to restore, which is the one that ran at `toMs`, and the one with the shop's newest
- * state.
- * @throws `not-found`, or `conflict` if two clusters wrote at the same time, unless the one that wrote last
- * had replaced the other. Only the operator knows which was production.
+ * Chooses the history to restore: `target` is the one that was running at `toMs`, and `head` is the one with
+ * the shop's newest state.
+ * @throws `not-found` if there is no backup, or none of `cluster`.
+ * @throws `conflict` if two clusters wrote at the same time, unless the one that wrote last had replaced the
+ * other. Only the operator knows which was production.
  */
 export function chooseTimeline(
   timelines: readonly History[],
@@ -153,7 +163,8 @@ export function chooseTimeline(
   const { all, kept } = dateHistories(timelines, records)
   if (all.length === 0) throw new SoukError('not-found', `${url} holds no backup`)
   const choices = all.map((timeline) => `\n  ${describeTimeline(timeline, records)}`).join('')
-  // A history that was given up can still be restored by its name.
+  // Prefer histories that were not discarded. If `--cluster` matches none of those, also consider the
+  // discarded ones.
   const named = selectNamed(selectNamed(kept, cluster).length > 0 ? kept : all, cluster)
   const head = named.at(-1)
   if (head === undefined)

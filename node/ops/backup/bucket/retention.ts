@@ -20,7 +20,7 @@ import type { BucketSettings } from './port.ts'
  */
 export const uploadMsMax = dayMs / 2
 
-/** A point in a shop's history. */
+/** A log index, and the time of the shop's state at that index. */
 export type Position = { readonly index: LogIndex; readonly atMs: number }
 
 /**
@@ -54,7 +54,8 @@ export function findSpan({ full, part, log }: StoredTimeline): { startMs: number
     span.startMs = Math.min(span.startMs, atMs)
     span.endMs = Math.max(span.endMs, atMs)
   }
-  // Just after a start, a backup is dated by a calendar that has not caught up with the clocks yet.
+  // Also consider the time of each backup's last change. Just after a start, the cluster's calendar may lag
+  // the real time, so a backup's own date can be too early.
   for (const { changedAtMs } of full) span.endMs = Math.max(span.endMs, changedAtMs)
   return span
 }
@@ -65,14 +66,20 @@ export function findLastChange({ full, log }: StoredTimeline): LogIndex {
   return indexes.reduce((one, other) => Math.max(one, other), 0)
 }
 
-/** Returns whether a timeline has changes that a cluster with these `replaces` neither has nor gave up. */
+/**
+ * Returns whether a timeline has changes that the current cluster neither contains nor has given up.
+ * `replaces` maps each earlier cluster to the log index through which its changes are accounted for.
+ */
 export function isAbandoned(timeline: StoredTimeline, replaces: ClusterIndexes = {}): boolean {
   return findLastChange(timeline) > (replaces[timeline.cluster] ?? 0)
 }
 
 type AnyBackup = Stored<'full'> | Stored<'carts'>
 
-/** Returns each of these full backups, followed by its differential ones. A second copy does not count. */
+/**
+ * Returns each of the `full` backups, followed by its differential backups. A differential backup that was
+ * uploaded twice is listed once.
+ */
 export function listBackups({ carts }: StoredTimeline, full: readonly Stored<'full'>[]): AnyBackup[] {
   const differential = carts.filter(({ number, isWhole }) => number > 0 && isWhole)
   const distinct = new Map(differential.map((list) => [`${list.upload}-${list.atMs}`, list]))
@@ -80,7 +87,10 @@ export function listBackups({ carts }: StoredTimeline, full: readonly Stored<'fu
   return full.flatMap((backup) => [backup, ...(byUpload.get(backup.upload) ?? [])])
 }
 
-/** Returns the cart lists that are no `recent` backup on top of a `kept` one, and that no writer needs. */
+/**
+ * Returns the cart lists that may be deleted. A list stays if it is a `recent` backup on top of a `kept` full
+ * backup, or if it is the last list of the `newest` full backup, from which the writer continues.
+ */
 function findExpiredLists(
   own: StoredTimeline,
   recent: readonly AnyBackup[],
@@ -90,7 +100,8 @@ function findExpiredLists(
   const uploads = new Set(kept.map(({ upload }) => upload))
   const needed = new Set([...recent.filter(({ upload }) => uploads.has(upload)), findCartList(own, newest)])
   const listed = new Set(own.full.map(({ upload }) => upload))
-  // A listing may show the list of a new full backup without its manifest.
+  // Keep a list without a manifest if it isn't older than the newest full backup. Listings aren't atomic, so
+  // one may show a new backup's cart list but miss its manifest.
   return own.carts.filter(
     (list) => !needed.has(list) && (listed.has(list.upload) || list.index < newest.index),
   )
@@ -100,7 +111,7 @@ type RetentionInput = Omit<BucketSettings, 'bucket'> & {
   readonly own: StoredTimeline
   /** The other timelines of the same shop. */
   readonly others: readonly StoredTimeline[]
-  /** The histories, of any cluster, that may be the only copy of something. */
+  /** The histories, of any cluster, that may hold the only copy of some changes. */
   readonly abandoned?: readonly StoredTimeline[]
   /** The objects of the other histories of this cluster. */
   readonly foreign?: StoredTimeline
@@ -118,8 +129,8 @@ export type Expired = {
 }
 
 /**
- * Returns what to delete. That never includes the newest complete backup or the log after it, however
- * stale the listing, nor an abandoned timeline.
+ * Returns what retention should delete. However stale the listing is, the result never includes the newest
+ * complete backup, the log after it, or an abandoned timeline.
  */
 export function findExpired({
   own,
@@ -137,7 +148,9 @@ export function findExpired({
   const newest = complete.at(-1)
   if (newest === undefined) return { objects: new Set(), logThrough: 0, replaced: [] }
   const isOld = (atMs: number): boolean => nowMs - atMs >= keep * everyMs
-  // A quiet shop takes few backups, so counting them would keep erased data for an unbounded time.
+  // Expire backups from before an erasure by age too: once a backup with the erasure is older than `keep`
+  // intervals, all backups without it go. A quiet shop takes few backups, so a limit on their number alone
+  // would keep erased data indefinitely.
   const erasedIndex = complete.findLast(({ atMs }) => isOld(atMs))?.erasedIndex ?? 0
   const recent = listBackups(own, complete).slice(-keep)
   const recentUploads = new Set(recent.map(({ upload }) => upload))
@@ -150,9 +163,11 @@ export function findExpired({
   const daily = [...Map.groupBy(dated, ({ atMs }) => Math.floor(atMs / dayMs)).values()].map(
     ([first]) => first!,
   )
-  // Segments are kept only since the oldest of the recent backups. Erasures are repeated for every backup.
+  // Log segments are kept only from the oldest recent backup on. The lists of erasures are kept back to the
+  // oldest daily backup too, because a restore of any backup must repeat all later erasures.
   const oldest = kept[0] ?? newest
-  // A directory may also hold backup files of any age.
+  // In a backup directory, keep all lists of erasures, because the directory may also hold backup files of
+  // any age.
   const erasedThrough = directory ? 0 : Math.min(oldest.index, daily[0]?.index ?? Infinity)
   const uploads = new Set([...kept, ...daily].map(({ upload }) => upload))
   const superseded = own.full.filter(({ key, upload }) => key < newest.key && !uploads.has(upload))
@@ -165,7 +180,8 @@ export function findExpired({
       isAbandoned(other, replaces) || abandoned.some(({ cluster }) => cluster === other.cluster)
     return mayReplace && isPast && endMs < newest.atMs && !isNeeded
   })
-  // A history without changes of its own is left by a clone that did nothing, or by an idle restart.
+  // Delete the objects of this cluster's other histories once they are old, if those histories made no
+  // changes of their own. Such objects are left by a clone that did nothing, or by a restart of an idle shop.
   const foreignEndMs = foreign.history.reduce(
     (endMs, { startedAtMs }) => Math.max(endMs, startedAtMs),
     findSpan(foreign).endMs,
@@ -175,7 +191,8 @@ export function findExpired({
   const needed = new Set(abandoned.flatMap(listObjects).map(({ key }) => key))
   const expired = [
     ...superseded,
-    // Parts without a manifest may belong to an upload in progress.
+    // Delete the parts of superseded backups. Delete other parts only after twice the upload time limit,
+    // because they may belong to an upload in progress.
     ...own.part.filter(
       ({ upload, index, atMs }) =>
         supersededUploads.has(upload) ||

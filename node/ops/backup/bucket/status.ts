@@ -4,17 +4,23 @@ import { getTrustedMs } from '#node/core/log/calendar.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { BucketReport } from '#node/ops/backup/messages.ts'
 
-/** A change that waits for the bucket this long is a health issue, and so is a failure that lasts as long. */
+/**
+ * The backup is reported as behind if a change has waited this long for its upload, or if a task has been
+ * failing this long.
+ */
 const lagMsMax = 10_000
 
 /** The state of continuous backup, as `/api/cluster` shows it. */
 export type BucketStatus = {
-  /** Tells buckets apart, without naming them. See `hashBucketUrl`. */
+  /** A hash that tells buckets apart without revealing their names. See `hashBucketUrl`. */
   readonly location: string
   /** The time of the newest state that can be restored, or null if none is known. */
   readonly copiedAt: string | null
   readonly ageMs: number | null
-  /** How long the oldest change has waited for the bucket. 0 in an idle shop, however old its copy. */
+  /**
+   * How long the oldest change that is not in the bucket has waited. It is 0 in an idle shop, however old its
+   * backup is.
+   */
   readonly lagMs: number
   /** Why the last attempt failed, if no voter can use the bucket. */
   readonly error: string | null
@@ -42,7 +48,8 @@ export function toBucketStatus(
     return location === null ? null : { location, copiedAt: null, ageMs: null, lagMs: 0, error, isBehind }
   }
   const { copied, error, failingMs } = report
-  // A report is up to two seconds old. A lag of 0 must still mean that this node has nothing newer.
+  // Report a lag of at least 1 ms if this node has a change that the report doesn't cover. A report is up to
+  // two seconds old, and a lag of 0 must mean that everything is backed up.
   const lagMs = Math.max(report.lagMs, Number(stores.shop.lastChange().index > (copied?.index ?? 0)))
   return {
     location: report.location,

@@ -1,6 +1,6 @@
 import type { Clock } from '#util/clock.ts'
 
-/** The tasks of a writer, each of which runs and fails on its own. */
+/** The tasks of the voter that writes to the bucket. Each runs and fails independently. */
 export type Task = 'log' | 'images' | 'listing' | 'full' | 'retention' | 'verification'
 
 /** Returns the whole milliseconds since a monotonic time, or 0 without one. */
@@ -18,7 +18,10 @@ export class TaskStates {
     this.#clock = clock
   }
 
-  /** Records why a task fails, or with null that it does not. Returns whether that is news. */
+  /**
+   * Records why a task is failing, or with null that it works. Returns whether that differs from the previous
+   * state.
+   */
   setFailure(task: Task, reason: string | null): boolean {
     if (reason === null) return this.#failures.delete(task)
     const before = this.#failures.get(task)
@@ -35,7 +38,7 @@ export class TaskStates {
     return this.#failures.keys().every((task) => task === 'retention' || task === 'verification')
   }
 
-  /** Returns the oldest failure that lasts, or null. */
+  /** Returns the task failure that has been going on longest, or null. */
   findFailure(): { reason: string; failingMs: number } | null {
     const [first] = this.#failures.values()
     return first ? { reason: first.reason, failingMs: getElapsedMs(this.#clock, first.sinceMs) } : null
@@ -47,7 +50,7 @@ export class TaskStates {
     return { [Symbol.dispose]: () => void this.#waitingSinceMs.delete(task) }
   }
 
-  /** Records that what a task still has to upload has waited since this monotonic time. */
+  /** Records the monotonic time since which a task's remaining data has been waiting for upload. */
   setWaitingSince(task: Task, sinceMs: number): void {
     this.#waitingSinceMs.set(task, sinceMs)
   }

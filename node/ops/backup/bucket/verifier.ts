@@ -15,12 +15,13 @@ import { findReach, listBackups, listCompleteBackups } from './retention.ts'
 
 const mebibyte = 1024 * 1024
 const objectsPerTurn = 2_000
-/** A round runs once per `--backup-every`, and at least this often. */
+/** A verification round runs once per `--backup-every`, and at least this often. */
 const roundIntervalMsMax = 600_000
 
 /**
- * What one round may download of each group of objects, because providers charge for bytes and for requests.
- * An object is read again after `recheckIntervals` times `--backup-every`, which counts as an hour at most.
+ * How much one verification round may download from each group of objects, because providers charge for bytes
+ * and for requests. An object is checked again after `recheckIntervals` times `--backup-every` (or times one
+ * hour, if that is shorter).
  */
 const budgets = {
   newest: { sizeBytes: 8 * mebibyte, objects: 400, recheckIntervals: 1 },
@@ -40,15 +41,16 @@ function isRestorable(own: StoredTimeline, index: LogIndex): boolean {
 }
 
 /**
- * Finds objects that have left the bucket, or fail their checksum. It changes nothing in the bucket: listings
- * show a damaged object as not whole, so the writer replaces it like a missing one.
+ * Finds objects that have disappeared from the bucket or fail their checksum. It changes nothing in the
+ * bucket. Instead it marks a damaged object as not whole in listings, so the writer replaces it like a
+ * missing one.
  */
 export class BucketVerifier {
   readonly #context: BucketContext
   #damagedKeys = new Set<string>()
   /** The monotonic time at which each object was last read. */
   #checkedAtMs = new Map<string, number>()
-  /** The listing for the next round, once that is due. */
+  /** The listing that the next verification round checks, or null if no round is due. */
   #due: Listing | null = null
   #roundAtMs: number
   /** The newest full backup of the last listing. */
@@ -65,8 +67,8 @@ export class BucketVerifier {
   }
 
   /**
-   * Returns the result of `list` with the known damage marked, and records whether something is lost or
-   * repaired.
+   * Calls `list`, and returns the listing with the known damaged objects marked as not whole. Also records
+   * whether objects are missing, or earlier damage is repaired.
    */
   async inspect<Own extends Listing>(list: () => Promise<Own>): Promise<Own> {
     const { backupDamage, bucket, clock, everyMs, progress } = this.#context
@@ -76,8 +78,8 @@ export class BucketVerifier {
     let listing = this.#mark(await list())
     const isLost = (): boolean => !isRestorable(listing.own, copiedIndex) || this.#lacksBackup(listing.own)
     if (damage === null && isLost()) {
-      // A listing is not atomic. It can miss both a backup that another writer adds, and the one that it
-      // deletes.
+      // List again before reporting a loss. A listing isn't atomic: it can miss both a backup that another
+      // writer is adding and the old backup that the same writer then deletes.
       listing = this.#mark(await list())
       if (isLost() && backupDamage.unrepaired() === null) {
         backupDamage.report(`objects are missing from ${bucket.url}`, null)
@@ -104,7 +106,8 @@ export class BucketVerifier {
     if (listing === null) return false
     const groups = await this.#group(listing)
     let isDamaged = false
-    // The newest backup comes last, so that its damage is the one that the status names.
+    // Verify the newest backup last. The status shows only the latest finding, and damage to the newest
+    // backup matters most.
     for (const name of ['older', 'images', 'newest'] as const)
       if (await this.#verifyGroup(groups[name], budgets[name])) isDamaged = true
     if (this.#due === listing) this.#due = null
@@ -129,14 +132,16 @@ export class BucketVerifier {
   }
 
   /**
-   * Returns whether the backup that was the newest is gone before its time. The newest state alone does not
-   * show that the bucket was emptied, if a full backup has followed.
+   * Returns whether the newest backup of the previous listing has disappeared although retention would have
+   * kept it. This detects an emptied bucket even if a new full backup has since made the newest state
+   * restorable again.
    */
   #lacksBackup(own: StoredTimeline): boolean {
     const { full } = own
     const { backupDamage, keep } = this.#context
     const last = this.#lastBackup
-    // Retention deletes a damaged backup early, and one with erased data.
+    // Don't report a loss if retention may have deleted the backup early, which it does after damage or after
+    // an erasure of personal data.
     if (last === null || backupDamage.latest() !== null) return false
     const isAccountedFor = full.some(
       ({ upload, erasedIndex }) => upload === last.upload || erasedIndex > last.index,
@@ -145,14 +150,20 @@ export class BucketVerifier {
     return !isAccountedFor && listBackups(own, later).length < keep
   }
 
-  /** Returns whether `key` is the only copy of an image that the shop still has. */
+  /**
+   * Returns whether the damaged object `key` is an image that the shop still has, and of which the bucket has
+   * no intact copy.
+   */
   #lacksImage({ images }: Listing, key: string | null): boolean {
     const name = images.find((image) => image.key === key)?.name
     if (name === undefined || !this.#context.imageInventory.has(name)) return false
     return !images.some((image) => image.name === name && image.isWhole)
   }
 
-  /** Returns the objects that are due in each group, and forgets those that have left the bucket. */
+  /**
+   * Returns the keys that are due for a check in each group, and forgets the objects that are no longer in
+   * the bucket.
+   */
   async #group({ own, images }: Listing): Promise<Record<keyof typeof budgets, string[]>> {
     const { clock, everyMs } = this.#context
     const groups = { newest: [] as string[], images: [] as string[], older: [] as string[] }
@@ -193,16 +204,19 @@ export class BucketVerifier {
       keys.length > 0 && count < budget.objects && sizeBytes < budget.sizeBytes;
       count += 1
     ) {
-      // At random, so that no object is left out for good, however often the writer changes.
+      // Pick objects at random. With a fixed order, each new writer would start over, and the last objects
+      // might never be checked.
       const key = keys.splice(Math.floor(random.next() * keys.length), 1)[0]!
       const isIntact = async (): Promise<boolean> => {
         const bytes = await bucket.get(key)
         sizeBytes += bytes?.byteLength ?? 0
         metrics.add('backup_verified_bytes_total', bytes?.byteLength ?? 0)
-        // Retention may have deleted it. Otherwise the next listing shows the loss.
+        // A missing object isn't damage here, because retention may have just deleted it. If it is really
+        // lost, the next listing reports that.
         return bytes === null || matchesKey(key, bytes)
       }
-      // The first download may itself have been damaged.
+      // Download a second time before reporting damage, because the first download may have been corrupted in
+      // transit.
       if ((await isIntact()) || (await isIntact())) {
         this.#checkedAtMs.set(key, clock.monotonicMs())
         continue

@@ -41,13 +41,22 @@ import type { Task } from './tasks.ts'
 import { BucketVerifier } from './verifier.ts'
 
 const tickMs = 1_000
-/** Providers charge per request, so segments begin at every second tick at most. */
+/**
+ * The minimum time between two uploads of the log, which in effect is every second tick. Providers charge per
+ * request.
+ */
 const segmentIntervalMsMin = 1.5 * tickMs
 /** How often the writer checks that the bucket still has everything, and applies retention. */
 const listingIntervalMsMax = 10 * 60_000
-/** Another history uploads its changes just after its record. The writer lists the bucket again this long. */
+/**
+ * After finding a new record of another history, the writer keeps relisting the bucket for this long, because
+ * that history uploads its changes just after its record.
+ */
 const otherHistoryWaitMs = 3_000
-/** How long a shutdown waits for the bucket. A shop with one host is closed meanwhile. */
+/**
+ * How long a shutdown waits for the last uploads. It is short because a shop with one host is unavailable
+ * during that time.
+ */
 const flushTimeoutMs = 3_000
 const retryDelaysMsMax: Record<Task, number> = {
   log: 2_000,
@@ -58,10 +67,10 @@ const retryDelaysMsMax: Record<Task, number> = {
   verification: 60_000,
 }
 
-/** This shop's objects. */
+/** This shop's objects in the bucket. */
 type ShopListing = {
   readonly own: StoredTimeline
-  /** The other clusters. */
+  /** The shop's other timelines, such as those before a restore. */
   readonly others: readonly StoredTimeline[]
   /** The histories with changes that this shop lacks, and that nobody has given up. */
   readonly abandoned: readonly History[]
@@ -71,8 +80,8 @@ type ShopListing = {
 }
 
 /**
- * Runs continuous backup on the voter that `BucketPeers` chooses. No task waits for another, and no request
- * for a task.
+ * Runs the tasks of continuous backup on the voter that `BucketPeers` chooses. The tasks run independently of
+ * each other, and never delay a client's request.
  */
 export class BucketWriter {
   readonly #context: BucketContext
@@ -94,7 +103,10 @@ export class BucketWriter {
   #outdatedAtMs = -Infinity
   #shippedAtMs = -Infinity
   #canDelete = true
-  /** A segment that contradicts this log. It still does after the log has outgrown or compacted it. */
+  /**
+   * The key of a segment in the bucket that contradicts this node's log. It is remembered because the
+   * contradiction can't be seen any more once the log has grown past the segment or been compacted.
+   */
   #conflictingKey: string | null = null
 
   constructor(context: BucketContext) {
@@ -112,7 +124,10 @@ export class BucketWriter {
     })
   }
 
-  /** Uploads what is waiting. Every voter ships the log, because the writer may be stopping too. */
+  /**
+   * Uploads the pending log entries and images before this node stops. Every voter does this, not only the
+   * writer, because the writer may be stopping too.
+   */
   async flushBeforeStop(): Promise<void> {
     const { clock, logger, peers, primaryTracker, progress, raftDriver } = this.#context
     if (clock.isStopped || !primaryTracker.followsLog() || raftDriver.halted !== null) return
@@ -148,7 +163,8 @@ export class BucketWriter {
     const listedAtMs = this.#listed?.atMs ?? -Infinity
     const isListed = this.#isListed()
     const isDetached = this.#log.isDetached()
-    // Another writer has skipped entries since the listing.
+    // Detect that another writer has skipped log entries since the last listing, which leaves a gap that
+    // needs a new full backup.
     const hasNewGap = progress.hasGap && this.#listed?.base !== null
     const hasNewHistory = listedAtMs < historyMonitor.foundOtherAtMs + otherHistoryWaitMs
     const isOld = nowMs - listedAtMs >= Math.min(everyMs, listingIntervalMsMax)
@@ -157,7 +173,8 @@ export class BucketWriter {
     this.#run('log', isLogDue, () => this.#shipLog())
     this.#run('images', isListed, () => this.#images.ship())
     this.#run('retention', isListed, () => this.#prune())
-    // A snapshot is expensive, so none is made for a bucket that refuses even a segment.
+    // Take no backup while log uploads fail. A snapshot is expensive, and a bucket that refuses a small
+    // segment would refuse it too.
     this.#run('full', isListed && !tasks.isFailing('log'), () => this.#takeIfDue())
     this.#run('listing', isListingDue, () => this.#list())
     this.#run('verification', isListed && this.#verifier.isDue, async () => {
@@ -178,13 +195,15 @@ export class BucketWriter {
       },
       (error: unknown) => {
         run.nextMs = -Infinity
-        // A missing primary and a lagging voter are reported elsewhere.
+        // Don't count a missing primary or a lagging voter as a backup failure, because the status reports
+        // those separately.
         if (clock.isStopped || hasErrorCode(error, 'no-primary', 'behind')) return
         run.failures += 1
         const range = { minMs: tickMs / 2, maxMs: retryDelaysMsMax[task] }
         run.nextMs = clock.monotonicMs() + backoffMs(run.failures, random.next(), range)
-        // A listing tells whether the bucket can be reached at all, and whether another voter has taken the
-        // backup meanwhile.
+        // List the bucket again after a task's first failure, and after every failed backup. The listing
+        // shows whether the bucket is reachable at all, and whether another voter has taken the backup
+        // meanwhile.
         if (task === 'full' || run.failures === 1) this.#outdatedAtMs = clock.monotonicMs()
         metrics.add('backup_errors_total')
         if (task === 'full') metrics.add('backups_failed_total')
@@ -206,17 +225,21 @@ export class BucketWriter {
   }
 
   /**
-   * Compares the bucket with what this node expects. Whatever is missing there, a new full backup replaces.
+   * Lists the bucket and compares it with what this node expects. If objects are missing, makes a new full
+   * backup due.
    */
   async #list(): Promise<void> {
     const { peers, progress, clock, signer } = this.#context
     const atMs = clock.monotonicMs()
-    // A listing may miss segments that arrive while it runs.
+    // Read the uploaded index before listing, because the listing may miss segments that arrive while it
+    // runs.
     let expectedIndex = progress.shippedIndex
     const listing = await this.#verifier.inspect(() => this.#listShop())
     const { own, abandoned } = listing
     peers.reportAbandoned(abandoned.map(({ name }) => name))
-    // A starting node trusts a change only if a signed record names the generation of that change.
+    // Upload this history's record again if the bucket has no intact, signed record that covers the uploaded
+    // log. A starting node trusts a change in the bucket only if such a record names the change's generation
+    // (the random id of its Raft term).
     const { shop } = this.#context.stores
     const sinceIndex = shop.generations().findLast(({ index }) => index <= expectedIndex)?.index ?? 0
     if (
@@ -239,17 +262,21 @@ export class BucketWriter {
     const isIntact =
       reach !== null && reach.index >= expectedIndex && newest?.upload === own.full.at(-1)?.upload
     const isLogTooLong = (own.log.at(-segmentsMax)?.from ?? 0) > (newest?.index ?? 0)
-    // A starting node trusts only what is signed, so a change of the secret needs a new backup.
+    // Require a new full backup if the newest isn't signed with the current cluster secret, because a
+    // starting node ignores objects whose signature it can't verify.
     const isUsable = isIntact && !isLogTooLong && isSigned(newest!.key, signer)
     this.#listed = { atMs, own, base: isUsable ? newest! : null }
     this.#unpruned = listing
   }
 
-  /** @throws `conflict` if writing would hide another shop, or mix two histories of this one. */
+  /**
+   * Lists the bucket, and separates this history's objects from those of other histories and timelines.
+   * @throws `conflict` if the bucket holds another shop, or if writing would mix two histories of this shop.
+   */
   async #listShop(): Promise<ShopListing> {
     const { bucket, backups, historyMonitor, raftDriver, stores } = this.#context
     const id = getTimelineId(this.#context)
-    // Without a primary, fail before the requests.
+    // Catch up first, so that without a primary this fails before it sends any request to the bucket.
     await backups.catchUp()
     const { timelines, images } = await listBucket(bucket)
     const related = timelines.filter(({ origin }) => origin === id.origin)
@@ -267,12 +294,15 @@ export class BucketWriter {
     await backups.catchUp()
     const generations = stores.shop.generations()
     const selected = { ...selectHistory(whole, generations), generations }
-    // The listing of the log starts at the cluster's newest backup, which may be another history's.
+    // List the log from this history's own newest backup on. `listBucket` starts at the cluster's newest
+    // backup, which may belong to another history.
     const own = await extendLog(bucket, selected, selected.full.at(-1)?.index ?? Infinity, {
       through: raftDriver.appliedIndex + 1,
       isWanted: ({ isDeleted }) => !isDeleted,
     })
-    // Only a snapshot with the memory of a running process continues within a generation.
+    // Check that the bucket's last segment matches this node's log. A VM snapshot that includes memory
+    // resumes without an election, so its log forks within one generation (Raft term), and the generations in
+    // the keys don't reveal it.
     const last = own.log.at(-1)
     const [entry] = last === undefined ? [] : stores.log.entries(last.through, last.through, 0)
     const isAhead = Math.max(last?.through ?? 0, own.full.at(-1)?.index ?? 0) > raftDriver.appliedIndex
@@ -305,7 +335,8 @@ export class BucketWriter {
       const nowMs = getTrustedMs(clusterTime)
       const last = list ?? base
       const ageMs = nowMs - last.atMs
-      // If the key can't delete, a lifecycle rule does, which would also delete an idle shop's only backup.
+      // If the access key can't delete, take a full backup daily even without changes. Old objects are then
+      // deleted by the bucket's lifecycle rule, which would otherwise also delete an idle shop's only backup.
       const isExpiring = !this.#canDelete && nowMs - base.atMs >= dayMs
       const erasedIndex = stores.shop.erasedIndex()
       const hasChanged =
@@ -313,9 +344,11 @@ export class BucketWriter {
         erasedIndex > base.index ||
         stores.shop.lastChange().index > last.index ||
         progress.cartsChangedAtMs > last.atMs
-      // A backup that a wrong clock dated in the future must not delay the later ones.
+      // Skip the backup if nothing has changed, or the last backup is recent. A backup that a wrong clock
+      // dated in the future doesn't count as recent.
       if (!hasChanged || (ageMs < everyMs && ageMs > -clockToleranceMs)) return
-      // The last listing may be from before a large import.
+      // List the bucket again before choosing the kind of backup. The last listing may predate a large
+      // import, after which a full backup is the better choice.
       const current = await this.#listShop()
       isDifferential = isDifferentialEnough(current.own, base, { nowMs, erasedIndex, replayShareMax })
     }
@@ -355,12 +388,13 @@ export class BucketWriter {
       belongsTo(stores.shop.generations(), stamp) &&
       !abandoned.some(({ cluster, generations }) => cluster === own.cluster && belongsTo(generations, stamp))
     try {
-      // Segments go before their timeline's manifests, which tell the next listing that work is left.
+      // Delete a replaced timeline's segments before its manifests. If this is interrupted, the remaining
+      // manifests show the next listing that there is still something to delete.
       for (const timeline of replaced) await deleteSegments(bucket, timeline, () => true)
       await deleteSegments(bucket, own, isUnwanted, logThrough)
       const unused = await this.#images.findUnused(old, kept)
       const expiredImages = await findExpiredImages(images, unused, new TimeSlice(clock))
-      // Manifests go before parts, so that an interruption leaves no backup that lacks a part.
+      // Delete manifests before parts, so that an interruption leaves no manifest whose parts are missing.
       for (const objects of [old, expiredImages, expired])
         await mapConcurrently<StoredObject, void>(objects, concurrentRequestsMax, ({ key }) =>
           bucket.delete(key),

@@ -3,16 +3,25 @@ import { command, succeeded } from '#node/core/module.ts'
 import type { Meta } from '#node/core/sqlite/meta.ts'
 import { generationIdSchema } from '#util/generations.ts'
 
-/** The most histories of one cluster that are told apart, and that a history remembers. */
+/**
+ * The most histories of one cluster that are told apart in the bucket, and the most other histories that a
+ * shop remembers.
+ */
 export const historiesMax = 100
 
-/** Another history of this cluster, named by its last generation. */
+/**
+ * Another history (sequence of log entries) of this cluster, such as a cloned host's. `id` is its last
+ * generation, the random id of its last Raft term.
+ */
 type OtherHistory = { readonly id: string }
 
 /** The rows of `shop.db` about other histories. */
 export type ForkRows = ReturnType<typeof createForkRows>
 
-/** Returns the rows about other histories. They are stored under the name that 1.0.0-rc.3 gave them. */
+/**
+ * Returns the accessors for the list of other histories. The list is stored under the `meta` key `rivals`,
+ * its name in release 1.0.0-rc.3.
+ */
 export function createForkRows(meta: Meta) {
   const list = () => meta.get<{ rivals: readonly OtherHistory[] }>('rivals', { rivals: [] }).rivals
   const add = (id: string): void => meta.set('rivals', { rivals: [...list(), { id }].slice(-historiesMax) })

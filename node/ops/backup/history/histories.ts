@@ -1,4 +1,10 @@
-/** Divides the objects of a cluster into its histories. */
+/**
+ * Divides a cluster's objects in the bucket into histories.
+ *
+ * A history is one sequence of log entries. A cluster normally has one, but a snapshot or clone of a host can
+ * fork a second. Histories are told apart by their generations, the random ids of their Raft terms. Each
+ * object's key is stamped with a generation, and a history record lists the generations of one history.
+ */
 
 import { z } from 'zod'
 import {
@@ -23,7 +29,10 @@ import {
 import { ascending } from '#util/lists.ts'
 import { historiesMax } from './commands.ts'
 
-/** Fits the longest record. A node reads records before it starts, and the bucket's key can plant one. */
+/**
+ * The size limit of a history record, which is enough for the longest real one. A starting node reads these
+ * records, and anybody with the bucket's access key could plant a huge one.
+ */
 const recordSizeBytesMax = 128 * 1024
 
 const recordSchema = z.object({
@@ -37,34 +46,50 @@ const recordSchema = z.object({
 /** The content of a history record. */
 type HistoryRecord = z.infer<typeof recordSchema>
 
-/** The objects of one history. Those before a fork are the very same objects in both histories. */
+/**
+ * The objects of one history. Two histories share the objects from before their fork, as the same JavaScript
+ * objects.
+ */
 export type History = StoredTimeline &
   HistoryRecord & {
-    /** What `--cluster` takes: the cluster's id, or after a fork the id of the last generation. */
+    /**
+     * The name to pass to `--cluster`: the cluster's id, or the id of the history's last generation if the
+     * cluster has several histories.
+     */
     readonly name: string
-    /** Its newest record, or null if the bucket has none of this cluster. */
+    /** The history's newest record, or null if the bucket has no record of this cluster. */
     readonly record: Stored<'history'> | null
   }
 
-/** Returns whether an object was written by a history. One of 1.0.0-rc.2 has no stamp, and fits any. */
+/**
+ * Returns whether an object with this `stamp` was written by the history with these `generations`. An object
+ * from release 1.0.0-rc.2 has no stamp, and belongs to every history.
+ */
 export function belongsTo(generations: Generations, stamp: Stamp | null): boolean {
   return stamp === null || (findGeneration(generations, stamp.index) ?? stamp.generation) === stamp.generation
 }
 
-/** Returns the objects of a cluster that a history has written, and those for which `isAdopted` holds. */
+/**
+ * Returns the objects of a cluster that the history with these `generations` has written, plus those for
+ * which `isAdopted` returns true.
+ */
 export function selectHistory(
   timeline: StoredTimeline,
   generations: Generations,
   isAdopted: (stamp: Stamp) => boolean = () => false,
 ): StoredTimeline {
   const isOwn = (stamp: Stamp | null): boolean => belongsTo(generations, stamp) || isAdopted(stamp!)
-  // A part is stamped when its backup begins, which may be before the fork.
+  // Leave out the parts of backups whose manifest belongs to another history. A part's own stamp isn't
+  // enough, because it dates from the start of the backup, which may be before the fork.
   const foreign = new Set(timeline.full.flatMap(({ stamp, upload }) => (isOwn(stamp) ? [] : upload)))
   const selected = filterObjects(timeline, ({ stamp }) => isOwn(stamp))
   return { ...selected, part: selected.part.filter(({ upload }) => !foreign.has(upload)) }
 }
 
-/** Returns the content of a record, or null if it is gone or damaged. Its writer then replaces it. */
+/**
+ * Downloads a history record. Returns null if it is missing or damaged; the history's writer then uploads it
+ * again.
+ */
 async function readRecord(
   bucket: Bucket,
   { key, isWhole, versionId }: Stored<'history'>,
@@ -74,7 +99,8 @@ async function readRecord(
   try {
     return decodeObject(bytes, recordSchema, recordSizeBytesMax).next().value as HistoryRecord
   } catch {
-    // Its checksum is right, so somebody has planted it.
+    // Ignore a record that matches its checksum but can't be decoded. Souk didn't write it, so somebody has
+    // planted it.
     return null
   }
 }
@@ -97,7 +123,9 @@ export async function splitHistories(bucket: Bucket, timeline: StoredTimeline): 
     const content = await readRecord(bucket, record)
     if (content?.generations.length) tips.push({ ...content, record })
   }
-  // A generation that went on after the fork has lost its record if the other side took it for its own.
+  // Reconstruct the histories that have no record. A history that stayed in the same generation after a fork
+  // shares its record with the other side, whose retention may have deleted it as outdated. Its generations
+  // are then a prefix of the other side's.
   for (const end of ends.values()) {
     if (tips.length >= historiesMax || tips.some(({ generations }) => belongsTo(generations, end))) continue
     const child = tips.find(({ generations }) => generations.some(({ id }) => id === end.generation))
@@ -108,25 +136,27 @@ export async function splitHistories(bucket: Bucket, timeline: StoredTimeline): 
   }
   const name = timeline.cluster
   if (tips.length === 0) return [{ ...timeline, name, generations: [], rivals: [], record: null }]
-  // If a record was deleted, only the running checksum can tell whom its objects continue.
+  // Give objects of an unknown generation, whose record was deleted, to every history. Only the log's running
+  // checksum, which a restore verifies, can tell which history they continue.
   const known = new Set(tips.flatMap((tip) => [...tip.generations, ...tip.rivals].map(({ id }) => id)))
   const isOrphan = ({ generation }: Stamp): boolean => !known.has(generation)
   return tips.map((tip) => ({ ...selectHistory(timeline, tip.generations, isOrphan), ...tip, name }))
 }
 
-/** Returns whether a history has changes after its fork from another. */
+/** Returns whether `history` has changes after its fork from the history with the generations `other`. */
 export function hasOwnChanges(history: History, other: Generations): boolean {
   const foreign = filterObjects(history, ({ stamp }) => !belongsTo(other, stamp))
   return findLastChange(foreign) > findForkIndex(history.generations, other)
 }
 
 /**
- * Returns the histories that have changes which no other has, named for the operator. A clone that was
- * deleted before it changed anything is none.
+ * Returns the histories that have changes which no other history has, each with the name that the operator
+ * sees. For example, this omits a clone that was deleted before it changed anything.
  */
 export function listDistinct(histories: readonly History[]): History[] {
   const kept = new Set(histories)
-  // Of two with the same changes, the one with the newer carts stays.
+  // Remove each history whose changes another history has too. Start with the oldest backup, so that of two
+  // histories with the same changes, the one with the newer carts remains.
   for (const one of histories.toSorted(ascending(findBackupTimeMs))) {
     const end = findLastChange(one)
     const covers = (other: History): boolean =>
@@ -136,7 +166,7 @@ export function listDistinct(histories: readonly History[]): History[] {
   return [...kept].map((one) => (kept.size === 1 ? one : nameByGeneration(one)))
 }
 
-/** Returns a history with the name that it has beside another one of its cluster. */
+/** Returns the history named after its last generation, for use when its cluster has several histories. */
 export function nameByGeneration(history: History): History {
   return { ...history, name: history.generations.at(-1)!.id }
 }
@@ -158,7 +188,10 @@ export async function listHistories(
   return histories
 }
 
-/** Returns whether a history is one of several of its cluster, and has changes that another log lacks. */
+/**
+ * Returns whether a history is one of several in its cluster, and has changes that the log with the
+ * generations `own` lacks.
+ */
 export function isSideHistory(history: History, own: Generations): boolean {
   return history.name !== history.cluster && hasOwnChanges(history, own)
 }

@@ -20,26 +20,33 @@ import { recordFork, type ForkRows } from './commands.ts'
 import { belongsTo, selectHistory, splitHistories, type History } from './histories.ts'
 import { replyToProbes } from './signs-of-life.ts'
 
-/** How often a node looks for a jump of its clock, and asks again if its bucket has not responded yet. */
+/**
+ * How often a node checks whether it must compare its data with the bucket: after a jump of its clock, or
+ * because the bucket has not responded yet.
+ */
 const retryIntervalMs = 1_000
 /** The most objects that are read of the fencing folder, in which each election leaves a history record. */
 const listedMax = 20_000
 
 /**
- * Connects a node to what its bucket says about the shop. It finds fencing records, tells the node's `Hold`
- * whether the bucket has later changes, and publishes the record of this node's history. It never changes the
- * node's data. See README.md.
+ * Checks the bucket for signs that this node must not lead the shop. It finds fencing records (which say that
+ * another cluster has replaced this one), and reports to the node's `Hold` whether the bucket has changes
+ * that the node lacks. It also uploads the record of this node's history. It never changes the node's data.
+ * See README.md.
  */
 export class HistoryMonitor {
   readonly #core: Core<ForkRows>
   readonly #bucket: Bucket
   readonly #fencingCache = new Map<string, FencingRecord | null>()
-  /** The index at which the generation of the last uploaded record begins. */
+  /** The first log index of the newest generation in the last uploaded history record. */
   #publishedIndex = -1
   #otherRecordCount = 0
   /** The monotonic time at which this node last found a new record of another history. */
   foundOtherAtMs = -Infinity
-  /** Apply this before parsing a listing, because parsing downloads each object that has the wrong size. */
+  /**
+   * Filters a listing to signed keys. Apply it before parsing, because parsing downloads each object that has
+   * the wrong size.
+   */
   readonly #isSigned = ({ key }: ListedObject): boolean => isSigned(key, this.#core.signer)
 
   constructor(core: Core<ForkRows>, bucket: Bucket) {
@@ -56,7 +63,10 @@ export class HistoryMonitor {
     })
   }
 
-  /** Makes one request, and a few more if the comparison for the hold is due. */
+  /**
+   * Checks the fencing folder, which takes one listing. If the node's `Hold` needs it, also checks whether
+   * the bucket has later changes, which takes a few more requests.
+   */
   async #check(): Promise<void> {
     const { hold, stores } = this.#core
     if (stores.shop.clusterId() === null) return
@@ -122,9 +132,10 @@ export class HistoryMonitor {
   async recordForks(others: readonly History[]): Promise<void> {
     const { clock, hold, log, stores } = this.#core
     for (const other of others) {
-      // Record no fork while this node may itself be the old copy, because the record would prevent its hold.
-      // That is so if its comparison with the bucket is due, or if it may not lead. It is also so if the
-      // other history ends in the future: this node may have resumed from memory, with its clock behind.
+      // Record no fork while this node may itself be the outdated copy, because the new log entry would keep
+      // it from going on hold. This node may be outdated if it has yet to compare its data with the bucket,
+      // or if its `Hold` forbids it to lead. The same goes if the other history ends in the future: this node
+      // may have resumed from a VM snapshot, with its clock behind.
       const isInFuture = findSpan(other).endMs > clock.wallMs() + clockStepMsMax
       if (isInFuture || hold.isCheckDue() || !hold.mayLead()) return
       if (!stores.shop.otherHistories.list().some(({ id }) => id === other.name))
@@ -133,8 +144,9 @@ export class HistoryMonitor {
   }
 
   /**
-   * Makes sure that the bucket has the record of this history, which must precede its other objects. With
-   * `isLost`, it uploads the record again.
+   * Uploads the record of this node's history, unless that was already done for the current generation. The
+   * record must be in the bucket before the generation's other objects. With `isLost`, uploads it again
+   * anyway.
    * @throws `storage-failed`
    */
   async publish({ isLost = false } = {}): Promise<void> {

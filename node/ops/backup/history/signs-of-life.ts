@@ -16,7 +16,7 @@ const repliesMax = 4
 const replySuffix = '-reply'
 const probePattern = /\/fencing\/probe-[0-9a-f]{16}$/
 
-/** The ways in which a command can look for the shop. */
+/** The means by which `souk restore` and `souk recover` check whether the shop is still running. */
 export type LifePorts = {
   readonly bucket: Bucket | null
   readonly random: Random
@@ -40,7 +40,10 @@ export async function replyToProbes(bucket: Bucket, objects: readonly ListedObje
   for (const key of open.take(repliesMax)) await bucket.put(key + replySuffix, Buffer.from('alive'))
 }
 
-/** A shop behind a firewall, and without an order just now, shows only in its reply. */
+/**
+ * Looks for signs of life in the bucket: writes a probe object and waits for a live primary to reply, then
+ * checks for new backup objects. For an idle shop behind a firewall, the reply is the only sign.
+ */
 async function watchBucket(
   bucket: Bucket,
   origin: ClusterId,
@@ -51,10 +54,12 @@ async function watchBucket(
     return new Set(own.flatMap(listObjects).map(({ key }) => key))
   }
   const before = await listKeys()
-  // No shop uses this place. It may be an empty mount point, which a probe must not fill.
+  // Write no probe if the shop has no objects here. The location may be an empty mount point, which must stay
+  // empty.
   if (before.size === 0) return []
   const probe = `${formatFencingPrefix(origin)}probe-${random.bytes(8).toHex()}`
-  // A key that can only read still sees the backup grow.
+  // Continue if the probe can't be written. With a read-only access key, new backup objects still show that
+  // the shop is running.
   await bucket.put(probe, Buffer.from('probe')).catch(ignoreExpected)
   try {
     for (let waitedMs = 0; waitedMs < watchMs; waitedMs += stepMs) {

@@ -1,4 +1,7 @@
-/** The order of a takeover: look for the old shop, fence it, wait until it stops, and only then read. */
+/**
+ * Takes over from a shop that may still be running: looks for the old shop, tells it to stop with a fencing
+ * record, and waits until it has stopped. Only then does the caller read the backup.
+ */
 
 import { signFencingRecord, type FencingSigner } from '#node/core/cluster/timelines/fencing.ts'
 import type { Timeline } from '#node/core/cluster/timelines/timeline.ts'
@@ -9,7 +12,10 @@ import { SoukError } from '#util/errors.ts'
 import { seePage } from '#util/pages.ts'
 import { findSignsOfLife, watchMs, type LifePorts, type ReplacedShop } from './signs-of-life.ts'
 
-/** A shop stops within two checks of its bucket, because its primary may get a successor first. */
+/**
+ * The most times that a takeover checks whether the old shop has stopped. Stopping can take two of the shop's
+ * bucket checks, because its primary may first be succeeded by another voter.
+ */
 const roundsMax = 5
 
 /** What a takeover depends on, and what the operator has chosen. */
@@ -18,13 +24,13 @@ export type TakeoverPorts = LifePorts & {
   readonly signer: FencingSigner | null
   /** `--force` */
   readonly isForced: boolean
-  /** Tells the operator something at once. */
+  /** Prints a line for the operator immediately. */
   readonly report: (line: string) => void
 }
 
 /**
- * Returns whether a shop still runs.
- * @throws `conflict` if so, unless the takeover is forced.
+ * Returns whether the shop is still running, which can be true only with `--force`.
+ * @throws `conflict` if the shop is running and `--force` was not given.
  */
 export async function checkStopped(shop: ReplacedShop, ports: TakeoverPorts): Promise<boolean> {
   const signs = await findSignsOfLife(shop, ports)
@@ -52,9 +58,9 @@ async function findObstacle(
 }
 
 /**
- * Stops the clusters that `successor` replaces. Returns true if one was running, and the bucket must be read
- * again, because it has that cluster's last changes now.
- * @throws `conflict` if the shop still runs and the takeover is not forced, and then nothing was changed.
+ * Stops the clusters that `successor` replaces. Returns true if one of them was running. The caller must then
+ * read the bucket again, because it now has that cluster's last changes.
+ * @throws `conflict` if the shop is still running and `--force` was not given. Nothing has been changed then.
  */
 export async function fenceShop(
   shop: ReplacedShop,
@@ -66,7 +72,8 @@ export async function fenceShop(
   let obstacle: string | null
   try {
     obstacle = await findObstacle(shop, ports)
-    // The record of a shop that is down is left to the new node's start. Until then, a slip can be undone.
+    // Write the fencing record now only if the shop is running. If the shop is down, the new node writes the
+    // record when it starts, and until then a mistaken restore can still be abandoned.
     if (obstacle === null && isRunning)
       await putFencingRecord(bucket!, shop.origin, signFencingRecord(successor, signer!), random)
   } catch (error) {

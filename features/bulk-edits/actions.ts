@@ -1,5 +1,6 @@
 /**
- * Bulk product changes. They skip products newer than the request's `catalogVersion`, so retries are safe.
+ * Bulk product changes. A bulk change skips each product that was modified after the request's
+ * `catalogVersion`. So a retry can't change a product twice, such as by taking another 10% off its price.
  */
 
 import { randomUUID, hash } from 'node:crypto'
@@ -50,7 +51,7 @@ export const bulkResponse = importResponse
 export type BulkReport = Omit<z.output<typeof bulkResponse>, 'rejected' | 'warnings'> &
   Pick<ImportReport, 'warnings'> & { rejected: { handle: string; reason: Message }[] }
 
-/** Returns the result of a bulk edit as the API has it, with English messages. */
+/** Converts the result of a bulk edit to the API's response, with its messages formatted in English. */
 export function formatBulkReport({
   rejected,
   warnings,
@@ -158,30 +159,37 @@ function computeAmount(amount: number, change: PriceChange): number {
 }
 
 /**
- * Returns the minor units after which a price ending repeats: one major unit, or 100 in a currency without
- * decimals.
+ * Returns the interval, in minor units, at which a price ending repeats. It is one major unit (100 cents for
+ * 9.99, 10.99, …), or 100 in a currency without decimals (999 yen, 1,099 yen, …).
  */
 export function getEndingStep(digits: number): number {
   return Math.max(100, 10 ** digits)
 }
 
 /**
- * Rounds a price down to an ending, so that the discount is at least the announced one. A price that would
- * lose over a tenth stays.
+ * Rounds a price down to the next price with the given `ending`, such as 1640 to 1599 for the ending 99.
+ * Rounding down ensures that the discount is at least the announced one. If rounding would take off more than
+ * a tenth, it returns `amount` unchanged.
  */
 export function roundToEnding(amount: number, ending: number, step: number): number {
   const rounded = Math.floor((amount - ending) / step) * step + ending
   return (amount - rounded) * 10 > amount ? amount : rounded
 }
 
-/** Rounds the price that shoppers see, which may have tax added, and returns it as it is entered. */
+/**
+ * Rounds a sale price so that the price that shoppers see has the given `ending`. If the storefront adds tax
+ * to entered prices, this adds the tax, rounds, and removes the tax again.
+ */
 function roundSalePrice({ node }: AppContext, variant: Variant, amount: number, ending: number): number {
   const rate = findAddedRate(node, variant)
   const step = getEndingStep(node.catalog.currency().digits)
   return removeTax(roundToEnding(addTax(amount, rate), ending, step), rate)
 }
 
-/** Returns the end of the running or scheduled sale that a new one replaces, unless that is too early. */
+/**
+ * Returns the end time that a new sale inherits from the running or scheduled sale that it replaces. Returns
+ * null (no end) if the old sale has no end, or ends before the new sale starts.
+ */
 function findKeptEnd({ saleEndsAt, scheduledSale }: Variant, startsAt: string | undefined): string | null {
   if (startsAt === undefined) return saleEndsAt
   const endsAt = scheduledSale === undefined ? saleEndsAt : scheduledSale.endsAt
@@ -189,8 +197,9 @@ function findKeptEnd({ saleEndsAt, scheduledSale }: Variant, startsAt: string | 
 }
 
 /**
- * Returns a variant's patch, or null if its price is out of range. A second sale replaces the first one's
- * discount.
+ * Returns the fields that `change` sets on a variant, or null if the new price is out of range. A sale's
+ * discount is computed from the regular price, so a second sale replaces the first discount and does not add
+ * to it.
  */
 function changeVariant(shop: AppContext, variant: Variant, change: VariantChange) {
   if (change.kind === 'tax-class') return { taxClass: change.taxClass }
@@ -238,8 +247,8 @@ function toProductChange(
 }
 
 /**
- * Returns the handles of all products to change. Changing products while paging through them would shift
- * pages.
+ * Returns the handles of all products to change. They are collected before any product is changed, because a
+ * change could move products between the pages of the list that is being read.
  */
 async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }: BulkBody) {
   if (listed !== undefined) return [...new Set(listed)]
@@ -261,7 +270,11 @@ async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }
   return [...handles]
 }
 
-/** @throws `invalid-request` if a sale has ended already, or its price ending does not fit the currency */
+/**
+ * Validates the dates and the price ending of a new sale.
+ * @throws `invalid-request` if the sale ends in the past or before its start, or its price ending is too
+ * large for the currency
+ */
 function checkSale({ node }: AppContext, change: BulkBody['change']): void {
   if (change.kind !== 'sale-start') return
   const { startsAt = '', endsAt, priceEnding = 0 } = change

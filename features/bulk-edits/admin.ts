@@ -54,7 +54,10 @@ function listEndings(shop: AppContext): [string, string][] {
   return [['', t('No rounding')], ...endings]
 }
 
-/** Renders the inputs that say what to change, filled with `typed`. */
+/**
+ * Renders the inputs that choose the bulk action and its values. `typed` has the values that staff entered
+ * before, if any.
+ */
 function actionInputs(shop: AppContext, typed: FormValues): Html {
   const { action = '', value = '', ending = '', firstDay = '', lastDay = '' } = typed
   const { code: currency, locale } = getAmountFormat(shop)
@@ -93,7 +96,7 @@ function bulkActions({ sort: _sort, ...filter }: FormValues, total: number, shop
   </div>`
 }
 
-/** The form around the list of products. */
+/** Wraps the admin's product list in the form for bulk changes, and adds the toolbar above the list. */
 export const bulkForm = productSelectionForms.fill({
   render: (shop, { filter, total, list }) =>
     html`<form method="post" action="/admin/bulk" class="selectable">
@@ -124,7 +127,7 @@ function parseSaleOptions(shop: AppContext, { firstDay, lastDay, ending }: Actio
   return { ...start, ...(end.endsAt !== null && end), ...(ending !== '' && { priceEnding: Number(ending) }) }
 }
 
-/** The inputs that say what to change. */
+/** The values of the form inputs that choose the bulk action. */
 type Action = Readonly<Record<'action' | 'value' | 'firstDay' | 'lastDay' | 'ending', string>>
 
 function parseChange(shop: AppContext, inputs: Action): unknown {
@@ -241,7 +244,10 @@ function describeCounts({ updated, unchanged, rejected }: BulkReport, isPreview:
   return counted.filter((text) => text !== '').join(', ')
 }
 
-/** Renders a refused change for correction. It keeps the selection, and leads to a new preview. */
+/**
+ * Renders the form in which staff correct an invalid bulk change. The form retains the selected products, and
+ * submitting it shows a new preview.
+ */
 function correctionForm(shop: AppContext, form: FormValues): Html | '' {
   const { scope = 'all' } = form
   if (scope === 'ticked' && selectedIds(form).length === 0) return ''

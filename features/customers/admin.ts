@@ -1,4 +1,4 @@
-/** The list of customers, and the page of one. */
+/** The admin pages that list the customers and show a single customer. */
 
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
@@ -30,7 +30,10 @@ import { notesCard } from './notes.ts'
 
 const listPath = '/admin/customers'
 
-/** Returns the path of the customer who has an order or an account. */
+/**
+ * Returns the path of a customer's admin page. `id` is the id of the customer's account, or of any of their
+ * orders.
+ */
 function customerHref(id: string): string {
   return `${listPath}/${id}`
 }
@@ -143,7 +146,10 @@ export const customerPages = [
   adminPage('customers:read').get(`${listPath}/:id`, customerView),
 ]
 
-/** Leads from an order to its customer, if it has one. */
+/**
+ * Provides the link from an order's admin page to its customer's page. There is no link if the order has no
+ * e-mail address, was never placed or was erased, or if the staff member may not view customers.
+ */
 export const customerOfOrder = customerPaths.fill({
   find: ({ staff }, { id, contact, number, erasure }) =>
     contact?.email && number !== null && !erasure && hasPermission(staff, 'customers:read')
@@ -151,7 +157,7 @@ export const customerOfOrder = customerPaths.fill({
       : null,
 })
 
-/** The customers among the results of the admin's search. */
+/** Adds the matching customers to the results of the admin's global search. */
 export const foundCustomers = searchResults.fill({
   position: 20,
   permission: 'customers:read',

@@ -13,8 +13,9 @@ import { noteRoutes, orderNotes } from './notes.ts'
 import { verificationMail, verificationRoutes, verificationOffer } from './verification.ts'
 
 /**
- * Customers by e-mail address, the notes of staff, and the verification that gives an account its guests'
- * orders.
+ * The customers feature. It groups orders and accounts into customers by e-mail address, and lets staff write
+ * notes. It also lets a shopper verify their account's address, after which the account shows the guest
+ * orders placed with that address.
  */
 export const customersFeature = defineFeature({
   needs: [accountsFeature, addressesFeature, dashboardFeature, ordersFeature, subscribersFeature],

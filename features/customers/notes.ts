@@ -1,4 +1,7 @@
-/** The notes of staff on orders and on customers: their card, their forms and their endpoints. */
+/**
+ * The staff's notes on orders and on customers: the card that shows them in the admin, its forms, and the API
+ * endpoints.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
@@ -43,7 +46,10 @@ export function serializeNote({ id, text, by, at }: Note): z.output<typeof noteR
   return { id, text, by, at }
 }
 
-/** Returns the author whose notes a staff member may delete, or undefined if they may delete any. */
+/**
+ * Returns the staff member's own id if they may delete only their own notes, or undefined if they may delete
+ * any note.
+ */
 function findOwnAuthor(staff: Staff): string | undefined {
   return hasPermission(staff, 'customers:write') ? undefined : staff.id
 }
@@ -158,7 +164,10 @@ export const noteRoutes = [
   ...createRoutes('customers'),
 ]
 
-/** The notes on the admin's order. They can't be read without a primary. */
+/**
+ * Adds the notes card to an order's admin page. The card is omitted if the order was read without a primary
+ * (`stale`), because reading notes needs a primary.
+ */
 export const orderNotes = orderCustomerCards.fill({
   permission: 'orders:read',
   render: async (visit, { order, stale }) =>

@@ -1,7 +1,9 @@
 /**
- * Verifies an account's e-mail address, which gives it the guests' orders with that address. The link works
- * only in a session of its account. Otherwise whoever has registered another person's address would get their
- * orders as soon as they click.
+ * Verifies an account's e-mail address through an e-mailed link. A verified account can see the orders that
+ * guests placed with that address.
+ *
+ * The link works only while logged in to that account. Otherwise an attacker could register a victim's
+ * address, and would get the victim's orders as soon as the victim clicked the link.
  */
 
 import { z } from '@hono/zod-openapi'
@@ -26,12 +28,19 @@ import { isGuest, type UserId } from '#util/ids.ts'
 import { customersModule } from './node/module.ts'
 
 const path = '/verify-email'
-/** The account is `v`, so that neither this token nor that of a password reset passes as the other. */
+/**
+ * The claims of a verification token: `v` is the account id, `g` the account's `sessionsSince`, and `e` the
+ * expiry time in milliseconds. A password reset token is signed for the same purpose but names the account in
+ * another field, so neither token can be used as the other.
+ */
 const claimsSchema = z.object({ v: z.string(), g: z.int().min(0), e: z.number() })
 
 type UserRequest = AppRequest & { readonly user: UserId }
 
-/** Returns the `sessionsSince` of a valid token for this account, or null. */
+/**
+ * Checks that a token is authentic, unexpired and issued for `user`. Returns the token's `sessionsSince` (the
+ * log index at which the account's sessions were last revoked), or null if the token is invalid.
+ */
 function readToken({ signer, node }: AppContext, user: UserId, token: string): number | null {
   const { data } = claimsSchema.safeParse(verifyToken(signer, 'password', token))
   return data?.v === user && data.e > node.clusterTime.calendarMs() ? data.g : null

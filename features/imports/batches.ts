@@ -51,8 +51,8 @@ const priorPriceWarning =
 /** An input line that was skipped, and why. */
 type RejectedLine = { readonly line: number; readonly reason: Message }
 /**
- * A product change with its stock, the input line on which it starts, and the URLs that are to lead to the
- * product.
+ * A product change with its stock, the input line on which the product starts, and the old URL paths that
+ * should redirect to the product.
  */
 export type LineChange = Readonly<ImportedProduct> & {
   readonly line: number
@@ -86,11 +86,14 @@ class BoundedList<T> {
 /** The counts of an import that has not begun. */
 export const initialCounts = { done: 0, created: 0, updated: 0, unchanged: 0, rejectedLines: 0 }
 
-/** Accumulates the outcome of an import: counts, rejected lines, what was not kept, and the dry-run diff. */
+/**
+ * Accumulates the outcome of an import: counts, rejected lines, values that were not imported, and the
+ * dry-run diff.
+ */
 export class ImportTally {
   readonly counts = { ...initialCounts }
   catalogVersion: number
-  /** The number of values that were not kept, by the title of their CSV column. */
+  /** The number of values that were not imported, by the title of their CSV column. */
   readonly ignoredValues = new Map<string, number>()
   readonly warnings = new Warnings()
   readonly #variantCounts = { variantsKept: 0, variantsDeleted: 0, variantsUntaxed: 0, stockUpdated: 0 }
@@ -100,7 +103,10 @@ export class ImportTally {
   #newest = 0
   readonly #needsPriorPrice: boolean
 
-  /** With `needsPriorPrice`, it warns of compare-at prices that shoppers will not see. */
+  /**
+   * If `needsPriorPrice` is set, the tally warns of each product whose compare-at price is above its recent
+   * lowest price. EU law forbids advertising such a price, so shoppers won't see it.
+   */
   constructor(catalogVersion: number, needsPriorPrice = false) {
     this.#needsPriorPrice = needsPriorPrice
     this.catalogVersion = catalogVersion
@@ -115,7 +121,7 @@ export class ImportTally {
     this.#differences.push(difference)
   }
 
-  /** Records how many values were not kept, by column. */
+  /** Records how many values of each column were not imported. */
   addIgnored(header: Header, counts: ReadonlyMap<number, number>): void {
     const columns = [...counts].sort(([one], [other]) => one - other)
     for (const [column, count] of columns.slice(0, ignoredColumnsMax)) {
@@ -132,9 +138,12 @@ export class ImportTally {
   }
 
   /**
-   * Records a batch's result. Call it in file order. Returns the items to retry one by one: items rejected
-   * because the batch was too large, and items with an id conflict if this batch committed ahead of an
-   * earlier batch, because that batch may have freed the variant id.
+   * Records a batch's result. Call it for the batches in file order. Returns the rejected items that the
+   * caller should retry one at a time:
+   *
+   * - items that were rejected because the whole batch was too large
+   * - items with a variant id conflict, if this batch committed ahead of an earlier batch, which may since
+   *   have freed the id
    */
   add(items: readonly LineChange[], { version, outcomes, history = [] }: Result): LineChange[] {
     const isReordered = version < this.#newest
@@ -216,15 +225,20 @@ async function* splitIntoBatches(lines: AsyncIterable<string>): AsyncGenerator<L
 /** Sends one batch. `isFirst` means that the import has not changed anything yet. */
 type Send = (batch: readonly LineChange[], isFirst: boolean) => Promise<Result>
 
-/** Who sends the changes, and how. Command ids derive from `keyHash`. */
+/**
+ * The options for sending changes. `by` is the staff member's name. The batches' command ids are derived from
+ * `keyHash`, so that a retried import is deduplicated.
+ */
 export type SendOptions = Readonly<{ by: string; dryRun: boolean; keyHash: string; copiesImages?: boolean }>
 
 /** Errors after which a batch can be retried with the same command id. */
 const retryableCodes = new Set(['no-primary', 'overloaded', 'outcome-unknown', 'behind'])
 
 /**
- * Commits one batch. It rethrows an error of the first batch. It retries a later batch for `importRetryMs`
- * and then throws `outcome-unknown`, because earlier batches have already changed the shop.
+ * Commits one batch by calling `commit`. An error of the first batch is rethrown, since nothing has changed
+ * yet. A later batch is retried for up to `importRetryMs` if its error is temporary.
+ * @throws `outcome-unknown` if a later batch fails for good, because earlier batches have already changed the
+ * shop
  */
 export async function retryBatch<Value>(isFirst: boolean, commit: () => Promise<Value>): Promise<Value> {
   const deadlineMs = performance.now() + importRetryMs
@@ -247,8 +261,8 @@ export async function retryBatch<Value>(isFirst: boolean, commit: () => Promise<
 
 /** Returns a function that commits one batch of products. */
 function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }: SendOptions): Send {
-  // The catalog version of the last committed batch. A new batch waits only for this node to apply that
-  // version.
+  // Track the catalog version that this import's last committed batch created. Before the next batch is sent,
+  // this node only has to catch up to that version.
   let ownVersion = 0
   const importId = Number.parseInt(keyHash.slice(0, 12), 16)
   return async (batch, isFirst) => {

@@ -16,10 +16,13 @@ import { optionColumnsMin } from './formats/shopify-columns.ts'
  * heartbeats.
  */
 const productsPerTick = 50
-/** How long an export waits for a quorum before it does without stock. It outlasts an election. */
+/**
+ * How long an export waits for a quorum of voters before it exports without stock levels. This is longer than
+ * an election takes.
+ */
 const stockTimeoutMs = 2_000
 
-/** Whether any variant is tracked. It is `unknown` without a quorum. */
+/** Whether the shop tracks the stock of any variant. It is `unknown` if no quorum of voters responded. */
 type Tracking = 'some' | 'none' | 'unknown'
 
 async function readTracking(node: NodeApi): Promise<Tracking> {
@@ -74,8 +77,8 @@ async function* exportChunks(node: NodeApi, format: FileFormat, tracking: Tracki
 }
 
 /**
- * Streams the whole catalog as a CSV or JSON Lines download. Without a quorum it has no stock, and is marked
- * as stale.
+ * Streams the whole catalog as a CSV or JSON Lines download. If no quorum of voters responds, the export
+ * omits the stock levels, and its headers mark it as stale.
  */
 export async function exportCatalog({ shop, context }: AdminVisit, format: FileFormat): Promise<Response> {
   const tracking = await readTracking(shop.node)

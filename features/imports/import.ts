@@ -56,7 +56,8 @@ export async function receiveImport(
   const fileHash = hash.digest('hex')
   const requestKey = key ?? randomUUID()
   const createTask = ({ by, role }: Importer, choice: ColumnChoice, dryRun = false): ImportTask => {
-    // Command ids derive from this hash, so a retried import resumes on any node.
+    // Hash everything that identifies this import. The command ids of its batches are derived from the hash,
+    // so a retry on any node skips the batches that were already committed.
     const name = [requestKey, fileHash, deletesVariants, choice.kind, choice.columns].join('\0')
     const keyHash = createHash('sha256').update(name).digest('hex')
     const sending = { by, role, dryRun, keyHash, copiesImages }

@@ -20,7 +20,9 @@ const retainedImportJobsMax = 20
 
 /** The progress counters of an import. `products` is 0 until the whole file has been read. */
 type Progress = Pick<ImportJob, 'state' | 'kind' | 'read' | 'products' | 'columns'> & typeof initialCounts
-/** Who imports a file. What the role may import is checked once the file's kind is known. */
+/**
+ * The staff member who imports a file. The permissions of `role` are checked once the file's kind is known.
+ */
 export type Importer = { readonly by: string; readonly role: Role }
 /** An uploaded file that is ready to be imported. */
 export type ImportTask = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
@@ -28,8 +30,8 @@ export type ImportTask = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
   /** Deletes the spooled file. */
   readonly drop: () => Promise<void>
   /**
-   * Set for a dry run whose file is retained. Returns the task that imports the file, or with a `choice` the
-   * one that previews it again.
+   * Creates the follow-up task for the same file: the real import, or another preview if `choice` is given.
+   * Set only for a dry run whose file is retained.
    */
   readonly next?: (importer: Importer, choice?: ColumnChoice) => ImportTask
 }
@@ -62,7 +64,10 @@ class ImportJobs {
   readonly #now: () => number
   /** This node's import jobs by id, oldest first. */
   readonly #jobs = new Map<string, ImportJob>()
-  /** Emits each job under its id. The limit of event streams bounds the listeners. */
+  /**
+   * Emits an event named after a job's id whenever that job changes. It needs no listener limit, because the
+   * number of event streams is already limited.
+   */
   readonly #changes = new EventEmitter().setMaxListeners(0)
   readonly #files = new PreviewFiles<PreviewFile>()
   #running = 0
@@ -90,15 +95,16 @@ class ImportJobs {
   }
 
   /**
-   * Imports the file that this node kept from a dry run, and returns the job id, which is the same on a
-   * retry. Returns null if this node does not hold the file.
+   * Imports the file that this node retained from a dry run, and returns the new job's id. A retry returns
+   * the same id. Returns null if this node does not hold the file.
    */
   async #importLocalPreview(preview: string, request: PreviewRequest): Promise<string | null> {
     const role = roles.find((known) => known === request.role) ?? 'reader'
     const choice = request.choice && columnChoiceSchema.parse(request.choice)
     const { importedAs, previewedAs, state } = this.#jobs.get(preview) ?? {}
     if (importedAs !== undefined) return importedAs
-    // After a double click or the Back button, a later preview has the file.
+    // If this preview was already replaced by another one, pass the request on to that newer preview, which
+    // now owns the file. This happens after a double click or the browser's Back button.
     if (choice !== undefined && previewedAs !== undefined)
       return (await this.#importLocalPreview(previewedAs, request)) ?? previewedAs
     const file = choice === undefined && state === 'failed' ? null : this.#files.take(preview)

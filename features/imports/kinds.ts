@@ -14,12 +14,15 @@ import type { ColumnChoice, FileKind, ImportJob } from './schemas.ts'
 type Kind = {
   readonly label: string
   readonly fields: ColumnFields
-  /** Names the columns that are known by their position. */
+  /** Returns the header with standard titles for the columns that are recognized by their position. */
   readonly translate?: (header: Header) => Header
   readonly matches: (header: Header) => boolean
 }
 
-/** The first kind that matches a file is its own. The reader of `products` refuses an unknown file. */
+/**
+ * The kinds of CSV files, in the order in which they are tried. The first match wins. `products` matches
+ * every file, and its reader rejects a file of an unknown format.
+ */
 export const fileKinds: { readonly [name in FileKind]: Kind } = {
   woocommerce: {
     label: msg('Products from WooCommerce'),
@@ -48,7 +51,10 @@ export const fileKinds: { readonly [name in FileKind]: Kind } = {
 }
 const kindNames = Object.keys(fileKinds) as FileKind[]
 
-/** Returns the kind that has a file's titles, or else the fields that were chosen for it. */
+/**
+ * Detects a file's kind from its header. If staff chose `columns` for fields that this kind lacks, it returns
+ * the first kind that has all of those fields instead.
+ */
 function detectKind(header: Header, columns: string | undefined): FileKind {
   const matching = kindNames.find((name) => {
     const { translate, matches } = fileKinds[name]
@@ -60,7 +66,8 @@ function detectKind(header: Header, columns: string | undefined): FileKind {
 }
 
 /**
- * Returns the header by which a file is read, and which kind and columns that means.
+ * Applies the kind and columns that staff chose, and detects the rest. Returns the header to read the file
+ * with, and the resulting column mapping for display.
  * @throws `invalid-request` for an unknown field or column
  */
 export function applyChoice(
@@ -72,7 +79,8 @@ export function applyChoice(
   const fields = 'oldUrl' in fixed ? { ...fixed, ...listOldUrlFields(given, kind) } : fixed
   const header = chooseColumns(translate?.(given) ?? given, fields, choice.columns)
   const map = mapColumns(header, fields)
-  // Every role can read a job, so leave out a first line that has personal data instead of titles.
+  // Blank the titles if the file has no header row and its first line contains an e-mail address. The titles
+  // are shown in the import job, which every staff role can read.
   if (beginsWithAddress(given)) map.titles.fill('')
   return { header, columns: { ...map, kind, consent: choice.consent, wording: choice.wording } }
 }

@@ -31,8 +31,8 @@ import { stockField } from './stock.ts'
 import type { Warn } from './warnings.ts'
 
 /**
- * An uploaded file. `csv` is null for JSON Lines. `deletesVariants` deletes the variants that it omits, of
- * products for which it names some.
+ * An uploaded file. `csv` is null for JSON Lines. If `deletesVariants` is set and the file lists some
+ * variants of a product, the product's other variants are deleted.
  */
 export type ImportSource = Readonly<{ file: Spool; csv: CsvFile | null; deletesVariants: boolean }> &
   Pick<FormatContext, 'kind' | 'isChosen'>
@@ -121,7 +121,10 @@ function describeFirstIssue(error: z.ZodError): Message {
   return path === '' ? message : atField(path, message)
 }
 
-/** Warns of what a product keeps, but what has no effect. */
+/**
+ * Warns of values that are imported but have no effect: markup that pages don't show, images without a full
+ * URL, and tax classes that no tax rate uses.
+ */
 function warnOfUnused(change: ProductChange, taxClasses: ReadonlySet<string>, warn: Warn): void {
   if (change.op === 'delete') return
   for (const name of findUnsupportedMarkup(change.fields.description ?? ''))

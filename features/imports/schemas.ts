@@ -8,10 +8,12 @@ import { fieldChangeSchema } from '#http/shop/catalog/response-schemas.ts'
 import { formatMessage, type Message } from '#util/message.ts'
 
 const fileKindField = z.enum(['products', 'woocommerce', 'customers', 'redirects', 'subscribers'])
-/** How a CSV file is read. `products` has one row for each variant, as at Shopify. */
+/**
+ * The kind of a CSV file, which selects its reader. `products` is Shopify's layout, with one row per variant.
+ */
 export type FileKind = z.output<typeof fileKindField>
 
-/** What staff say about a file of subscribers. */
+/** The fields in which staff state whether and how the people in a subscriber file have consented. */
 const consentFields = {
   consent: z
     .enum(['agreed', 'left', 'by-column'])
@@ -67,7 +69,9 @@ const importWarningSchema = responseObject('ImportWarning', {
     .array(z.object({ handle: z.string(), line: z.int() }))
     .describe('The first of them. Other kinds of files have an empty `handle`'),
 })
-/** Something in an import that arrived with less than the file has, or was read on an assumption. */
+/**
+ * A warning that something in a file was not imported in full, or that the import had to guess its meaning.
+ */
 export type ImportWarning = Omit<z.output<typeof importWarningSchema>, 'message'> & { message: Message }
 
 /** The response schema of a finished import. */
@@ -112,7 +116,7 @@ export const importResponse = responseObject('ImportAnswer', {
     .describe('For a dry run: the changes to the first 1,000 products'),
 })
 
-/** The result of a finished import, as the API has it. */
+/** The result of a finished import, as the API returns it. */
 export type ImportResponse = z.output<typeof importResponse>
 
 /** The result of a finished import, with messages that the admin can translate. */
@@ -121,7 +125,7 @@ export type ImportReport = Omit<ImportResponse, 'rejected' | 'warnings'> & {
   warnings?: ImportWarning[] | undefined
 }
 
-/** Returns the report of an import as the API has it, with English messages. */
+/** Converts an import's report to the API's response, with its messages formatted in English. */
 export function formatReport({ warnings, ...report }: ImportReport): ImportResponse {
   return {
     ...report,
@@ -130,10 +134,10 @@ export function formatReport({ warnings, ...report }: ImportReport): ImportRespo
   }
 }
 
-/** A warning as the API has it. */
+/** A warning as the API returns it. */
 export type ImportWarningResponse = z.output<typeof importWarningSchema>
 
-/** Returns a warning as the API has it, in English. */
+/** Converts a warning to its API form, with its message formatted in English. */
 export function formatWarning(warning: ImportWarning): ImportWarningResponse {
   return { ...warning, message: formatMessage(warning.message) }
 }
@@ -175,10 +179,10 @@ export type ImportJob = Omit<z.output<typeof importJobResponse>, 'answer' | 'pro
   problem: Pick<Problem, 'message' | 'body'> | null
 }
 
-/** An import as the API has it. */
+/** An import job as the API returns it. */
 export type ImportJobResponse = z.output<typeof importJobResponse>
 
-/** Returns an import as the API has it, with English messages. */
+/** Converts an import job to the API's response, with its messages formatted in English. */
 export function formatJob(job: ImportJob): ImportJobResponse {
   return { ...job, answer: job.answer && formatReport(job.answer), problem: job.problem && job.problem.body }
 }

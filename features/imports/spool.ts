@@ -10,7 +10,10 @@ import { nested, withValues } from '#util/message.ts'
 const chunkSizeBytes = 128 * 1024
 const tagSizeBytes = 16
 
-/** Each file has its own key, so the number of a chunk is a unique nonce (NIST SP 800-38D, section 8.2.1). */
+/**
+ * Returns the AES-GCM nonce for a chunk, which is its index. That is unique, because each file has its own
+ * key (NIST SP 800-38D, section 8.2.1).
+ */
 function toNonce(index: number): Buffer {
   const nonce = Buffer.alloc(12)
   nonce.writeUInt32BE(index, 8)
@@ -24,8 +27,10 @@ function rethrowDiskFull(error: NodeJS.ErrnoException): never {
 
 /**
  * An append-only temporary file that can be read repeatedly. It is unlinked on creation, so a crash cannot
- * leak it. It may have personal data, so it is encrypted with a key that only this object has: no erasure
- * reaches the blocks that it frees.
+ * leave it behind.
+ *
+ * The file is encrypted with a key that exists only in this object's memory. It may contain personal data,
+ * which would otherwise remain in the freed disk blocks, where a customer's erasure can't remove it.
  */
 export class Spool {
   readonly #handle: FileHandle

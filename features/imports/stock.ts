@@ -1,4 +1,4 @@
-/** Stock in imports. */
+/** Parses the stock levels in an import, and previews their changes. */
 
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
@@ -32,7 +32,10 @@ function formatLevel(level: StockLevel | null): string {
   return `${level.quantity}${level.allowsOversell ? ', with overselling' : ''}`
 }
 
-/** Returns the variants whose stock a change names, each with the existing variant that it matches. */
+/**
+ * Returns the variants whose stock an imported product sets. Each has the id of the existing variant that it
+ * matches, or undefined if it is new.
+ */
 function listImported({ node }: AppContext, { change, stock = [] }: ImportedProduct) {
   if (change.op === 'delete' || stock.length === 0) return []
   const patches = change.fields.variants ?? []
@@ -47,7 +50,8 @@ function listImported({ node }: AppContext, { change, stock = [] }: ImportedProd
 }
 
 /**
- * Returns the dry run of a batch. Only voters have quantities, so it reads them from one.
+ * Previews a batch without changing anything. Only the voters store stock quantities, so the current
+ * quantities are read from a voter.
  * @throws `no-primary`
  */
 export async function previewBatch(

@@ -1,16 +1,16 @@
 import { formatMessage, type Message } from '#util/message.ts'
 import type { ImportWarning } from './schemas.ts'
 
-/** The most different warnings of an import. */
+/** The maximum number of distinct warning messages in one import. */
 const importWarningsMax = 100
 /** The most products that one warning of an import names. */
 const importWarningProductsMax = 1_000
-/** The size limit of the products that all warnings of an import name. */
+/** The size limit, across all warnings of an import, of the lists of affected products. */
 const importWarningsSizeBytesMax = 256 * 1024
 
 /**
- * Reports that something in a file arrived with less, or was read on an assumption. Equal messages are
- * counted together.
+ * Reports that something in a file was not imported in full, or that the import had to guess its meaning.
+ * Identical messages are merged into one warning with a count.
  */
 export type Warn = (code: ImportWarning['code'], message: Message) => void
 

@@ -11,12 +11,12 @@ import { isOldHomeUrl } from './standard-urls.ts'
 
 /** How many broken links are listed. */
 const listedMax = 100
-/** How many are examined to fill that list. */
+/** How many of the most frequent 404 paths are checked to fill the list of broken links. */
 const examinedMax = 1_000
 const exportPageSize = 500
 
 /**
- * Returns the redirect that the path names.
+ * Returns the redirect whose id is in the request's path.
  * @throws `not-found`
  */
 export function requireRedirect({ shop, context }: AppRequest): Redirect {

@@ -104,7 +104,8 @@ const formPages = editPages({
         parseRedirect(shop, staff, fields),
         stored ? { id: stored.value.id, revision } : undefined,
       ),
-  // The form says that the redirect has no effect.
+  // After saving, go to the list. But if the shop has a page at the redirect's path, stay on the form, which
+  // warns that the redirect has no effect.
   next: ({ id, path }, { shop }) => `${listPath}${isShadowed(shop, path) ? `/${id}` : ''}?done=saved`,
   remove: async (visit, revision) =>
     await visit.shop.node

@@ -1,4 +1,7 @@
-/** Chooses the 404s that are worth a redirect. Anybody can send these URLs. */
+/**
+ * Decides which 404s to count as broken links that may deserve a redirect. The URLs are untrusted, since
+ * anybody can request any URL.
+ */
 
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
@@ -9,21 +12,27 @@ import { redirectsModule } from './node/module.ts'
 import { isLocale, isPrivatePath } from './standard-urls.ts'
 
 /**
- * A page's path has words, and at most the extension of a document. This leaves out e-mail addresses, markup
- * and files.
+ * Matches paths that look like pages: words, with no extension other than `.htm`, `.html` or `.pdf`. This
+ * excludes e-mail addresses, markup and asset files.
  */
 const pagePath = /^(?:\/(?:[\p{L}\p{M}\p{N}_,+~™®-]|%20)+)+(?:\.(?:html?|pdf))?$/u
 const probedPrefix = /\/(?:wp-|cgi-bin|phpmyadmin|phpinfo|actuator|administrator|xmlrpc|_)/
 const probedFirstSegment = /^\/(?:wp|wordpress|vendor|owa|graphql|server-status|cdn|cdn-cgi|apps)(?:\/|$)/
-/** What scanners look for. */
+/** Matches the paths that vulnerability scanners probe. */
 const probe = new RegExp(`${probedPrefix.source}|${probedFirstSegment.source}`)
-/** A long number, or a long run of letters with digits, may be a token, an order or a telephone number. */
+/**
+ * Matches a long number, a UUID or a long run of letters and digits. Such a path is not counted, because it
+ * may contain a token, an order id or a phone number.
+ */
 const identifier = /\d{9}|[\da-f]{8}-[\da-f]{4}-|(?<![a-z\d])(?=[a-z]*\d)[a-z\d]{16}|[a-z]{40}/
-/** Slugs are in lower case, or capitalized by words. */
+/**
+ * Matches randomly mixed case, which suggests a token. Real slugs are lowercase, or capitalize whole words.
+ */
 const mixedCase = /(?:[a-z\d][A-Z].*){3}/
 
 /**
- * Returns the path under which a URL is counted, or null if it is noise, or may say something about a person.
+ * Returns the path under which a URL is counted as a broken link, or null if the URL is noise or may contain
+ * personal data.
  */
 function toCountedPath(url: URL): string | null {
   if (url.pathname === '/')

@@ -11,7 +11,9 @@ import { isReserved, localOrigin } from './live-pages.ts'
 import { toCanonicalPath, urlLengthMax, type RedirectFields } from './node/redirect.ts'
 
 /**
- * Returns the path under which the table has a URL. Unlike a command, it can fold the case of all letters.
+ * Returns the normalized path under which a URL is stored in the redirects table. It lowercases all letters.
+ * `toCanonicalPath` alone lowercases only ASCII, because it also runs in log commands, which must not depend
+ * on Unicode data.
  */
 export function toSourcePath({ pathname, search }: URL): string {
   const folded = normalizeUnicode(toCanonicalPath(pathname + search), 'NFC').toLowerCase()
@@ -50,7 +52,8 @@ export function parseSourcePath(url: string): string {
 }
 
 /**
- * Returns a redirect as it is stored. Of `path`, a host is dropped. So is the shop's own host of `target`.
+ * Validates a redirect and returns it in its stored form. Any host is removed from `path`. The host is
+ * removed from `target` only if it is the shop's own.
  * @throws `invalid-request`, or `forbidden` if the role may not send shoppers to another host
  */
 export function parseRedirect(

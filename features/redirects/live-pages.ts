@@ -8,10 +8,12 @@ import type { Handle } from '#util/ids.ts'
 import { normalizeUnicode } from '#util/unicode.ts'
 import { findBySlug } from './slugs.ts'
 
-/** Stands in for the shop's origin. */
+/** A placeholder origin, used to parse the shop's own paths as URLs. */
 export const localOrigin = 'http://shop.invalid'
 
-/** Parses a path with its query. Leading slashes never name a host. */
+/**
+ * Parses a path with its query. A path that begins with `//` is still treated as a path, and never as a host.
+ */
 export function toLocalUrl(href: string): URL {
   return new URL(localOrigin + href)
 }
@@ -29,8 +31,8 @@ export function isReserved(path: string): boolean {
 }
 
 /**
- * Returns whether a product's URL has the id that Shopify gave a variant. Its export has no ids, so Souk
- * can't know them.
+ * Returns whether a product URL's `variant` parameter looks like a Shopify variant id that the product
+ * doesn't have. Shopify's export omits those ids, so Souk can't map them to its own variants.
  */
 export function hasForeignVariant({ variants }: Product, query: URLSearchParams): boolean {
   const id = query.get('variant') ?? ''
@@ -58,7 +60,8 @@ function translateVariant(product: Product, given: URLSearchParams): URLSearchPa
 }
 
 /**
- * Returns whether shoppers see the product, collection or page that a path names. Undefined if there is none.
+ * Returns whether the product, collection or content page at a path is visible to shoppers, or undefined if
+ * it doesn't exist. The second argument is the path's segments.
  */
 export function isPublished(
   { node }: SharedContext,
@@ -70,7 +73,10 @@ export function isPublished(
   return product === null ? undefined : product.status === 'active'
 }
 
-/** Returns what the route that serves a path says about its page, or undefined if it has no `hasPage`. */
+/**
+ * Asks the route that serves a path whether its page exists, by calling the route's `hasPage`. Returns
+ * undefined if no matching route has one.
+ */
 function askRoute(shop: AppContext, segments: readonly string[]): boolean | undefined {
   for (const { spec } of shop.routes) {
     const { method, path, hasPage: ask } = spec as Route
@@ -94,8 +100,8 @@ function hasPage(shop: AppContext, segments: readonly string[], path: string): b
 }
 
 /**
- * Returns the URL of the page that differs from `url` at most by case, slashes and another shop's variant.
- * Null if there is none.
+ * Returns the URL of an existing page that matches `url`, ignoring case, extra slashes, and the variant
+ * parameters of Shopify and WooCommerce. Returns null if there is no such page.
  */
 export function findLivePage(shop: AppContext, url: URL): string | null {
   const given = listSegments(url)

@@ -1,4 +1,4 @@
-/** What the 404 page of a product offers instead. */
+/** Suggests similar products on the 404 page of a product URL. */
 
 import { html } from 'hono/html'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -18,7 +18,8 @@ const wordsMax = 8
 export const similarProducts = missingPages.fill({
   async render(shop, context) {
     const slug = findProductSlug(context.req.path.slice(0, 1_000).toLowerCase()) ?? ''
-    // WordPress numbers a repeated slug.
+    // Split the slug into search words. First drop `.html`, and a suffix such as `-2`, which WordPress
+    // appends to a duplicate slug.
     const words = slug.replace(/(?:-\d)?(?:\.html?)?$/, '').match(/[\p{L}\p{M}\p{N}]{1,30}/gu)
     if (words === null) return ''
     const q = words.slice(0, wordsMax).join(' ').slice(0, 100).toWellFormed()
@@ -37,7 +38,8 @@ export const similarProducts = missingPages.fill({
         ${found.total > cards.length ? textLink(`/products${toQueryString({ q })}`, all) : ''}
       </section>`
     } catch (error) {
-      // A client that may not search now still gets its 404.
+      // If the client is rate-limited or the node is overloaded, show the 404 page without suggestions
+      // instead of an error.
       if (hasErrorCode(error, 'too-many-requests', 'overloaded')) return ''
       throw error
     }

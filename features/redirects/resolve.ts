@@ -1,6 +1,6 @@
 /**
- * Finds where a URL without a page leads: to another spelling of it, by the table of redirects, or by a
- * standard URL.
+ * Finds the redirect target for a URL that has no page. It tries other spellings of the URL, then the
+ * redirects table, and then the standard URLs of Shopify and WooCommerce.
  */
 
 import type { Context } from 'hono'
@@ -23,9 +23,12 @@ import { redirectsModule } from './node/module.ts'
 import { isTrackingParameter, toCanonicalPath } from './node/redirect.ts'
 import { isOldHomeUrl, listStandardTargets, type Lookup } from './standard-urls.ts'
 
-/** The most URLs that one request tries. A loop ends here, as a 404. */
+/**
+ * The maximum number of URLs that one request tries. A redirect loop reaches this limit, and results in a
+ * 404.
+ */
 const stepsMax = 50
-/** A longer URL has no redirect, even with each character escaped. */
+/** Longer URLs are not looked up. They can't match a stored redirect, even allowing for percent-encoding. */
 const hrefLengthMax = 4_096
 const lookupCost = { budget: 'shop', ms: 1 } as const
 
@@ -36,15 +39,24 @@ function addParameters(url: URL, parameters: Iterable<[string, string]>): URL {
   return url
 }
 
-/** The search for the target of one request. It follows chains, so that the visitor gets one redirect. */
+/**
+ * Resolves the redirect target for one request. It follows a chain of redirects to its end, so that the
+ * visitor is redirected only once.
+ */
 class Resolution {
   readonly #request: Lookup
   readonly #start: string | null
   #steps = 0
-  /** The first target without a page that a redirect names. A proxy may serve a path that Souk lacks. */
+  /**
+   * The first redirect target found at which Souk has no page. It is the fallback if no page is found,
+   * because a reverse proxy in front of Souk may serve that path.
+   */
   missingTarget: URL | null = null
 
-  /** `start` is the URL that was not found, so it does not count as a page. */
+  /**
+   * `start` is the URL that returned 404. It is never accepted as a target, which would redirect it to
+   * itself.
+   */
   constructor(request: Lookup, start: URL | null) {
     this.#request = request
     const query = start?.searchParams.toString()
@@ -65,7 +77,8 @@ class Resolution {
       if (found?.hash === '') found.hash = target.hash
       if (found !== null) return found
       if (this.missingTarget?.hash === '') this.missingTarget.hash = target.hash
-      // The handle of a draft is not public yet.
+      // Don't fall back to a target that is an unpublished product or collection, because the redirect would
+      // reveal its handle.
       const isHidden = isPublished(shop, listSegments(target)) === false
       const isEnd = this.#steps <= stepsMax && !isHidden && this.#listTargets(target).length === 0
       if (isEnd && !target.pathname.startsWith('//')) this.missingTarget ??= target
@@ -78,12 +91,13 @@ class Resolution {
   }
 
   /**
-   * Returns the targets of the redirects whose parameters a URL has, the most specific first. One for the
-   * path alone passes the query on, within the shop.
+   * Returns the targets of the stored redirects that match a URL, the most specific first. If a redirect has
+   * no query of its own and its target is in the shop, the URL's query is passed on to the target.
    */
   #listTargets(url: URL): URL[] {
     const { shop, context } = this.#request
-    // A command that changes a handle folds only ASCII letters.
+    // Look up two spellings. Redirects that staff enter are stored with all letters lowercased, but the
+    // automatic redirect for a renamed handle has only its ASCII letters lowercased.
     const spellings = new Set([toSourcePath(url), toCanonicalPath(url.pathname + url.search)])
     return [...spellings]
       .flatMap((spelling) => shop.node.servicesOf(redirectsModule).redirects.match(spelling))
@@ -145,10 +159,13 @@ async function redirect(shop: AppContext, context: Context): Promise<Response | 
     countBrokenLink(shop, context, toLocalUrl(href))
     return null
   }
-  // Browsers and CDNs would keep a 301 for ever, although staff can change it, and a page can return.
+  // Forbid caching of the redirect. Browsers and CDNs would otherwise cache a 301 forever, although staff can
+  // change the redirect or publish a page at its URL.
   const response = shop.responses.empty(301, { Location: location, 'Cache-Control': 'no-store' })
   return withSecurityHeaders(context, response)
 }
 
-/** Redirects old URLs, and counts the others. */
+/**
+ * The hooks by which the web server redirects old URLs. A URL without a redirect is counted as a broken link.
+ */
 export const oldUrls: OldUrls = { isOld, findLocation, redirect }

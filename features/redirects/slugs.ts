@@ -1,6 +1,6 @@
 /**
- * WordPress's slugs, where they differ from handles. They follow its `remove_accents` and
- * `sanitize_title_with_dashes`.
+ * Reproduces the slugs that WordPress derives from titles, which can differ from Souk's handles. It follows
+ * WordPress's `remove_accents` and `sanitize_title_with_dashes`.
  */
 
 import { getSlugSpellings } from '#http/core/ui/format.ts'
@@ -9,14 +9,20 @@ import { normalizeUnicode, plainSpellings } from '#util/unicode.ts'
 
 type Letters = typeof plainSpellings
 
-/** How WordPress spells letters in most languages, in German, and in Danish. It may also have `s` for `ß`. */
+/**
+ * How WordPress transliterates letters such as `ü`: in most languages, in German, and in Danish. The last
+ * table also covers the spelling `s` for `ß`.
+ */
 const languages: readonly Letters[] = [
   plainSpellings,
   getSlugSpellings('de'),
   { ...getSlugSpellings('da'), ß: 's' },
 ]
 const digraph = /(?<=[aou])e|(?<=a)a/g
-/** Each digraph doubles the spellings of a slug. */
+/**
+ * The maximum number of digraphs (`ae`, `oe`, `ue`, `aa`) that are varied in one slug. Each doubles the
+ * number of spellings to try.
+ */
 const digraphsMax = 4
 
 function toSlug(title: string, letters: Letters): string {
@@ -51,7 +57,10 @@ function toSkeleton(name: string): string {
   return toSlug(name, plainSpellings).replace(/[-_]/g, '').replace(digraph, '')
 }
 
-/** Anonymous requests compare their slugs with the same names again and again. */
+/**
+ * Caches the result of `toSkeleton` for each name, because every request for an old URL compares its slug
+ * with the same names.
+ */
 const knownSkeletons = new LruMap<string, string>(10_000)
 
 function getSkeleton(name: string): string {
@@ -62,7 +71,10 @@ function getSkeleton(name: string): string {
   return skeleton
 }
 
-/** Finds the item that has a slug as one of its names, or else in another spelling. */
+/**
+ * Finds the item with a name that matches `slug`. An exact WordPress slug is preferred over a match that
+ * differs in dashes or transliteration, such as `ue` for `u`.
+ */
 export function findBySlug<Item>(
   items: readonly Item[],
   slug: string,

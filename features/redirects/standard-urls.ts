@@ -1,4 +1,7 @@
-/** The URLs that every Shopify or WooCommerce shop has, and what they stand for in Souk. */
+/**
+ * Maps the standard URLs of Shopify and WooCommerce shops to the corresponding pages in Souk, so that they
+ * need no stored redirects.
+ */
 
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
@@ -15,10 +18,13 @@ import { redirectsModule } from './node/module.ts'
 import { toCanonicalPath } from './node/redirect.ts'
 import { findBySlug, listSpellings } from './slugs.ts'
 
-/** Who looks for a target. An import has no request, and so no rate limit. */
+/**
+ * The context of a lookup. `context` is the HTTP request, which is rate-limited. It is absent when an import
+ * does the lookup.
+ */
 export type Lookup = { readonly shop: AppContext; readonly context?: Context }
 
-/** Local URLs to try in order. One may be an old URL again. */
+/** Local URLs to try in order. A candidate may itself be an old URL that needs further resolving. */
 type Candidates = AsyncGenerator<string>
 
 /** Matches a path that begins with one of these segments, and whose further segments match `rest`. */
@@ -27,7 +33,8 @@ function under(bases: string, rest = ''): RegExp {
 }
 
 const any = '(?:/.+)?'
-// WooCommerce translates its bases, and the slugs of the pages that it creates.
+// WooCommerce translates its URL prefixes and the slugs of its built-in pages, so each of these lists has the
+// common translations.
 const shopBases = 'shop store laden boutique tienda negozio winkel loja sklep butik obchod'
 const carts =
   'cart basket warenkorb panier carrito carrello winkelwagen winkelmand carrinho koszyk varukorg kurv'
@@ -50,7 +57,10 @@ const tagUrl = under(
 )
 const brandUrl = under('brand marke marque marca merk', '/[^/]+')
 
-/** The pages that need no lookup. The first match counts. None keeps its query, which may have a token. */
+/**
+ * The old URLs that map to a fixed page. The first match wins. The query is dropped, because it may contain a
+ * token.
+ */
 const fixedPages: readonly (readonly [pattern: RegExp, target: string])[] = [
   [under(carts, any), '/cart'],
   [
@@ -81,7 +91,8 @@ const legalPages: readonly (readonly [pattern: RegExp, kind: LegalPageKind])[] =
 ]
 
 /**
- * The parameters by which WordPress names a page of `/` or `/index.php`, with the URL that each stands for.
+ * The query parameters by which WordPress selects a page at `/` or `/index.php`, as in `/?product=mug`. Each
+ * maps to a function that returns the equivalent URL.
  */
 const wordPressParameters = new Map<string, (value: string) => string>([
   ['s', (q) => `/products${toQueryString({ q })}`],
@@ -89,13 +100,17 @@ const wordPressParameters = new Map<string, (value: string) => string>([
   ['product_cat', (slug) => `/product-category/${encodeURIComponent(slug)}`],
   ['product_tag', (slug) => `/product-tag/${encodeURIComponent(slug)}`],
   ['pagename', (slug) => `/pages/${encodeURIComponent(slug)}`],
-  // Only the table of redirects knows ids.
+  // WordPress ids can only be resolved through the redirects table, so reduce these URLs to the form that is
+  // stored there, such as `/?p=42`.
   ['p', (p) => `/${toQueryString({ p })}`],
   ['page_id', (id) => `/${toQueryString({ page_id: id })}`],
   ['post_type', (type) => (type === 'product' ? '/products' : `/${toQueryString({ post_type: type })}`)],
 ])
 
-/** Returns the URL that WordPress's query of the home page stands for, or undefined if it has none. */
+/**
+ * Translates a WordPress query such as `?product=mug` to the equivalent URL. Returns undefined if the query
+ * has none of WordPress's parameters.
+ */
 function translateHomeQuery(query: URLSearchParams): string | undefined {
   for (const [name, translate] of wordPressParameters) {
     const value = query.get(name)
@@ -105,7 +120,10 @@ function translateHomeQuery(query: URLSearchParams): string | undefined {
   return undefined
 }
 
-/** Returns whether a URL is WordPress's for another page, although it has the path of the home page. */
+/**
+ * Returns whether a URL has the home page's path, but selects another page with a WordPress query, such as
+ * `/?p=42`.
+ */
 export function isOldHomeUrl(url: URL): boolean {
   return listSegments(url).length === 0 && translateHomeQuery(url.searchParams) !== undefined
 }
@@ -120,7 +138,10 @@ export function isLocale(segment = ''): boolean {
   )
 }
 
-/** Returns the last segment of a lowercase path at which Souk, Shopify or WooCommerce has a product. */
+/**
+ * Returns the product's slug if a lowercase path has the form of a product URL of Souk, Shopify or
+ * WooCommerce, and otherwise undefined.
+ */
 export function findProductSlug(path: string): string | undefined {
   const segments = path.split('/').filter(Boolean)
   const local = segments.slice(isLocale(segments[0]) ? 1 : 0).join('/')
@@ -132,7 +153,10 @@ export function findProductSlug(path: string): string | undefined {
 const namesMax = 1_000
 const listCost = { budget: 'search', ms: 3 } as const
 
-/** Yields the list of the first of these `facets` that has a value with the slug. */
+/**
+ * Yields the URL of a filtered product list, such as `/products?tag=Summer`, for each of the `facets` that
+ * has a value matching the slug.
+ */
 async function* listFiltered(
   { shop, context }: Lookup,
   slug: string,
@@ -145,7 +169,7 @@ async function* listFiltered(
   for (const facet of facets) {
     const counts = facet === 'category' ? search.categories().slice(0, namesMax) : search.facets(all)[facet]
     const names = counts.map(({ name }) => name)
-    // The facet has only the most frequent tags.
+    // The tag facet lists only the most frequent tags. To find a rarer tag, search for a product that has it.
     const listRare = (): string[] =>
       [...new Set([slug, listSpellings(slug).at(-1)!])]
         .flatMap((handle) => parseProducts(search.products({ ...all, tagHandles: [handle] })))
@@ -157,8 +181,8 @@ async function* listFiltered(
 }
 
 /**
- * Shopify exports no collections, so until the merchant has created one, the list of the same name stands in
- * for it.
+ * Yields the candidates for `/collections/SLUG`. Shopify's export has no collections, so if the merchant has
+ * not recreated this one, it falls back to the products with a category, tag or vendor of the same name.
  */
 async function* listCollections(request: Lookup, slug: string, query: URLSearchParams): Candidates {
   const { collections } = request.shop.node
@@ -172,8 +196,8 @@ async function* listCollections(request: Lookup, slug: string, query: URLSearchP
 }
 
 /**
- * Returns what `/collections/HANDLE/TAGS` stands for if no collection has the handle. One that redirects to a
- * collection keeps the tags.
+ * Returns the candidates for `/collections/HANDLE/TAGS` if no collection has that handle. If the handle
+ * redirects to another collection, the tags are appended to that collection's URL.
  */
 function listTagged({ shop: { node } }: Lookup, handle: string, tags: string, search: string): string[] {
   if (handle === 'all' || node.collections.find(handle) !== null) return []
@@ -192,7 +216,7 @@ function findContentPage({ shop: { node } }: Lookup, slug: string): string[] {
 }
 
 /**
- * Yields what a URL of Shopify or WooCommerce may stand for.
+ * Yields the Souk URLs that a Shopify or WooCommerce URL may correspond to, best first.
  * @throws `too-many-requests`
  */
 export async function* listStandardTargets(request: Lookup, url: URL): Candidates {
@@ -223,7 +247,8 @@ export async function* listStandardTargets(request: Lookup, url: URL): Candidate
   else if (base === 'collections' && segments.length === 2) yield* listCollections(request, slug, query)
   else if (base === 'collections' && segments.length === 3) yield* listTagged(request, slug, last, search)
   else if (base === 'pages' && segments.length === 2) yield* findContentPage(request, slug)
-  // WordPress has its pages at the root, or below their parents.
+  // Finally, try the last segment as a content page. WordPress serves pages at the root (`/about`) or below a
+  // parent page (`/company/about`).
   else if (segments.length <= 3 && !productUrl.test(path)) yield contentPageHref({ name: last })
 }
 

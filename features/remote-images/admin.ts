@@ -32,7 +32,7 @@ export function imageCopyProgress(): Html {
   return html`<p ${loadsProgress} hx-trigger="load">${pageLink()}</p>`
 }
 
-/** Renders the link that stands in for polling in a browser without JavaScript. */
+/** Renders a "Refresh" link for browsers without JavaScript, which can't poll. */
 export function refreshLink(href: string): Html {
   const link = textLink(href, t('Refresh'))
   return html`<noscript><p>${link}</p></noscript>`

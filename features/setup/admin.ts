@@ -26,7 +26,10 @@ const readStep = (form: FormValues) => check(stepSchema, form, 'form').step
 
 type Action = (visit: AdminVisit, form: FormValues) => Promise<void>
 
-/** The forms by the last segment of their path, each with its confirmation. */
+/**
+ * The checklist's form actions, by the last segment of their path. Each has the confirmation message to show,
+ * and the function to run.
+ */
 const actions: { readonly [name: string]: readonly [done: string, run: Action] } = {
   skip: [msg('Step skipped.'), ({ shop }, form) => setSkipped(shop, readStep(form), true)],
   unskip: [msg('Step reopened.'), ({ shop }, form) => setSkipped(shop, readStep(form), false)],
@@ -124,7 +127,9 @@ function doneNotice({ context }: AdminVisit, { ready }: Checklist): Html | '' {
   return notice(ready ? `${t(done)} ${farewell}` : t(done))
 }
 
-/** The dashboard's checklist for operators, until the shop is ready. */
+/**
+ * Shows the setup checklist on the dashboard, to staff with the `system` permission, until the shop is ready.
+ */
 export const checklistSection = dashboardSections.fill({
   permission: 'system',
   async render(visit) {
@@ -134,7 +139,8 @@ export const checklistSection = dashboardSections.fill({
 })
 
 /**
- * The dashboard's warning of gaps in the tax rates. The checklist asks to replace the sample's rates first.
+ * Shows a dashboard warning if the tax rates have gaps. It is hidden from staff who see the checklist while
+ * the sample's tax rates remain, because the checklist asks them to replace those first.
  */
 export const taxNotice = dashboardNotices.fill({
   position: 20,
@@ -160,7 +166,8 @@ export const checklistPages = [
       const next = `${form['from'] === 'page' ? path : '/admin'}?done=${name}`
       return await attempt(
         () => run(visit, form).then(() => seeOther(visit.shop, next)),
-        // A removal that fails may have removed some parts, which the list shows.
+        // On an error, read the checklist again before showing it, because a failed removal may already have
+        // removed some of the sample content.
         async (message) => pageView(visit, await readChecklist(visit.shop), message),
       )
     }),

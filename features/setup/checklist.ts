@@ -1,6 +1,6 @@
 /**
- * The steps from a new shop to one that is ready to sell. Only skips are stored: whether a step is done
- * follows from the shop.
+ * The checklist of steps that make a new shop ready to sell. Only the skipped steps are stored. Whether a
+ * step is done is computed from the shop's current data.
  */
 
 import { z } from 'zod'
@@ -141,7 +141,7 @@ function checkPayment(shop: AppContext): string | null {
 
 function checkLegal({ node }: AppContext): string | null {
   const labels = node.content.listMissingLegalPages().map((kind) => t(legalPageLabels[kind]))
-  // German nouns keep their capitals within a sentence.
+  // Lowercase the page names for use within a sentence, except in German, where nouns are always capitalized.
   const missing = getAdminLanguage() === 'de' ? labels : labels.map((label) => label.toLowerCase())
   return missing.length === 0 ? null : t('Missing: {pages}.', { pages: formatList(missing) })
 }
@@ -160,7 +160,7 @@ function checkAlerts({ node }: AppContext): string | null {
 }
 
 type StepDefinition = {
-  /** Marked with `msg`. */
+  /** The English title, marked with `msg` for translation. */
   readonly title: string
   readonly path: string
   /** Returns what is missing, or null if the step is done. */
@@ -182,8 +182,9 @@ const definitions: Record<StepId, StepDefinition> = {
 }
 
 /**
- * Returns whether a step can be skipped. A merchant who charges no tax says why, because invoices must.
- * Without alerts, failover hides the first failure until the second.
+ * Returns whether a step can be skipped. Three can't. Tax: even a merchant who charges none must give the
+ * reason, for invoices. Alerts: without them, automatic failover hides a failed node until a second one
+ * fails. Recovery file: no backup can be restored without it.
  */
 export function isSkippable(id: StepId): boolean {
   return id !== 'tax' && id !== 'alerts' && id !== 'recovery'
@@ -206,8 +207,8 @@ export async function readChecklist(shop: AppContext): Promise<Checklist> {
 }
 
 /**
- * Skips a step, or takes the skip back.
- * @throws `invalid-request`, and like a setting's write
+ * Marks a step as skipped, or reopens it.
+ * @throws `invalid-request` if the step can't be skipped, or the errors of writing a setting
  */
 export async function setSkipped({ node }: AppContext, id: StepId, isSkipped: boolean): Promise<void> {
   if (isSkipped && !isSkippable(id))

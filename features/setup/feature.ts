@@ -8,7 +8,7 @@ import { themeFeature } from '#http/shop/theme/feature.ts'
 import { checklistPages, checklistSection, taxNotice } from './admin.ts'
 import { setupRoutes } from './api.ts'
 
-/** The checklist of a new shop, and the removal of the sample. */
+/** The setup checklist for a new shop, and the removal of the sample content that a new shop starts with. */
 export const setupFeature = defineFeature({
   needs: [contentFeature, dashboardFeature, quotesFeature, themeFeature],
   routes: [setupRoutes, checklistPages],

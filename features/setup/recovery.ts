@@ -1,4 +1,7 @@
-/** The step of the checklist that asks until the recovery file is stored away from the hosts. */
+/**
+ * The checklist step that asks the owner to store the recovery file somewhere other than the shop's hosts.
+ * The file is needed to restore a backup.
+ */
 
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
@@ -6,7 +9,10 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import { invalidField } from '#util/field-errors.ts'
 
-/** Hosts have different files while their settings are being changed. */
+/**
+ * How many confirmed codes are remembered. Several are needed, because hosts have different recovery files
+ * while a configuration change is rolled out.
+ */
 const codesMax = 3
 
 /** The codes of the recovery files that an owner has stored, oldest first. */
@@ -31,8 +37,8 @@ export function checkRecoveryFile({ node, readRecoveryCode }: AppContext): strin
 }
 
 /**
- * Records that the file with this code is stored.
- * @throws `invalid-request`, and like a setting's write
+ * Records that the owner has stored the recovery file, which they prove by typing the code in its last line.
+ * @throws `invalid-request` for a wrong code, or the errors of writing a setting
  */
 export async function confirmRecoveryFile(
   { node, readRecoveryCode }: AppContext,

@@ -1,6 +1,6 @@
 /**
- * Tells the launcher's sample content from the merchant's own, and removes it. An edit makes an item the
- * merchant's.
+ * Distinguishes the sample content that a new shop starts with from the merchant's own content, and removes
+ * the sample. A sample item that the merchant has edited counts as their own.
  */
 
 import { hash } from 'node:crypto'
@@ -17,13 +17,16 @@ import type { Setting } from '#node/shop/settings/setting.ts'
 import { ignoreExpected, isSoukError } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
 
-/** The parts of the sample whose items are recognized by their content. */
+/** The parts of the sample that live in settings. Their items are recognized by a hash of their content. */
 export const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates'] as const
 /** The parts of the sample. */
 export const sampleParts = ['products', 'discounts', 'collections', ...settingParts] as const
 /** A part of the sample. */
 export type SamplePart = (typeof sampleParts)[number]
-/** The parts that go with one click. Without its rates, a shop would ship for free and charge no tax. */
+/**
+ * The parts that the checklist's "Remove" button deletes. The shipping and tax rates are excluded, because
+ * without them the shop would ship for free and charge no tax.
+ */
 export const partsExceptRates = sampleParts.filter((part) => part !== 'shippingRates' && part !== 'taxRates')
 
 type ContentPart = Exclude<SamplePart, 'products' | 'discounts'>
@@ -38,7 +41,8 @@ const recordSchema = z.object({
   ),
 })
 /**
- * The sample as it was loaded. A part other than products and discounts lists the fingerprints of its items.
+ * The record of the sample content as it was loaded. Products and discounts are listed with their versions.
+ * Every other part lists the fingerprints (hashes) of its items.
  */
 type SampleRecord = { readonly [part in ContentPart]?: string[] } & {
   readonly products?: [handle: string, version: number][]
@@ -58,7 +62,10 @@ const methods = ['bankTransfer', 'onDelivery'] as const
 
 const fingerprint = (item: unknown): string => hash('sha256', JSON.stringify(item)).slice(0, 16)
 
-/** The sample's collections are among the first. One that staff move further down becomes theirs. */
+/**
+ * Only this many collections, from the start of the list, are checked for being sample content. A sample
+ * collection that staff move further down counts as their own.
+ */
 const sampleCollectionsMax = 50
 
 function listFirstCollections({ node: { collections } }: AppContext): Collection[] {
@@ -68,8 +75,8 @@ function listFirstCollections({ node: { collections } }: AppContext): Collection
 }
 
 /**
- * Returns the items that a part has now. Texts are single items, so that editing one does not hide the
- * others.
+ * Returns the current items of a part. Each text field is a separate item, so that after the merchant edits
+ * one field, the others are still recognized as sample content.
  */
 function listItems(shop: AppContext, part: ContentPart): readonly unknown[] {
   const { node } = shop
@@ -87,7 +94,8 @@ function listItems(shop: AppContext, part: ContentPart): readonly unknown[] {
 
 function createTest({ node }: AppContext, part: ContentPart): (item: unknown) => boolean {
   const marked = new Set(node.settings.read(sampleSetting).value[part])
-  // Browsers submit line breaks as CRLF, so saving a form can change a text that nobody edited.
+  // Normalize line breaks before hashing. Browsers submit them as CRLF, so saving a form would otherwise make
+  // an unedited sample text look edited.
   return (item) => marked.size > 0 && marked.has(fingerprint(normalize(item)))
 }
 
@@ -95,7 +103,7 @@ function normalize(item: unknown): unknown {
   return typeof item === 'string' ? item.replaceAll('\r\n', '\n') : (item ?? null)
 }
 
-/** Returns how many items of a part are still the sample's. */
+/** Returns how many items of a part are unedited sample content. */
 export function countSampleItems(shop: AppContext, part: ContentPart): number {
   return listItems(shop, part).filter(createTest(shop, part)).length
 }
@@ -115,8 +123,8 @@ function listProducts({ node }: AppContext): [handle: string, version: number][]
 }
 
 /**
- * Returns whether an active product is not the sample's. It reads at most one more than the sample has. Await
- * `preparingLists` first.
+ * Returns whether the shop has an active product that is not unedited sample content. It reads at most one
+ * more product than the sample has. Await `search.preparingLists()` first.
  */
 export function hasOwnProduct({ node }: AppContext): boolean {
   const versions = new Map(node.settings.read(sampleSetting).value.products)
@@ -125,7 +133,10 @@ export function hasOwnProduct({ node }: AppContext): boolean {
     .some((handle) => versions.get(handle) !== node.catalog.product(handle as Handle)?.catalogVersion)
 }
 
-/** Returns the sample's unchanged codes. While no voter responds, it assumes that all are. */
+/**
+ * Returns the sample's discount codes that have not been edited. If no voter responds, it assumes that none
+ * have been.
+ */
 async function listDiscounts({ node }: AppContext): Promise<[code: string, revision: number][]> {
   const { discounts = [] } = node.settings.read(sampleSetting).value
   const found = await Promise.all(discounts.map(([code]) => node.discounts.get(code))).catch(ignoreExpected)
@@ -133,7 +144,7 @@ async function listDiscounts({ node }: AppContext): Promise<[code: string, revis
   return discounts.filter(([, revision], index) => found[index]?.revision === revision)
 }
 
-/** The number of items in each part that are still the sample's. */
+/** The number of unedited sample items in each part. */
 export type SampleCounts = { readonly [part in SamplePart]: number }
 
 /** Counts what `removeSample` would remove. */
@@ -151,7 +162,7 @@ export async function countSample(shop: AppContext): Promise<SampleCounts> {
   }
 }
 
-/** Names what belongs to the sample. */
+/** Selects the items to record as sample content. */
 export type SampleSelection = {
   readonly products?: readonly string[] | undefined
   readonly discounts?: readonly string[] | undefined
@@ -160,8 +171,9 @@ export type SampleSelection = {
 }
 
 /**
- * Records the selected items, as they are now, as the sample. Other parts keep their record.
- * @throws like a setting's write
+ * Records the selected items, in their current state, as sample content. The records of the parts that are
+ * not selected stay unchanged.
+ * @throws the errors of writing a setting
  */
 export async function markSample(shop: AppContext, selection: SampleSelection): Promise<void> {
   const { catalog, discounts, settings } = shop.node
@@ -191,8 +203,8 @@ export async function markSample(shop: AppContext, selection: SampleSelection): 
 }
 
 /**
- * Makes the parts the merchant's own, as they are.
- * @throws like a setting's write
+ * Stops treating these parts as sample content, without changing them.
+ * @throws the errors of writing a setting
  */
 export async function keepSample({ node }: AppContext, parts: readonly SamplePart[]): Promise<void> {
   await node.settings.update(sampleSetting, (record) =>
@@ -202,7 +214,10 @@ export async function keepSample({ node }: AppContext, parts: readonly SamplePar
 
 type Test = (item: unknown) => boolean
 
-/** A seller needs a name, so the sample's stays while the merchant has edited another field. */
+/**
+ * Returns the seller's details without the sample's texts, or null if nothing else is left. If the merchant
+ * has edited any field, the sample's name is retained, because a seller must have a name.
+ */
 function clearSeller(seller: Seller | null, isSample: Test): Seller | null {
   if (seller === null) return null
   const clear = (text: string): string => (isSample(text) ? '' : text)
@@ -274,8 +289,9 @@ async function removeContent(shop: AppContext, part: ContentPart): Promise<void>
 }
 
 /**
- * Removes the unedited items of the parts. Each write has a precondition, so a concurrent edit survives. It
- * is not atomic, but a retry removes the rest. `by` is the name for the catalog's history.
+ * Removes the unedited sample items of the given parts. Each write has a precondition, so an item that is
+ * edited concurrently is not removed. The removal is not atomic, but a retry removes the rest. `by` is the
+ * author's name for the catalog's change history.
  * @throws `no-primary`, `outcome-unknown`, `conflict`
  */
 export async function removeSample(
@@ -288,8 +304,9 @@ export async function removeSample(
     else if (part === 'discounts') await removeDiscounts(shop)
     else if (countSampleItems(shop, part) > 0) await removeContent(shop, part)
   }
-  // The merchant may enter an equal rate next, which is then their own. The seller's name may remain, and
-  // stays flagged.
+  // Forget the fingerprints of the removed parts, so that an identical rate that the merchant enters later is
+  // not mistaken for sample content. Retain the seller's fingerprints, because the sample's seller name may
+  // still be in place.
   await keepSample(
     shop,
     parts.filter((part) => part !== 'seller'),

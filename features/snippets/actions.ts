@@ -14,7 +14,8 @@ import { type Snippet, snippetsSchema, type Snippets, snippetRecords } from './s
 const totalLengthMax = 50_000
 
 /**
- * Returns the snippets that are enabled. A copy runs none, because they report to the live shop's services.
+ * Returns the enabled snippets. In a copy of a shop (a cluster restored for testing), it returns none,
+ * because snippets would send data to the live shop's analytics and other services.
  */
 export function listEnabled({ node }: SharedContext): Snippet[] {
   if (node.isCopy()) return []
@@ -51,9 +52,9 @@ export function checkSnippets(value: unknown, source: string): Snippets {
 }
 
 /**
- * Replaces all snippets, and returns their revision. A null `revision` replaces any.
- *
- * @throws `forbidden` unless `staff` is an owner, `invalid-request`, and like `RecordService.write`
+ * Replaces all snippets, and returns their new revision. `revision` is the expected current revision, or null
+ * to overwrite unconditionally.
+ * @throws `forbidden` unless `staff` is an owner, `invalid-request`, or the errors of `RecordService.write`
  */
 export async function writeSnippets(
   { shop, staff }: { readonly shop: AppContext; readonly staff: Staff },

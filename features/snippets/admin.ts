@@ -1,4 +1,4 @@
-/** The list of snippets, and the form of one. */
+/** The admin pages that list the snippets and edit a single snippet. */
 
 import { hash } from 'node:crypto'
 import { html } from 'hono/html'
@@ -40,12 +40,18 @@ const purposeLabels = {
   necessary: msg('Necessary, without consent'),
 }
 
-/** Returns the part of the URL for a snippet. Unlike a name, it is never `new` or `..`. */
+/**
+ * Returns the URL segment that identifies a snippet, which is a hash of its name. The name itself can't be
+ * used, because it could be `new` or `..`.
+ */
 function toKey({ name }: Snippet): string {
   return hash('sha256', name).slice(0, 12)
 }
 
-/** Reads all snippets, and the index of the one in the path, or -1. */
+/**
+ * Reads all snippets, and finds the `index` of the snippet that the request's path names. It is -1 if there
+ * is none.
+ */
 function read({ shop, context }: AdminVisit) {
   const { value, revision } = readSnippets(shop)
   const index = value.snippets.findIndex((snippet) => toKey(snippet) === context.req.param('key'))

@@ -1,6 +1,6 @@
 /**
- * The data for snippets, and GA4's e-commerce events. Amounts are decimal numbers, and those of events
- * are without tax. None of it is personal.
+ * Builds the data that snippets can read, and the e-commerce events of Google Analytics 4. Amounts are
+ * decimal numbers, and amounts in events exclude tax. None of the data is personal.
  */
 
 import { html } from 'hono/html'
@@ -31,12 +31,18 @@ function withoutTax(gross: number, rate: string): number {
   return scale(gross, wholePercent, wholePercent + parsePercent(rate))
 }
 
-/** Returns a unit's share of an amount. It has up to six decimals, so that the units add up to the amount. */
+/**
+ * Returns the amount per unit, as a decimal number. It has up to six decimals, so that multiplying it by the
+ * quantity gives the original amount.
+ */
 function toUnitAmount(shop: SharedContext, amount: number, quantity: number): number {
   return Number((toDecimal(shop, amount) / quantity).toFixed(6))
 }
 
-/** Returns a line whose units cost `net` together. Its id is that of the product feed. */
+/**
+ * Converts a line to an analytics item. `net` is the whole line's amount without tax. The item's id is the
+ * same as in the product feed.
+ */
 function toItem(shop: SharedContext, { variant, title, quantity }: Line, net: number) {
   return { item_id: toFeedId(variant), item_name: title, price: toUnitAmount(shop, net, quantity), quantity }
 }
@@ -67,7 +73,10 @@ export const productSnippetData = productViews.fill({
   extend: (shop, view, shown) => ({ ...view, snippetData: describeProduct(shop, shown) }),
 })
 
-/** The element from which the page takes the event `add_to_cart`, in a shop with snippets. */
+/**
+ * Adds a hidden element to the "added to cart" notice if the shop has snippets. `browser/page.js` reads it
+ * and emits the event `add_to_cart`.
+ */
 export const additionMark = additionNotices.fill({
   render(shop, { cart, item, quantity }) {
     if (item === undefined || listEnabled(shop).length === 0) return ''

@@ -14,7 +14,10 @@ import { productSnippetData, additionMark } from './events.ts'
 import { isolate, tokenScript } from './isolation.ts'
 import { consentLink, framePage, snippetAssets, withSnippets, withPurchase } from './storefront.ts'
 
-/** The owner's own HTML in the storefront, the consent to it, and the events for trackers. */
+/**
+ * Snippets are the owner's own HTML in the storefront, such as an analytics tag. This feature also provides
+ * the consent banner and the events for trackers.
+ */
 export const snippetsFeature = defineFeature({
   needs: [cartsFeature, catalogFeature, contentFeature, ordersFeature, themeFeature],
   routes: [snippetRoutes, snippetPages, framePage],

@@ -1,4 +1,7 @@
-/** Reads the HTML of a snippet: what the policy must allow for it, and what won't work. */
+/**
+ * Analyzes a snippet's HTML, to find what the content security policy must allow for it, and to warn staff of
+ * parts that won't work.
+ */
 
 import { hash } from 'node:crypto'
 import { Parser } from 'htmlparser2'
@@ -12,7 +15,10 @@ type Attributes = { readonly [name: string]: string }
 type Inspection = {
   /** The code of its inline scripts. */
   readonly scripts: string[]
-  /** Its `<meta>` elements that only state something, such as a site verification. */
+  /**
+   * The snippet's purely informational `<meta>` elements, such as a site verification. The server renders
+   * these into the page.
+   */
   readonly metas: Attributes[]
   /** Its other elements, without the content of `<noscript>`. */
   readonly elements: { readonly name: string; readonly attributes: Attributes }[]
@@ -23,7 +29,7 @@ type Inspection = {
 }
 
 const scriptType = /^(|module|importmap|(text|application)\/(x-)?(java|ecma)script)$/i
-/** These names would change how the page works. */
+/** Matches the `<meta>` names that would change the page's behavior, which snippets may not set. */
 const reservedMetaName = /^(referrer|viewport|htmx-config)$/i
 
 function isStatement({ name = '', property, content, ...others }: Attributes): boolean {

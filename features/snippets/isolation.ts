@@ -1,5 +1,7 @@
 /**
- * Keeps the scripts of snippets, which run at the shop's origin, away from the admin and from secret links.
+ * Protects the admin and secret links from snippets, whose third-party scripts run at the shop's own origin.
+ * Admin requests other than navigations must carry a *page token*, which is derived from the staff session
+ * and embedded only in admin pages.
  */
 
 import { hash, timingSafeEqual } from 'node:crypto'
@@ -18,7 +20,10 @@ import { snippetRecords } from './schemas.ts'
 export const tokenScript = defineAsset('page-token.js', new URL('./browser/page-token.js', import.meta.url))
 
 const tokenParameter = 'page-token'
-/** What a page loads without a script or a form, and so without the token. */
+/**
+ * Matches the styles, fonts and images that an admin page loads. The browser requests these itself, so they
+ * can't carry the page token.
+ */
 const filePath = /\.(css|woff2?|svg|png|jpg|webp)$/
 const fileType = /^(text\/css|font\/|image\/)/
 
@@ -27,7 +32,10 @@ function hasToken({ req }: Context, token: string): boolean {
   return timingSafeEqual(hash('sha256', given, 'buffer'), hash('sha256', token, 'buffer'))
 }
 
-/** Adds the token to the forms of a page. Text can't look like a tag here, because it is escaped. */
+/**
+ * Adds the page token to the URL of each admin form in a page. A regular expression is safe here, because all
+ * text in the page is escaped and can't look like a tag.
+ */
 function signForms(page: string, ownUrl: string, token: string): string {
   const sign = (_: string, start: string, url: string, fragment: string): string =>
     `${start}${url}${url.includes('?') ? '&amp;' : '?'}${tokenParameter}=${token}${fragment}`
@@ -36,7 +44,10 @@ function signForms(page: string, ownUrl: string, token: string): string {
     .replaceAll(/(<(?:form|button|input)\b[^>]*\s(?:form)?action=")(\/admin(?:[^"#]|(?<=&)#)*)([#"])/g, sign)
 }
 
-/** Gives a page the token, unless another page could read it in a frame or a window. */
+/**
+ * Embeds the page token in an HTML response, but only if its headers prevent other pages from reading it
+ * through a frame or an opened window.
+ */
 async function withToken(shop: AppContext, context: Context, response: Response, token: string) {
   const { headers, status } = response
   const isOutOfReach =
@@ -60,16 +71,16 @@ async function refuse(shop: AppContext, context: Context): Promise<Response> {
     const error = new SoukError('forbidden', t('This page is out of date. Reload it and try again.'))
     return problemPage(shop, context, toProblem(error))
   })
-  // When the service worker repeats a navigation, it looks like a script's request. The next one is a
-  // navigation again.
+  // Make the browser reload the error page after a second. A navigation that the service worker repeats looks
+  // like a script's request and is wrongly refused, but the reload is a real navigation and succeeds.
   if (context.req.method === 'GET') response.headers.set('Refresh', '1')
   return response
 }
 
 /**
- * Serves an admin page only to a navigation, whose result no script can read, or to a request with the token
- * from such a page (a synchronizer token). A client without Fetch Metadata is no browser in which snippets
- * run.
+ * Serves an admin page only to a navigation, whose response no script can read, or to a request with the page
+ * token (a synchronizer token). A request without `Sec-Fetch-Mode` is allowed, because snippets don't run in
+ * clients that lack Fetch Metadata.
  */
 async function guardAdmin(shop: AppContext, context: Context, respond: Page['respond']): Promise<Response> {
   const { req } = context
@@ -89,19 +100,21 @@ async function guardAdmin(shop: AppContext, context: Context, respond: Page['res
 }
 
 /**
- * Hides the URL of a private page from the next one, in `document.referrer` and in `navigation.entries()`.
+ * Hides a private page's URL, which may contain a secret, from snippets on the next page that the visitor
+ * opens. They could otherwise read it from `document.referrer` or `navigation.entries()`.
  */
 function hideUrl(shop: AppContext, response: Response): Response {
   const { headers } = response
-  // A shared page has an ETag, and no secret.
+  // Skip responses with an ETag. Those are public pages that are the same for all visitors, so their URLs
+  // contain no secret.
   const isExposed = headers.get('referrer-policy') === 'same-origin' && !headers.has('etag')
   if (isExposed && listEnabled(shop).length > 0) headers.set('Referrer-Policy', 'origin')
   return response
 }
 
 /**
- * Protects a page from snippets. It stays protected after the last one is deleted, which may still run in an
- * open tab.
+ * Wraps a page's handler to protect the page from snippets. The protection applies once the shop has ever had
+ * a snippet, because a deleted snippet may still be running in an open tab.
  */
 export function isolate({ path, permission, respond }: Page): Page['respond'] {
   const usesLogin = permission !== undefined || path === '/admin/logout'

@@ -12,7 +12,8 @@ export function createPolicy(snippets: readonly Snippet[], frameAncestors: "'non
   return [
     `default-src ${sources} data: blob:`,
     `script-src ${[sources, ...new Set(snippets.flatMap(listHashes))].join(' ')}`,
-    // Widgets create their styles while they run, so no hash is known.
+    // Allow inline styles, because third-party widgets generate them at run time, so their hashes can't be
+    // known in advance.
     `style-src ${sources} 'unsafe-inline'`,
     `form-action ${sources}`,
     "img-src 'self' data: blob: https: http:",
@@ -26,17 +27,18 @@ export function createPolicy(snippets: readonly Snippet[], frameAncestors: "'non
 export function createPageHeaders(snippets: readonly Snippet[]) {
   return {
     'Content-Security-Policy': createPolicy(snippets, "'none'"),
-    // All other pages have `same-origin`. A window with another value is out of reach, even at the same
-    // origin.
+    // Use a different opener policy than all other pages, which have `same-origin`. Windows with different
+    // policies can't access each other even at the same origin, so a snippet can't open and read an admin
+    // page.
     'Cross-Origin-Opener-Policy': 'same-origin-allow-popups',
-    // Widgets check which site embeds them.
+    // Send the shop's origin as the referrer, because third-party widgets check which site embeds them.
     'Referrer-Policy': 'strict-origin-when-cross-origin',
   }
 }
 
 /**
- * Returns the headers of the confirmation's frame. Without `allow-same-origin`, it can't read the page around
- * it.
+ * Returns the headers of the iframe on the order confirmation page. Its sandbox omits `allow-same-origin`, so
+ * snippets in the frame can't read the surrounding page.
  */
 export function createFrameHeaders(snippets: readonly Snippet[]) {
   const sandbox = 'sandbox allow-scripts allow-forms allow-popups allow-popups-to-escape-sandbox'

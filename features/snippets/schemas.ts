@@ -19,7 +19,10 @@ export const countMax = 30
 const remoteHost = /(?:https|wss):\/\/(?:[a-z0-9-]{1,63}\.)+[a-z][a-z0-9-]{1,62}/
 const localHost = /(?:https?|wss?):\/\/(?:localhost|127\.0\.0\.1)/
 const port = /:[1-9]\d{0,4}/
-/** A scheme, a host name and a port. None of their characters has a meaning in a content security policy. */
+/**
+ * Matches an origin: a scheme, a host name and an optional port. It allows no character that could inject
+ * anything into a content security policy.
+ */
 const originPattern = new RegExp(`^(?:${remoteHost.source}|${localHost.source})(?:${port.source})?$`)
 
 /** Returns whether a snippet may be allowed to use an origin. */

@@ -38,7 +38,8 @@ function listRunning(shop: SharedContext, placements: readonly Placement[]): Sni
 }
 
 /**
- * Returns what visitors are asked for: each purpose that needs consent, with the origins that get their data.
+ * Returns the purposes that visitors must be asked to consent to, each with the origins that would receive
+ * their data.
  */
 export function listConsentPurposes(shop: SharedContext) {
   const byPurpose = Map.groupBy(listEnabled(shop).filter(needsBrowser), ({ purpose }) => purpose)
@@ -52,7 +53,10 @@ export function listConsentPurposes(shop: SharedContext) {
   })
 }
 
-/** Renders data for a script. Snippets travel in it as text, so nothing in them loads or breaks the page. */
+/**
+ * Renders data as a JSON script element. The snippets' HTML is only a string in that JSON, so it loads
+ * nothing before consent and can't break the page's markup.
+ */
 function dataHtml(data: object): Html {
   const json = raw(JSON.stringify(data).replaceAll('<', '\\u003c'))
   return html`<script type="application/json" id="snippet-data">${json}</script>`
@@ -87,7 +91,10 @@ function banner({ i18n, node }: SharedContext, asked: ReturnType<typeof listCons
   </section>`
 }
 
-/** Adds the banner, and the script that acts on `data` as far as the visitor consents. */
+/**
+ * Adds the consent banner to a page, along with `data` and the scripts that run the snippets that the visitor
+ * consents to.
+ */
 function withConsent(shop: SharedContext, view: ViewParts, data: object): ViewParts {
   const asked = listConsentPurposes(shop)
   return {
@@ -104,7 +111,10 @@ function metaHtml({ name, property, content }: { readonly [name: string]: string
     : html`<meta name="${name}" content="${content}" />`
 }
 
-/** Adds the snippets to a page that is the same for everybody, and so shows nothing private. */
+/**
+ * Adds the snippets to a shared page. A shared page is the same for all visitors, so it has no private data
+ * for snippets to read.
+ */
 export function withSnippets(shop: SharedContext, given: ViewParts): ViewParts {
   const metas = listEnabled(shop).flatMap((snippet) => inspect(snippet).metas)
   const view = metas.length === 0 ? given : { ...given, head: html`${given.head}${metas.map(metaHtml)}` }
@@ -116,26 +126,33 @@ export function withSnippets(shop: SharedContext, given: ViewParts): ViewParts {
 }
 
 /**
- * Adds the frame with the snippets to the confirmation of a purchase. The page itself keeps its strict
- * policy.
+ * Adds a sandboxed iframe with the snippets to the confirmation page of a new order. The page itself shows
+ * personal data, so it runs no snippets and retains its strict content security policy.
  */
 export function withPurchase(shop: AppContext, view: View, order: OrderRecord, arrival: Arrival): View {
   if (!arrival.isNew || listRunning(shop, ['head', 'confirmation']).length === 0) return view
   const isAbandoned = !arrival.isBackFromPaying && findPaymentUrl(shop, order) !== null
-  // The browser remembers its purchases, but may have forgotten one that is opened from its history.
+  // Report no purchase if the payment was abandoned, or if the order is more than a day old. The browser
+  // deduplicates purchases, but may have forgotten an old order that the shopper reopens from the browser
+  // history.
   if (isAbandoned || Date.parse(order.createdAt) < shop.now() - dayMs) return view
   const frame = { src: framePath, title: shop.i18n.t('consent.frame') }
-  // A pending order has no number yet. The page polls until it has one.
+  // Omit the purchase data while the order is pending and has no number. The page polls, and sends the data
+  // to the frame once the order is placed.
   const purchase = order.number === null ? {} : describePurchase(shop, order)
   return { ...view, ...withConsent(shop, view, { frame, ...purchase }) }
 }
 
-/** The document in the confirmation's frame. The page around it sends it the order and the consent. */
+/**
+ * Serves the document in the order confirmation page's iframe. The parent page posts the order and the
+ * visitor's consent to it.
+ */
 export const framePage = sharedPage(framePath, { cost: costs.local }, ({ shop }) => {
   const snippets = listRunning(shop, ['head', 'confirmation'])
   if (snippets.length === 0) throw new SoukError('not-found', 'there is no such page')
   const { assets, i18n } = shop
-  // A module would need CORS, because the frame has no origin.
+  // Load the scripts as classic scripts. Module scripts would need CORS headers, because the sandboxed frame
+  // has an opaque origin.
   const page = html`<!doctype html>
     <html lang="${i18n.languages.page}">
       <head>
@@ -153,8 +170,8 @@ export const framePage = sharedPage(framePath, { cost: costs.local }, ({ shop })
 })
 
 /**
- * Returns the footer's link that opens the banner again. From a page without it, the link leads to the home
- * page.
+ * Returns the footer link that reopens the consent banner. On a page without the banner, the link leads to
+ * the home page and opens the banner there.
  */
 export function consentLink(shop: SharedContext): StorefrontParts {
   if (listConsentPurposes(shop).length === 0) return {}

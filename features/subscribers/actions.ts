@@ -6,7 +6,10 @@ import { subscribersModule } from './node/module.ts'
 import { wordingLengthMax, type Subscriber } from './node/subscriber.ts'
 import { mailingListSetting } from './schemas.ts'
 
-/** Returns whether the list is on and the shop sends e-mail. It reads only settings, so pages stay shared. */
+/**
+ * Returns whether shoppers can subscribe: the mailing list is enabled, and e-mail is set up. It reads only
+ * settings, so the pages that call it remain the same for all visitors and can be cached.
+ */
 export function isListOffered({ node: { settings } }: SharedContext): boolean {
   return (
     settings.read(mailingListSetting).value.enabled &&
@@ -15,13 +18,17 @@ export function isListOffered({ node: { settings } }: SharedContext): boolean {
   )
 }
 
-/** Returns the text to which a subscriber agrees. The merchant can change it like any other. */
+/**
+ * Returns the consent text that a subscriber agrees to. The merchant can edit it like any other storefront
+ * text.
+ */
 export function getWording({ i18n, branding }: SharedContext): string {
   return i18n.t('subscribe.consent', { shop: branding.brand.name }).slice(0, wordingLengthMax).toWellFormed()
 }
 
 /**
- * Sends an address the link that subscribes it. The result does not tell whether it is on the list.
+ * E-mails a confirmation link to an address that wants to subscribe. The result does not reveal whether the
+ * address is already subscribed.
  * @throws `not-found` while the list is not offered, `too-many-requests`, `no-primary`, `outcome-unknown`
  */
 export async function requestSubscription(
@@ -35,7 +42,8 @@ export async function requestSubscription(
   const client = computeClientId(shop.signer, address)
   const { subscribers } = shop.node.servicesOf(subscribersModule)
   const consent = { source, wording: getWording(shop), client }
-  // The checkout does not wait for the result, so its shopper can't try again.
+  // Retry automatically for a request from the checkout. The checkout does not wait for the result, so the
+  // shopper never sees a failure and can't try again.
   await (source === 'checkout'
     ? subscribers.requestWithRetries(email, consent)
     : subscribers.request(email, consent))

@@ -1,4 +1,4 @@
-/** The list of subscribers and its switch. */
+/** The admin pages that list the subscribers, and that turn the mailing list on or off. */
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'

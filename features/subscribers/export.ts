@@ -9,17 +9,23 @@ import { subscribersModule } from './node/module.ts'
 import { subscribersPerPageMax, type Subscriber } from './node/subscriber.ts'
 import { toLinkPath } from './schemas.ts'
 
-/** The query of an export. It has one status, so that nobody mails those who have left by mistake. */
+/**
+ * The query of an export. An export has only one status, so that staff can't accidentally e-mail people who
+ * have unsubscribed.
+ */
 export const exportQuery = z.object({ status: z.enum(['subscribed', 'unsubscribed']).default('subscribed') })
 
-/** Responds with the subscribers of one status. Staff who may unsubscribe them get the links that do. */
+/**
+ * Responds with a CSV file of the subscribers with one status. The unsubscribe links are included only for
+ * staff who have permission to unsubscribe people.
+ */
 export async function exportSubscribers(
   { shop, context, staff }: AppRequest & { readonly staff: Staff },
   status: Subscriber['status'],
 ) {
   const hasLinks = hasPermission(staff, 'customers:write')
   const columns: Columns<Subscriber> = {
-    // Listmonk finds this title only in lower case.
+    // Write this title in lowercase, because the newsletter tool Listmonk doesn't recognize "Email".
     email: ({ email }) => email,
     Status: (one) => one.status,
     Source: ({ source }) => source,

@@ -16,7 +16,7 @@ import {
 export const mailingListSchema = z.object({
   enabled: z.boolean().describe('Whether the footer and the checkout offer the list, once email is set up'),
 })
-/** The switch of the mailing list. */
+/** The setting that turns the mailing list on or off. */
 export const mailingListSetting: Setting<z.output<typeof mailingListSchema>> = {
   name: 'mailing-list',
   schema: mailingListSchema,
@@ -69,7 +69,7 @@ export const subscriberEvents: EventFormat<ShopEvent<typeof subscribersModule>> 
   }),
 }
 
-/** The pages that the links open. */
+/** The paths of the pages that the confirmation and unsubscribe links open. */
 export const linkPaths = { confirm: '/subscribe/confirm', unsubscribe: '/unsubscribe' } as const
 
 /** Returns the path and query of a subscriber's link. */

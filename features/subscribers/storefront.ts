@@ -1,4 +1,7 @@
-/** The forms that ask to subscribe, the e-mail that follows, and the pages of the two links. */
+/**
+ * The storefront side of the mailing list: the sign-up forms, the confirmation e-mail, and the pages that
+ * confirm and unsubscribe.
+ */
 
 import { html } from 'hono/html'
 import type { AppContext, SharedContext } from '#http/core/context.ts'
@@ -50,7 +53,7 @@ function footerForm(shop: SharedContext): Html {
   </form>`
 }
 
-/** The field in the footer, and the box at the checkout. */
+/** Adds the sign-up form to the storefront's footer, and the sign-up checkbox to the checkout. */
 export const subscriberFills = [
   storefrontNavigation.fill({
     read: (shop) => (isListOffered(shop) ? { footerBlock: footerForm(shop) } : {}),
@@ -98,7 +101,10 @@ function resultView(shop: AppContext, result: Result, status = 200): View {
   return { ...narrowView(i18n.t('subscribe.title'), body), status }
 }
 
-/** Renders the button that a link leads to. Only that changes anything, because mail scanners open links. */
+/**
+ * Renders the page that a confirmation or unsubscribe link opens. Nothing changes until the visitor presses
+ * its button, because e-mail security scanners open links automatically.
+ */
 async function linkView(visit: Visit, kind: keyof typeof linkPaths): Promise<View> {
   const { shop } = visit
   const token = readLink(visit)?.token ?? ''
@@ -124,7 +130,9 @@ export const subscriberPages = [
     return isConfirmed ? resultView(shop, 'confirmed') : resultView(shop, 'expired', 410)
   }),
   visitors.get(linkPaths.unsubscribe, linkOptions, (visit) => linkView(visit, 'unsubscribe')),
-  // A mail provider posts to the link itself (RFC 8058), for many of its users from one IP address.
+  // Besides the page's own form, this handles one-click unsubscribing (RFC 8058), where the mail provider
+  // posts to the link with the token in its query. A provider does so for many users from one IP address, so
+  // the route has an ordinary rate limit cost.
   visitors.post(linkPaths.unsubscribe, { cost: costs.remote }, async ({ shop, context }) => {
     const token = context.req.query('token') ?? (await readForm(context))['token'] ?? ''
     const found = await shop.node.servicesOf(subscribersModule).subscribers.findByToken(token, 'unsubscribe')
@@ -135,7 +143,10 @@ export const subscriberPages = [
   }),
 ]
 
-/** The e-mail with the link that confirms. It has no text that the requester has typed. */
+/**
+ * The e-mail with the confirmation link. It contains no text that the requester typed, so it can't be abused
+ * to send messages to others.
+ */
 export const confirmationMail: MailRule<ShopEvent<typeof subscribersModule>> = {
   on: 'subscriber.requested',
   to: 'customer',

@@ -1,4 +1,7 @@
-/** Derives customers from the orders and accounts, through the index of the contacts' e-mail addresses. */
+/**
+ * Computes customers from the orders and accounts, because there is no table of customers. It finds a
+ * customer's orders through the index on the e-mail address in `order_contacts`.
+ */
 
 import { pickAddress, type Contact } from '#crdt/order-details.ts'
 import { parseInstant } from '#node/core/log/outcome.ts'
@@ -21,13 +24,16 @@ import {
   type Note,
 } from './customer.ts'
 
-/** The accounts that one step examines (at most about 20 ms). */
+/** How many accounts a scan examines before it yields to other work. That takes at most about 20 ms. */
 const accountsPerStep = 5_000
-/** The contacts that one step of a list without a search examines. */
+/** How many order contacts the unfiltered customer list examines before it yields to other work. */
 const contactsPerStep = 1_000
 const addressesMax = 10
 const shownNotesMax = 200
-/** Notes are looked for at this many of a customer's latest orders. */
+/**
+ * When a customer's notes are collected, only this many of the customer's latest orders are checked for
+ * notes.
+ */
 const notedOrdersMax = 20_000
 const cursorList = 'customers'
 
@@ -68,9 +74,15 @@ function listNotes(reader: Reader, email: string, account: AccountRecord | undef
 type CustomerOrder = OrderRecord & { readonly contact: Contact; readonly owner: string }
 
 /**
- * Returns the users whose input counts as the customer's own, because anybody can type any e-mail address:
- * the account that has verified it, or else those for whom a payment, a shipment or staff vouch, or else the
- * first to use it. `orders` are newest first.
+ * Returns the ids of the users (accounts or guests) who are taken to really own an e-mail address. Anybody
+ * can type any address at the checkout, so only these users' names and postal addresses are shown as the
+ * customer's. The first rule that applies decides:
+ *
+ * 1. The account, if it has verified the address.
+ * 2. The users with an order that was paid, shipped or created by staff, and the account if it is trusted.
+ * 3. The user who used the address first.
+ *
+ * `orders` must be sorted newest first.
  */
 function findOwnUsers(orders: readonly CustomerOrder[], account: AccountRecord | undefined): string[] {
   if (account?.isEmailVerified) return [account.id]
@@ -83,7 +95,8 @@ function findOwnUsers(orders: readonly CustomerOrder[], account: AccountRecord |
 }
 
 /**
- * Returns the customer with an address, or null if that has neither an account nor an order that was placed.
+ * Returns the customer with this e-mail address, or null if the address has neither an account nor a placed
+ * order.
  */
 function readCustomer(reader: Reader, email: string, isDetailed: boolean): Customer | null {
   const sql = `SELECT json, contact, ${owner} AS owner FROM ${byEmail} CROSS JOIN orders USING (log_index)
@@ -101,7 +114,9 @@ function readCustomer(reader: Reader, email: string, isDetailed: boolean): Custo
   const [account] = parseRows<AccountRecord>(reader.all(accountSql, toComparableEmail(email)))
   const ownUsers = new Set(findOwnUsers(orders, account))
   const ownAccount = account !== undefined && ownUsers.has(account.id) ? account : undefined
-  // Notes go to this id, and an order without payment or shipment may be deleted as spam.
+  // Choose the id that represents the customer: the oldest paid or shipped order, or else the account, or
+  // else the oldest order. Notes about the customer are attached to this id, so it should last, and an
+  // unpaid, unshipped order may be deleted as spam.
   const id = (orders.findLast(isPaidOrShipped) ?? ownAccount ?? orders.at(-1))?.id
   const last = orders[0]
   if (id === undefined) return null
@@ -142,19 +157,25 @@ function findCustomer(reader: Reader, id: string): Customer | null {
 }
 
 /**
- * A place in the list: after the contact with the log index `key`, or, once that is 0, after the account
- * `id`.
+ * A position in the customer list, which scans the orders' contacts first and the accounts second. While
+ * `key` is positive, the scan continues after the contact with that log index. Once `key` is 0, it continues
+ * after the account `id`.
  */
 type Position = { readonly key: number; readonly id: string }
 type Slice = { readonly found: readonly (Position & { email: string })[]; readonly end: Position | null }
 
-/** Returns the test of a stored contact. Without a search, every contact passes. */
+/**
+ * Returns a predicate that tells whether a contact, given as JSON, matches the search. Without a search,
+ * every contact matches.
+ */
 function createTest(search: OrderSearch | null): (contact: string) => boolean {
   return (contact) => search?.matchesContact(JSON.parse(contact) as Contact) ?? true
 }
 
 /**
- * Returns SQL that is true unless one of the next contacts with an address, after a log index, matches too.
+ * Returns an SQL condition that is true if no order after the log index `after` has this e-mail address and a
+ * contact that matches the search. It checks at most `examinedOrdersMax` orders. Both arguments are SQL
+ * expressions.
  */
 function hasNoLaterMatch(email: string, after: string): string {
   return `NOT EXISTS (SELECT 1 FROM (SELECT contact FROM ${byEmail} WHERE ${contactEmail} = lower(${email})
@@ -162,7 +183,10 @@ function hasNoLaterMatch(email: string, after: string): string {
     WHERE accepts(later.contact))`
 }
 
-/** Returns the next orders below a log index whose contact matches. */
+/**
+ * Returns the next orders whose contact matches the search, newest first, starting below the log index
+ * `before`.
+ */
 function findOrders(reader: Reader, before: number, search: OrderSearch | null): OrderSlice {
   if (search === null) {
     const sql = 'SELECT log_index FROM order_contacts WHERE log_index < ? ORDER BY log_index DESC LIMIT ?'
@@ -174,7 +198,11 @@ function findOrders(reader: Reader, before: number, search: OrderSearch | null):
   return { found: search.select('contact', named), end: null }
 }
 
-/** Finds the latest matching contact of each address. So another's later order hides no customer. */
+/**
+ * Finds the next customers by scanning the orders' contacts, newest first. Each e-mail address is reported
+ * once, at its latest order that matches the search. So a customer is still found if somebody else later
+ * ordered with the same address under another name.
+ */
 function scanContacts(reader: Reader, { key }: Position, search: OrderSearch | null, limit: number): Slice {
   const orders = findOrders(reader, key, search)
   const sql = `SELECT log_index FROM order_contacts own WHERE log_index IN (SELECT value FROM json_each(?))
@@ -187,12 +215,17 @@ function scanContacts(reader: Reader, { key }: Position, search: OrderSearch | n
   return { found, end: { key: found[limit - 1]?.key ?? orders.end ?? 0, id: '' } }
 }
 
-/** Finds the accounts whose address has no order that matches. */
+/**
+ * Finds the next matching accounts that `scanContacts` has not reported, because no order with their e-mail
+ * address matches the search.
+ */
 function scanAccounts(reader: Reader, { id: after }: Position, search: OrderSearch | null): Slice {
   if (search?.named) return { found: [], end: null }
   const lastSql = 'SELECT id FROM accounts WHERE id > ? ORDER BY id LIMIT 1 OFFSET ?'
   const last = reader.one<{ id: string }>(lastSql, after, accountsPerStep - 1)?.id
-  // Folding only changes the case of ASCII text, so LIKE rules out most accounts.
+  // Prefilter the accounts in SQL with LIKE, which rules out most of them cheaply. LIKE ignores case only for
+  // ASCII. So accounts with non-ASCII text or a punycode domain always pass, and `matchesContact` checks them
+  // below.
   const sql = `SELECT id, json ->> 'email' AS email, ifnull(json ->> 'name', '') AS name FROM accounts
     WHERE id > ? AND id <= ?
     AND (json LIKE ? OR length(json) != octet_length(json) OR instr(email_key, 'xn--')) ORDER BY id`

@@ -1,4 +1,7 @@
-/** A customer is an e-mail address that has an order or an account. Nothing is stored about one but notes. */
+/**
+ * The schemas of customers and notes. A customer is an e-mail address that has an order or an account.
+ * Customers are computed from those records, and only the staff's notes are stored separately.
+ */
 
 import { z } from 'zod'
 import { contactSchema } from '#crdt/order-details.ts'
@@ -11,15 +14,21 @@ export const noteLengthMax = 2_000
 /** A customer's sums and addresses come from at most this many of the latest orders. */
 export const examinedOrdersMax = 1_000
 
-/** The id of an order or an account. Either one names the customer with its e-mail address. */
+/**
+ * The id of an order or an account. Either id also identifies a customer: the customer with the e-mail
+ * address of that order or account.
+ */
 export const subjectSchema = text().regex(/^[oa][0-9a-f]{32}$/)
 
-/** A note by staff. It is deleted with the personal data of its `subject`. */
+/**
+ * A note written by staff. It is attached to an order or an account (`subject`), and is deleted when the
+ * personal data of that order or account is erased.
+ */
 export const noteSchema = z.object({
-  /** The log index of its creation. An imported note has a negative one. */
+  /** The log index of the command that created the note. An imported note has a negative id instead. */
   id: z.int(),
   subject: subjectSchema,
-  /** False for a note on the order itself. */
+  /** True for a note about the customer, and false for a note about the order itself. */
   isAboutCustomer: z.boolean(),
   text: text().min(1).max(noteLengthMax),
   by: text().max(100),
@@ -42,25 +51,34 @@ const customerSchema = z.object({
   orderCount: z.int(),
   /** The totals of the orders, less what was canceled or credited. */
   spent: z.int(),
-  /** The part of `spent` for which money has arrived. */
+  /** The part of `spent` that the customer has paid. */
   paid: z.int(),
-  /** What the customer owes, and what the shop owes. One order's money never settles another. */
+  /**
+   * `amountDue` is what the customer owes, and `refundDue` is what the shop owes the customer. Both can be
+   * positive, because an overpayment of one order is not offset against another order.
+   */
   amountDue: z.int(),
   refundDue: z.int(),
   /** False if the customer has more than `examinedOrdersMax` orders. */
   isComplete: z.boolean(),
   lastOrder: z.object({ id: text(), at: text() }).nullable(),
-  /** What a new order for the customer starts with. A list has none. */
+  /** The contact details that prefill a new order for this customer. Omitted in a list of customers. */
   contact: contactSchema.optional(),
-  /** Those of the latest orders first, and then the account's. A list has only the first. */
+  /**
+   * The postal addresses of the customer's orders, newest first, followed by those saved in the account. A
+   * list of customers includes only the first address.
+   */
   addresses: z.array(addressSchema),
-  /** Newest first. A list has none. */
+  /** The staff's notes about the customer, newest first. Empty in a list of customers. */
   notes: z.array(noteSchema),
 })
 /** An e-mail address with the sums of its orders. */
 export type Customer = z.infer<typeof customerSchema>
 
-/** A query for one customer by `id`, or for a page of those of whom a contact has the words of `q`. */
+/**
+ * A query either for one customer by `id`, or for a page of customers. With `q`, it returns only customers
+ * who have an order contact or an account that contains all words of `q`.
+ */
 export const customerQuerySchema = z.object({
   id: subjectSchema.optional(),
   q: text().max(200).optional(),
@@ -72,15 +90,18 @@ export type CustomerQuery = z.infer<typeof customerQuerySchema>
 
 /** A page of customers. A long search may return a short page that still has a `next`. */
 export const customerPageSchema = createSearchPageSchema(customerSchema)
-/** Customers by their latest order, and then the accounts that have none. */
+/**
+ * A page of customers. Customers with orders come first, sorted by their latest order, followed by accounts
+ * without orders.
+ */
 export type CustomerPage = z.infer<typeof customerPageSchema>
 
-/** The most customers of one command. Applying them takes about 10 ms. */
+/** The maximum number of customers in one import command. Applying that many takes about 10 ms. */
 export const customersPerCommandMax = 50
 
-/** A customer in a file, with the id for its account. */
+/** A customer read from an import file, together with the id for the account that will be created. */
 export const importedCustomerSchema = accountRecordSchema
   .pick({ id: true, email: true, name: true })
   .extend({ address: addressSchema.optional(), note: noteSchema.shape.text.optional() })
-/** A customer in a file. */
+/** A customer read from an import file. */
 export type ImportedCustomer = Omit<z.infer<typeof importedCustomerSchema>, 'id'>

@@ -39,8 +39,8 @@ const freeEmailsQuery = query('free-emails', {
 })
 
 /**
- * Reads customers from the voters, keeps the notes of staff, and verifies the addresses of accounts. Each
- * method may throw `no-primary`.
+ * Reads customers from the voters, stores the staff's notes, and verifies the e-mail addresses of accounts.
+ * Each method may throw `no-primary`.
  */
 export class CustomerService {
   readonly #log: Core['log']
@@ -76,7 +76,10 @@ export class CustomerService {
     return customer
   }
 
-  /** Imports a batch, once per `id`, and returns for each customer whether an account was created. */
+  /**
+   * Creates accounts for a batch of imported customers, and returns for each customer whether an account was
+   * created. A retry with the same `id` has no further effect.
+   */
   async import(batch: readonly ImportedCustomer[], id: CommandId, by: string): Promise<boolean[]> {
     const customers = batch.map((customer) => ({
       ...customer,
@@ -86,7 +89,7 @@ export class CustomerService {
     return await this.#log.propose(importCustomers, id, { customers, by })
   }
 
-  /** Returns what `import` would. */
+  /** Returns for each customer whether `import` would create an account, without changing anything. */
   async previewImport(batch: readonly ImportedCustomer[]): Promise<boolean[]> {
     return await this.#log.query(freeEmailsQuery, { emails: batch.map(({ email }) => email) })
   }
@@ -97,22 +100,26 @@ export class CustomerService {
   }
 
   /**
-   * Adds a note, once per `command`, and returns its id.
-   * @throws `not-found`, `conflict` for too many notes
+   * Adds a note and returns its id. A retry with the same `command` id adds no second note.
+   * @throws `not-found`, or `conflict` if the order or account has too many notes
    */
   async addNote(note: Omit<Note, 'id' | 'at'>, command?: CommandId): Promise<number> {
     return await this.#log.propose(addNote, command ?? this.#log.freshCommandId(), note)
   }
 
   /**
-   * Deletes a note of one kind, and with `authorId` only one of that author.
-   * @throws `not-found` if it is of the other kind, `forbidden`
+   * Deletes a note. If `authorId` is given, the note must have been written by that author.
+   * @throws `not-found` if the note's `isAboutCustomer` differs from the argument, or `forbidden` if it has
+   * another author
    */
   async deleteNote(id: number, isAboutCustomer: boolean, authorId?: string): Promise<void> {
     await this.#log.submit(deleteNote, { id, isAboutCustomer, authorId })
   }
 
-  /** Publishes `account.verification-requested`, within the limit on an account's password resets. */
+  /**
+   * Publishes the event `account.verification-requested`, which triggers the e-mail with the verification
+   * link. The request counts toward the same limit as the account's password resets.
+   */
   async requestVerification(user: UserId, client: string): Promise<void> {
     await this.#log.submit(recordPasswordReset, { user, client, isVerification: true })
   }

@@ -1,5 +1,6 @@
 /**
- * Customers from another shop. Each becomes an account without a password, which only a password reset opens.
+ * Imports customers from another shop. Each customer becomes an account without a password, and must use the
+ * password reset to log in.
  */
 
 import { z } from 'zod'
@@ -12,8 +13,9 @@ import { customersPerCommandMax, importedCustomerSchema } from './customer.ts'
 import type { NoteRows } from './notes.ts'
 
 /**
- * Creates an account for each address that has none, and returns for each customer whether it did. It adds
- * nothing to an existing account, because anybody can register any address.
+ * Creates an account for each e-mail address that has none, and returns for each customer whether an account
+ * was created. An existing account is left unchanged: anybody can register any address, so adding the
+ * imported data could reveal it to a stranger.
  */
 export const importCustomers = command('customers.import', {
   level: 1,

@@ -15,8 +15,9 @@ const notesMax = 100
 export type NoteRows = OrderRows & { readonly notes: NoteTable }
 
 /**
- * The table `staff_notes`. Triggers delete a note with the contact of its order, or with its account. If an
- * order gets another e-mail address, the notes on the customer move to another order with the old one.
+ * The table `staff_notes`. Triggers delete a note when its order's contact or its account is deleted. When an
+ * order's e-mail address is changed, its notes about the customer move to another order that still has the
+ * old address.
  */
 export class NoteTable {
   readonly #connection: Connection
@@ -56,7 +57,11 @@ export class NoteTable {
   }
 }
 
-/** A note's text is personal data. A customer is named by the order or the account that has the note. */
+/**
+ * Returns the audit log entry for adding or deleting a note. The entry omits the note's text, which is
+ * personal data. For the same reason, it identifies a customer only by the order or account that the note is
+ * attached to.
+ */
 function describeNote(rows: NoteRows, id: string, isAboutCustomer: boolean, verb: string): Describe {
   const subject = rows.orders.getHead(id as OrderId)?.number ?? ''
   const action = `${isAboutCustomer ? 'customer' : 'order'}.${verb}`
@@ -82,7 +87,10 @@ export const addNote = command('note.add', {
   audit: (rows, { subject, isAboutCustomer }) => describeNote(rows, subject, isAboutCustomer, 'note-added'),
 })
 
-/** Deletes a note, with `authorId` only one of that author. It succeeds for one that is gone. */
+/**
+ * Deletes a note. If `authorId` is given, the note must have been written by that author. Deleting a note
+ * that no longer exists succeeds.
+ */
 export const deleteNote = command('note.delete', {
   level: 1,
   body: z.object({ id: z.int(), isAboutCustomer: z.boolean(), authorId: noteSchema.shape.authorId }),

@@ -72,7 +72,10 @@ function fileForm(): Html {
   </form>`
 }
 
-/** Renders the questions about a file of subscribers. No answer is preselected. */
+/**
+ * Renders the fields that ask whether and how the people in a subscriber file consented to e-mails. No answer
+ * is preselected.
+ */
 function consentFields({ consent, wording = '' }: ColumnChoice): Html {
   const choices: Choice[] = [
     ['', t('Choose…')],
@@ -91,7 +94,10 @@ function consentFields({ consent, wording = '' }: ColumnChoice): Html {
   })}`
 }
 
-/** Renders the upload of a file for the mailing list. Its preview is that of any other import. */
+/**
+ * Renders the page for uploading a file of mailing list subscribers. The upload leads to the same preview
+ * page as any other import.
+ */
 function subscribersView(): View {
   const title = t('Import subscribers')
   const body = html`${breadcrumb('/admin/subscribers', t('Mailing list'))} ${pageHead(title)}
@@ -106,7 +112,10 @@ function subscribersView(): View {
 }
 
 const importFields = importQuery.extend({ file: z.instanceof(File), key: keyField })
-/** An upload may exceed the file size limit, by its multipart boundaries and its other fields. */
+/**
+ * The size limit of the upload request: the file size limit, plus room for the multipart boundaries and the
+ * other form fields.
+ */
 const uploadSizeBytesMax = importFormSizeBytesMax + 8_192
 
 /** The page title for each job state, as a pair: for a real import, and for a preview. */
@@ -130,7 +139,7 @@ const importCounts = {
   deleted: msg('{count, plural, one {# variant} other {# variants}} deleted'),
 }
 
-/** The texts of a file that has no products. */
+/** The page's texts for imports of customers, redirects and subscribers. */
 const listTexts = {
   customers: {
     toCreate: msg('{count, plural, one {# customer} other {# customers}} to create'),
@@ -265,7 +274,10 @@ async function importsView(shop: AppContext, message: Content = ''): Promise<Vie
   return { title: t('Import'), body, scripts: [importScript] }
 }
 
-/** The button on the mailing list's page that leads to its import. Every upload needs `catalog:write`. */
+/**
+ * Adds the "Import subscribers" button to the mailing list's page. It requires `catalog:write`, because the
+ * upload route shared by all imports does.
+ */
 export const importSubscribersButton = subscriberActions.fill({
   permission: 'catalog:write',
   render: () => buttonLink('/admin/subscribers/import', t('Import subscribers'), 'secondary outline'),

@@ -7,7 +7,7 @@ import { dayMs } from '#util/durations.ts'
 
 const recentMs = 2 * dayMs
 
-/** The recent imports that failed or skipped lines, on the dashboard. */
+/** Adds recent imports that failed or skipped lines to the problems on the admin dashboard. */
 export const importProblems = dashboardProblems.fill({
   position: 30,
   permission: 'catalog:read',

@@ -63,8 +63,9 @@ function warningHtml({ message, count, products }: ImportWarning, isDryRun: bool
 }
 
 /**
- * Renders the warnings of an import or a bulk change. A dry run of an import names lines, because its
- * products may not exist.
+ * Renders the warnings of an import or a bulk change. With `namesLines`, each affected product is shown with
+ * its line in the file instead of a link. A dry run of an import needs that, because its products may not
+ * exist yet.
  */
 export function warningTable({ warnings = [] }: Pick<ImportReport, 'warnings'>, namesLines: boolean): Html[] {
   return titledTable(
@@ -90,7 +91,10 @@ function untaxedHtml({ variantsUntaxed: count }: ImportReport, isDryRun: boolean
   return warningNotice(text)
 }
 
-/** Renders what an import skips, what it does not keep, and what it changes. */
+/**
+ * Renders an import's report: the skipped lines, the warnings, the columns that are not imported, and the
+ * changes.
+ */
 export function reportHtml(shop: AppContext, report: ImportReport, isDryRun: boolean): Html {
   const { rejected, ignoredColumns = [], ignoredValues } = report
   const errorRows = rejected

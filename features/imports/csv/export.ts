@@ -77,8 +77,9 @@ function formatVariant(variant: Variant, digits: number): Cells {
 }
 
 /**
- * Writes a variant that is not tracked as Shopify does. Unknown stock gets empty cells, which an import
- * leaves alone.
+ * Returns a variant's stock cells. An untracked variant (null) gets an empty tracker and the quantity 0, as
+ * in Shopify's export. If the stock is unknown (undefined), all cells are empty, so importing the file won't
+ * change the stock.
  */
 function formatStock(level: StockLevel | null | undefined): Cells {
   if (level === undefined) return {}
@@ -130,7 +131,7 @@ export function formatCsvProduct(
       .map((field) => cells[field] ?? '')
       .toSpliced(optionsAt, 0, ...formatOptions(product, row, optionColumns))
   })
-  // An unquoted carriage return would end the record, and in some locales a semicolon or tab would start a
-  // cell.
+  // Quote each cell that contains a line break, semicolon or tab. An unquoted carriage return would end the
+  // record, and spreadsheet programs in some locales treat a semicolon or tab as a delimiter.
   return stringify(lines, { quoted_match: /[\r\n;\t]/ })
 }

@@ -25,11 +25,14 @@ const signedNumber = /^((?:[^\d.,]*\p{L}\.)?[^\d.,]*)([.,]?\d(?:[\d.,'’ ]*\d)?
 /** Digits in groups of three, or of two and three as in India. */
 const groupedDigits = /^(?:\d*|[1-9]\d{0,2}([.,'’ ])(?:\d{2,3}\1)*\d{3})$/
 /**
- * The digits below the minor unit of a price that a program computed in binary, such as 12.340000000000002 or
- * 19.989999771.
+ * Matches floating-point error in the digits after the minor unit, as in 12.340000000000002 or 19.989999771.
+ * Such prices come from programs that compute in binary.
  */
 const floatingPointNoise = /^(?:0000|9999)\d\d/
-/** The Japanese and Korean code pages write their currency's sign with the byte of the backslash. */
+/**
+ * Matches a currency symbol or abbreviation. It includes the backslash, because the Japanese and Korean code
+ * pages use that byte for the yen and won signs.
+ */
 const currencySign = /^(?:[A-Z]{0,3}\p{Sc}|\\|kr|zł|kč|ft|lei|лв|руб|р|грн|rs|rp|rm|r|s?fr|tl|円|元|원)$/iu
 
 function parseNumeral(cell: string): Numeral | null {
@@ -57,12 +60,15 @@ function parseNumeral(cell: string): Numeral | null {
 }
 
 /**
- * The number notation of one file. Its prices that can be read in only one way decide how the others are
- * read.
+ * Parses the numbers of one file, and infers the file's decimal mark from its unambiguous prices. For
+ * example, if the file contains `12,50`, then `1.299` is read as 1299.
  */
 export class NumberReader {
   readonly currency: Currency
-  /** The decimal mark of the locales that use the file's delimiter. */
+  /**
+   * The decimal mark that usually goes with the file's delimiter: a point for commas, and a comma for
+   * semicolons.
+   */
   readonly #usualMark: Mark | null
   readonly #seenMarks = new Set<Mark>()
 
@@ -71,7 +77,10 @@ export class NumberReader {
     this.#usualMark = delimiter === ',' ? '.' : delimiter === ';' ? ',' : null
   }
 
-  /** Learns from a price. Call it for all prices of the file before reading any. */
+  /**
+   * Records the decimal mark that a price uses, if it is unambiguous. Call it for all prices of the file
+   * before reading any.
+   */
   observe(cell: string | undefined): void {
     const numeral = cell ? parseNumeral(cell) : null
     if (numeral?.mark && !numeral.isAmbiguous) this.#seenMarks.add(numeral.mark)
@@ -83,13 +92,15 @@ export class NumberReader {
     if (seen !== undefined) return other === undefined ? seen : null
     const { digits } = this.currency
     if (digits === 0) return mark === '.' ? ',' : '.'
-    // Only a currency with three decimal places has prices in which three digits follow the decimal mark.
+    // No other price shows the file's notation, so use the decimal mark that goes with the delimiter, but
+    // only if the currency agrees. In a comma-separated file, `1,299` is 1299 dollars, and `1.299` is
+    // accepted only in a currency with three decimal places.
     return (mark === this.#usualMark) === digits >= 3 ? this.#usualMark : null
   }
 
   /**
-   * Returns a price, or why the cell is not one. If `rounds` is set, it accepts more decimal places than the
-   * currency has.
+   * Parses a price, or returns a message that says why the cell is not a valid price. If `rounds` is set,
+   * extra decimal places are rounded off instead of rejected.
    */
   readPrice(cell: string, warn: Warn, rounds = false): Money | Message {
     const { code, digits } = this.currency
@@ -136,7 +147,8 @@ export class NumberReader {
 
   /** Returns a weight in whole grams, or null if the cell is not a number. */
   readGrams(cell: string, gramsPerUnit: number): number | null {
-    // Three decimal places are usual for kilograms and pounds, whatever the notation of the prices.
+    // Allow a thousands separator only in grams. In kilograms or pounds, `1.250` is read as one and a quarter
+    // however the file writes prices, because three decimal places are common for those units.
     const weight = this.readDecimal(cell, gramsPerUnit === 1)
     return weight === null ? null : Math.round(weight * gramsPerUnit)
   }

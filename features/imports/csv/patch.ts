@@ -1,6 +1,6 @@
 /**
- * Turns a product from a file into the patch that changes the catalog's product, and nothing that the file
- * leaves out.
+ * Converts a product from an import file to a patch for the catalog's product. Fields that the file omits are
+ * left unchanged.
  */
 
 import type { FileProduct, FileVariant } from '#features/imports/formats/format.ts'
@@ -15,8 +15,8 @@ import { ascending, indexBy } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 
 /**
- * The limits of `productFieldsSchema`. What exceeds them is shortened, so that it does not cost the whole
- * product.
+ * The length limits of `productFieldsSchema`. A longer text is truncated with a warning, so that the whole
+ * product is not rejected.
  */
 const textLimits = [
   ['title', 'Titles', 500],
@@ -86,14 +86,18 @@ function warnOfConversions({ fields, variants }: FileProduct, warn: Warn): void 
     )
 }
 
-/** Returns a variant's title if it is more than its option values, and otherwise an empty string. */
+/**
+ * Returns a variant's title if it differs from the title derived from its option values, and otherwise an
+ * empty string.
+ */
 export function getCustomTitle({ title, options }: Pick<Variant, 'title' | 'options'>): string {
   return title === variantTitle(options) ? '' : title
 }
 
 /**
- * Finds the variant that each patch changes. A file has no ids, and its titles count only if it has a column
- * for them.
+ * Returns, for each variant in the file, the existing variant that it updates, or undefined if it is new. A
+ * CSV file has no variant ids, so variants are matched by their other fields. Titles are compared only if the
+ * file has a column for them.
  */
 function findMatches({ variants }: FileProduct, known: readonly Variant[]): (Variant | undefined)[] {
   if (known.length === 0) return []
@@ -104,7 +108,11 @@ function findMatches({ variants }: FileProduct, known: readonly Variant[]): (Var
   return matchVariants(patches, comparable).map((match) => match && byId.get(match.id))
 }
 
-/** @throws LineError if two rows name a variant by nothing but the same SKU, as a list by warehouse does */
+/**
+ * Rejects a product if two of its rows have the same SKU and no options or title to tell them apart. That
+ * happens in a stock list with one row per warehouse.
+ * @throws LineError
+ */
 function checkRepeatedSkus(variants: readonly FileVariant[]): void {
   const lines = new Map<string, number>()
   for (const { line, patch } of variants) {
@@ -119,8 +127,8 @@ function checkRepeatedSkus(variants: readonly FileVariant[]): void {
 }
 
 /**
- * Puts the variants of a price or stock list, which has no product title, into the order that the product
- * already has.
+ * Sorts a file's variants into the existing product's order if the file has no product title. Such a file is
+ * only a price or stock list, and should not reorder the variants.
  */
 export function keepVariantOrder(product: FileProduct, before: ProductFields | null): FileProduct {
   if (before === null || product.fields.title !== undefined) return product
@@ -160,13 +168,18 @@ function chooseOptions(
   return deriveOptions(all).sort(ascending(({ name }) => optionNames.indexOf(name)))
 }
 
-/** No file has a column for focal points, so an image keeps the one that staff have set. */
+/**
+ * Copies each stored image's focal point to the imported image with the same `src`. No file format has a
+ * column for focal points, so an import would otherwise erase them.
+ */
 function keepFocalPoints(images: ProductFields['images'] | undefined, stored: ProductFields['images'] = []) {
   return images?.map((image) => ({ ...stored.find(({ src }) => src === image.src), ...image }))
 }
 
 /**
- * A file that has only some of a product's rows adds its images to the product's. Any other replaces them.
+ * Returns the product's new image list: the images in `kept`, followed by the file's other images. Returns
+ * undefined if the file adds none. The caller passes the existing images as `kept` only if the file has just
+ * some of the product's rows. Otherwise the file's images replace them.
  */
 function chooseImages(product: FileProduct, kept: ProductFields['images'], warn: Warn) {
   const known = new Set(kept.map(({ src }) => src))

@@ -47,7 +47,7 @@ class CsvImport {
   readonly #reader: FormatReader
   readonly #numbers: NumberReader
   readonly #oldUrls: OldUrlReader
-  /** The number of values that were not kept, by column. */
+  /** The number of values that were not imported, by column. */
   readonly #ignored = new Map<number, number>()
 
   constructor(file: CsvFile, options: CsvOptions, tally: ImportTally) {
@@ -192,7 +192,10 @@ export async function openCsv(source: ByteSource): Promise<CsvFile> {
   return await readCsv(source)
 }
 
-/** Reports what was assumed about a file as a whole. Without `mayQuote`, it gives no example of its text. */
+/**
+ * Adds warnings about the file as a whole: that its encoding was guessed, or that its columns had to be
+ * restored. The warning quotes an example from the file only if `mayQuote` is set.
+ */
 export function warnOfDialect(
   { guess, wasWrapped }: CsvFile,
   { warnings }: ImportTally,
@@ -223,8 +226,8 @@ export function warnOfDialect(
 }
 
 /**
- * Yields one change per product, and reports to `tally` what it does not keep. A product is accepted or
- * rejected as a whole.
+ * Yields one change per product, and reports rejected lines and ignored values to `tally`. A product is
+ * accepted or rejected as a whole.
  * @throws `invalid-request` before the first change if the file can't be read, or `too-large`
  */
 export async function* readCsvProducts(

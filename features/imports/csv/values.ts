@@ -16,18 +16,19 @@ const gramsByUnit = new Map(
   ),
 )
 
-/** Returns the grams in one of a weight unit, or undefined if the unit is unknown. */
+/** Returns how many grams a weight unit has, such as 1,000 for `kg`, or undefined if the unit is unknown. */
 export function findGramsPerUnit(unit: string): number | undefined {
   return gramsByUnit.get(normalizeTitle(unit))
 }
 
 /**
- * Reads the typed values of one product. A method returns undefined to leave a field as it is, and null to
- * clear it. An optional value that can't be read is reported and left as it is.
+ * Parses the cells of one product into typed values. Each method returns undefined to leave a field
+ * unchanged, and null to clear it. An invalid optional value causes a warning, and leaves its field
+ * unchanged.
  */
 export class ValueReader {
   readonly warn: Warn
-  /** Counts a value that is not kept, although others of its column are. */
+  /** Counts a value that is not imported, although other values of its column are. */
   readonly ignore: (column: Column) => void
   readonly #header: Header
   readonly #numbers: NumberReader
@@ -39,7 +40,10 @@ export class ValueReader {
     this.ignore = ignore
   }
 
-  /** Reports that the product's value in a column is not kept, because it is not what `expected` names. */
+  /**
+   * Warns that a value in `column` is invalid and was not imported. `expected` describes a valid value, such
+   * as "a number".
+   */
   skip(column: Column, expected: string): undefined {
     this.warn(
       'unreadable-value',
@@ -55,8 +59,8 @@ export class ValueReader {
   }
 
   /**
-   * Returns undefined for an empty cell.
-   * @throws LineError
+   * Parses a price. Returns undefined for an empty cell.
+   * @throws LineError if the price is invalid
    */
   price(row: Row, column: Column, rounds = false): Money | undefined {
     const text = row.text(column)
@@ -85,8 +89,8 @@ export class ValueReader {
   }
 
   /**
-   * Reads a number and its unit from two cells. `implied` is the number beside a unit alone. 0 clears the
-   * measure.
+   * Reads a measure, such as 500 ml, from a number cell and a unit cell. `implied` is the number to use if
+   * only the unit is given. The number 0 clears the measure.
    */
   measure(row: Row, column: Column, unitColumn: Column, implied?: number): Measure | null | undefined {
     const text = row.text(column)
@@ -112,8 +116,8 @@ export class ValueReader {
   }
 
   /**
-   * Reads a truth value, for which the format may have its own `words`, in lowercase. Returns undefined for
-   * an empty cell.
+   * Reads a boolean. `words` maps the format's own lowercase words to booleans, in addition to TRUE and
+   * FALSE. Returns undefined for an empty cell.
    */
   boolean(row: Row, column: Column, words: { readonly [word: string]: boolean } = {}): boolean | undefined {
     const text = row.text(column)?.toLowerCase()

@@ -1,4 +1,7 @@
-/** Chooses the reader for a file, or names the format that it has instead. */
+/**
+ * Detects a file's format and chooses its reader. For an unsupported format, the error tells staff which
+ * format the file appears to be.
+ */
 
 import { quote } from '#http/core/csv/cells.ts'
 import { unreadable, type Header } from '#http/core/csv/table.ts'
@@ -43,7 +46,8 @@ const fileTypes: readonly (readonly [start: RegExp, description: Message])[] = [
 ]
 
 /**
- * CSV formats that Souk does not read, each with columns that it has together, and that no product CSV has.
+ * The CSV formats that Souk recognizes but does not import. Each has signatures: column titles, joined by
+ * `|`, that occur together in that format and in no supported product CSV.
  */
 const otherFormats: { readonly [description: string]: readonly string[] } = {
   'Shopify’s order export': ['Financial Status|Lineitem name'],
@@ -99,7 +103,9 @@ export function checkFileType(head: Buffer): void {
  * @throws `invalid-request` if there is none
  */
 export function openFormat(header: Header, context: FormatContext): FormatReader {
-  // A product CSV may have any further columns, so its own unmistakable ones come first.
+  // Check for the distinctive columns of a Shopify or WooCommerce product file first. Such a file may have
+  // extra columns that happen to match the signature of an unsupported format, and must not be rejected for
+  // them.
   const isProductCsv =
     context.isChosen ||
     header.has('Variant Price', 'Body (HTML)', 'URL handle') ||

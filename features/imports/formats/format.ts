@@ -12,8 +12,8 @@ import type { Handle, Sku } from '#util/ids.ts'
 export type ProductLookup = (handle: Handle) => ProductFields | null
 
 /**
- * A variant as a file describes it. An empty `title` stands for the option values. A null `stock` changes
- * none.
+ * A variant as an import file describes it. An empty `patch.title` means that the title is derived from the
+ * option values. A null `stock` leaves the stock unchanged.
  */
 export type FileVariant = {
   readonly line: number
@@ -27,7 +27,10 @@ export type FileProduct = {
   readonly images: ProductFields['images']
   readonly optionNames: readonly string[]
   readonly variants: readonly FileVariant[]
-  /** The canonical paths at which the old shop may have had the product, and which no standard URL covers. */
+  /**
+   * Normalized URL paths at which the previous shop may have served the product, apart from the standard URLs
+   * that need no stored redirect.
+   */
   readonly oldPaths?: readonly string[]
   /** The row that describes the product itself. The default is its first. */
   readonly mainRow?: Row
@@ -35,10 +38,13 @@ export type FileProduct = {
   readonly isContinuation?: boolean
 }
 
-/** A reference to a row that may come later. If the file lacks that row, the product is `fallback`. */
+/**
+ * A row's reference to its parent product's row, which may come later in the file. If the file lacks the
+ * parent row, the row belongs to the product `fallback`.
+ */
 export type ParentReference = { readonly parent: string; readonly fallback?: Handle | undefined }
 
-/** A row's product. */
+/** The product that a row belongs to: its handle, or a reference to the parent row. */
 export type RowOwner = Handle | ParentReference
 
 /** The rows of one product, in file order. */
@@ -58,12 +64,18 @@ export type FormatReader = {
 /** What a reader may know about the shop. */
 export type FormatContext = {
   readonly current: ProductLookup
-  /** Returns the products of up to two variants with this SKU. */
+  /**
+   * Returns the handles of the products that have a variant with this SKU. It returns at most two, which is
+   * enough to detect an ambiguous SKU.
+   */
   readonly findBySku: (sku: Sku) => readonly Handle[]
   readonly nowMs: number
-  /** Which reader the header is for. */
+  /** The kind of file, which selects the reader. */
   readonly kind: FileKind
-  /** True if staff have chosen the kind or the columns, so that other columns say nothing of the format. */
+  /**
+   * True if staff chose the file's kind or columns by hand. The header is then not used to detect an
+   * unsupported format.
+   */
   readonly isChosen: boolean
   readonly timeZone: string
 }

@@ -1,4 +1,4 @@
-/** Handles, option names and categories, which all formats derive in the same way. */
+/** Helpers that all import formats share for deriving handles, option names and categories. */
 
 import type { Warn } from '#features/imports/warnings.ts'
 import { parseCode, quote } from '#http/core/csv/cells.ts'
@@ -25,7 +25,7 @@ export function deriveHandle(title: string): Handle {
   return (handle || 'product') as Handle
 }
 
-/** Gives the products of a file without handles distinct ones. */
+/** Assigns a unique handle to each product of a file that has no handle column. */
 export class UniqueHandles {
   /** The handles that are taken, each with the last number that was appended to it. */
   readonly #taken = new Map<Handle, number>()
@@ -47,15 +47,18 @@ export class UniqueHandles {
   }
 }
 
-/** Returns the products of up to two variants that have the row's SKU. */
+/**
+ * Returns the handles of the products that have a variant with the row's SKU. It returns at most two, which
+ * is enough to detect an ambiguous SKU.
+ */
 export function listSkuOwners(context: FormatContext, row: Row, column: Column): readonly Handle[] {
   const sku = parseCode(row.cell(column) ?? '')
   return sku ? context.findBySku(sku as Sku) : []
 }
 
 /**
- * Returns the product of a row that has only a SKU to go by.
- * @throws LineError unless exactly one variant has it
+ * Returns the handle of the product for a row that identifies its variant only by SKU.
+ * @throws LineError unless exactly one variant has that SKU
  */
 export function identifyBySku(context: FormatContext, row: Row, column: Column): Handle {
   const [handle, other] = listSkuOwners(context, row, column)

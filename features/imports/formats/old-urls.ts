@@ -1,4 +1,7 @@
-/** The columns with a product's URL or slug in the old shop, which export plugins add. */
+/**
+ * Reads the columns that hold a product's URL or slug in the previous shop. Export plugins add these columns,
+ * and the import turns them into redirects.
+ */
 
 import type { FileKind } from '#features/imports/schemas.ts'
 import { addFirstSlash, parseSourcePath } from '#features/redirects/input.ts'
@@ -9,10 +12,16 @@ import { msg } from '#http/core/ui/i18n/admin.ts'
 import { isSoukError } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
 
-/** Most languages keep these words, as in `Benutzerdefinierte URI`. */
+/**
+ * Matches the title of a URL column. Most translations retain one of these words, such as the German
+ * `Benutzerdefinierte URI`.
+ */
 const urlWord = /(?:^|[^a-z])(?:uri|permalink|permalien|enlace permanente|link permanente)(?![a-z])/i
 const slugWord = /(?:^|[^a-z])(?:slug|titelform|ярлык)(?![a-z])/i
-/** A title that names one of these is about something else than the product. */
+/**
+ * Matches column titles that refer to something other than the product itself, such as "Category slug" or
+ * "Image permalink".
+ */
 const otherSubject = /\d|[ck]at[eé]g|tags?\b|brand|parent|imag|bild|attribu|author|tax/i
 
 /** Returns the fields of the old URL and the old slug, with the titles that they may have in a file. */
@@ -32,11 +41,14 @@ export function listOldUrlFields(header?: Header, kind?: FileKind) {
   }
 }
 
-/** Reads where the old shop had each product. */
+/** Reads the URL paths at which the previous shop served each product. */
 export class OldUrlReader {
   readonly #url: Column
   readonly #slug: Column
-  /** Whether the slug is today's. Custom fields such as `_wp_old_slug` hold an earlier one. */
+  /**
+   * Whether the slug column holds the product's latest slug in the previous shop. Custom fields such as
+   * `_wp_old_slug` hold an earlier slug instead.
+   */
   readonly #isSlugCurrent: boolean
   readonly #ignore: (column: Column) => void
 
@@ -61,13 +73,17 @@ export class OldUrlReader {
   }
 
   /**
-   * Returns the canonical paths that need a redirect to a product. `guesses` count only if the file has no
-   * slug for it. `isTaken` tells the handles of the shop and of the file.
+   * Returns the normalized paths that need a redirect to the product `handle`.
+   * @param guesses Paths derived from the product's name or id. Those derived from the name are used only if
+   * the file has no current slug for the product.
+   * @param isTaken Returns whether a product in the shop or in the file has a given handle.
    */
   read(row: Row, handle: Handle, guesses: readonly string[], isTaken: (handle: Handle) => boolean): string[] {
     const own = toCanonicalPath(`/${encodeURIComponent(handle)}`).slice(1)
     const slugs = this.#readPath(row, this.#slug)
-    // `/products/SLUG` serves every translation of `/product/`, unless another product has that handle.
+    // Store the redirect for a slug under `/products/SLUG`. `/product/SLUG` and its translations, such as
+    // `/produkt/SLUG`, all resolve to that path, so one redirect covers them all. If the slug is already a
+    // product's handle, that path is in use, so store `/product/SLUG` instead.
     const fromSlug = (path: string): string[] =>
       /^\/[^/?]+$/.test(path) ? [`/${isTaken(path.slice(1) as Handle) ? 'product' : 'products'}${path}`] : []
     const paths = [

@@ -1,6 +1,6 @@
 /**
- * The columns of Shopify's product CSV. Each list has the classic title, which the export writes, then other
- * editions'.
+ * The columns of Shopify's product CSV. Each list of titles begins with Shopify's classic title, which Souk's
+ * export writes, followed by the titles in other versions of the format.
  */
 
 import type { ColumnFields } from '#http/core/csv/columns.ts'
@@ -12,7 +12,7 @@ const optionColumnsMax = 10
 /** The fewest options that an export has columns for, matching Shopify's exports. */
 export const optionColumnsMin = 3
 
-/** The titles of the columns whose values the catalog keeps, apart from the options. */
+/** The titles of the columns that are imported, apart from the option columns. */
 export const shopifyTitles = {
   handle: ['Handle', 'URL handle'],
   title: ['Title'],
@@ -48,18 +48,18 @@ export const shopifyTitles = {
   seoTitle: ['SEO Title'],
   seoDescription: ['SEO Description'],
   variantImage: ['Variant Image', 'Variant image URL'],
-  /** Souk's own column, for a title that is not the option values. */
+  /** A column that only Souk has. It holds a variant's title if that differs from its option values. */
   variantTitle: ['Variant Title'],
-  /** Souk's own column. */
+  /** A column that only Souk has. */
   taxClass: ['Variant Tax Class'],
-  /** Souk's own columns. */
+  /** The three columns of a scheduled sale, which only Souk has. */
   salePrice: ['Scheduled Sale Price'],
   saleStart: ['Scheduled Sale Start'],
   saleEnd: ['Scheduled Sale End'],
   status: ['Status'],
 } as const
 
-/** A column that the export writes and the import keeps. */
+/** A column that the export writes and the import reads. */
 export type ShopifyField = keyof typeof shopifyTitles
 
 /** Returns the titles of an option's name and value columns. `index` is 0-based. */
@@ -106,10 +106,13 @@ export const shopifyFields: ColumnFields = {
   ...listOptionFields((index, part) => [getOptionTitles(index)[part === 'name' ? 0 : 1]]),
 }
 
-/** Where a file has each column. */
+/** The position of each known column in a file. */
 export type ShopifyColumns = ReturnType<typeof findShopifyColumns>
 
-/** Finds the columns, and marks those that are kept. */
+/**
+ * Finds the position of each known column, and marks those that are imported, so that the others can be
+ * reported as ignored.
+ */
 export function findShopifyColumns(header: Header) {
   const entries = Object.entries(shopifyTitles).map(([field, titles]) => [field, header.keep(...titles)])
   const kept = Object.fromEntries(entries) as { readonly [field in ShopifyField]: Column }
@@ -119,7 +122,8 @@ export function findShopifyColumns(header: Header) {
     const linkedTo = header.find(`Option${index + 1} Linked To`)
     return [{ index, name: header.keep(name), value: header.keep(value), linkedTo }]
   })
-  // Beside grams, the unit says only how Shopify displays the weight.
+  // Use the weight and weight unit columns only if the file has no grams column. Next to a grams column, the
+  // unit only says how Shopify displays the weight.
   const weight = kept.grams === undefined ? header.keep('Variant Weight') : undefined
   return {
     ...kept,

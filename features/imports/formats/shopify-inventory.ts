@@ -16,7 +16,10 @@ import type { CsvFormat, FileProduct, Rows } from './format.ts'
 import { deriveHandle, identifyBySku } from './names.ts'
 import { getOptionTitles } from './shopify-columns.ts'
 
-/** The columns of the form with a column for each location that are no location. */
+/**
+ * One layout of the export has a column per location, titled with the location's name. This matches the
+ * titles in that layout that are not locations.
+ */
 const otherTitles = /^(?:hscode|coo|binname|incoming.*|variant.*|option\d.*|barcode|)$/
 
 function findColumns(header: Header) {
@@ -48,7 +51,8 @@ function findColumns(header: Header) {
 type Reading = { readonly columns: ReturnType<typeof findColumns>; readonly values: ValueReader }
 
 /**
- * Returns the units for sale in each location of a row. An invalid one is NaN, and an empty one undefined.
+ * Returns the number of units for sale at each location in a row. An invalid cell gives NaN, and an empty
+ * cell gives undefined.
  */
 function readUnits({ columns, values }: Reading, row: Row): (number | undefined)[] {
   const read = (column: number | undefined): number | undefined => {
@@ -61,7 +65,8 @@ function readUnits({ columns, values }: Reading, row: Row): (number | undefined)
   const available = read(columns.available)
   const counted = read(columns.newOnHand)
   if (counted === undefined && available !== undefined) return [available]
-  // The units on hand include those that are sold or damaged.
+  // Compute the units for sale from the "On hand" count. That count includes units that are already sold or
+  // damaged, so subtract those.
   const onHand = counted ?? read(columns.onHand)
   const current = read(columns.onHand)
   const reserved =
@@ -71,7 +76,10 @@ function readUnits({ columns, values }: Reading, row: Row): (number | undefined)
   return [onHand === undefined ? undefined : onHand - reserved]
 }
 
-/** Returns a function that finds a row's variant by its option values, or else by a SKU that only it has. */
+/**
+ * Returns a function that finds the existing variant that a row refers to: by its option values, or else by a
+ * SKU that is unique within the product.
+ */
 function createMatcher(
   { columns }: Reading,
   { options, variants }: ProductFields,
@@ -82,7 +90,8 @@ function createMatcher(
   const bySku = Map.groupBy<string | null, Variant>(variants, ({ sku }) => sku)
   return (row) => {
     const values = columns.optionValues.map((column) => row.text(column))
-    // For an option that is linked to a metafield, the product export has `sky-blue` for "Sky Blue".
+    // Also try each option value in handle form. If an option is linked to a Shopify metafield, the product
+    // export (and so the catalog) has `sky-blue` where the inventory export has "Sky Blue".
     const toLinked = (value: string | undefined, at: number) =>
       !value || options[at]?.values.includes(value) ? value : deriveHandle(value)
     const candidates = [
@@ -106,7 +115,8 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
       'unsupported',
       'Lines name variants that their products lack. Their quantities were not kept.',
     )
-  // Naming all variants keeps `deleteVariants` from deleting any.
+  // List all of the product's variants, including those that the file omits. Otherwise an import with
+  // `deleteVariants` would delete the omitted variants.
   const variants = before.variants.map((variant) => {
     const own = groups.get(variant) ?? []
     const repeated = Map.groupBy(own, (row) => row.text(columns.location))
@@ -131,7 +141,7 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
   return { fields: {}, images: [], optionNames: [], variants, isContinuation: true }
 }
 
-/** Shopify's inventory export, in its three forms. */
+/** The format of Shopify's inventory export, in all three of its layouts. */
 export const shopifyInventory: CsvFormat = (header, context) => {
   const hasStates = header.has(
     'Available',

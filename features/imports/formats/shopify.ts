@@ -65,8 +65,8 @@ function readHandle(row: Row, text: string): Handle {
 }
 
 /**
- * Returns a function that finds each row's handle. If the first row has none, the titles stand in for missing
- * handles.
+ * Returns a function that finds each row's product handle. If the file's first row has no handle, missing
+ * handles are derived from the titles.
  */
 function createIdentifier(columns: ShopifyColumns): (row: Row) => Handle {
   const handles = new UniqueHandles()
@@ -79,7 +79,8 @@ function createIdentifier(columns: ShopifyColumns): (row: Row) => Handle {
     if (!usesTitles || text !== '') return (last = readHandle(row, text))
     const title = row.text(columns.title)?.slice(0, 500)
     if (!title) return last ?? readHandle(row, '')
-    // A repeated title is another variant if it has an option value, and otherwise another product.
+    // If a title occurs again, the row is another variant of the earlier product if it has an option value.
+    // Otherwise it is a separate product with the same title.
     const value = row.text(columns.options[0]?.value)
     const earlier = value && value !== singleVariantTitle ? byTitle.get(title) : undefined
     last = earlier ?? handles.claim(deriveHandle(title))
@@ -108,7 +109,10 @@ function readStatus({ columns, values }: Reading, row: Row): ProductStatus | und
   return isPublished && (status === 'active' || status === '') ? 'active' : 'draft'
 }
 
-/** The merchant's own product type wins over the category in Shopify's taxonomy. */
+/**
+ * Returns the product's category: the merchant's own "Type" if it is given, or else the last level of the
+ * category in Shopify's taxonomy.
+ */
 function readCategory({ columns, values }: Reading, row: Row): string | undefined {
   const type = row.text(columns.type)
   const path = row.text(columns.category)
@@ -136,7 +140,10 @@ function readFields(reading: Reading, head: Row): FileProduct['fields'] {
   }
 }
 
-/** Counts the product fields in a row other than `head`, unless they only repeat it. */
+/**
+ * Product-level fields are read only from the row `head`. This counts their values in another row as ignored,
+ * unless they merely repeat those of `head`.
+ */
 function ignoreProductFields({ columns, values }: Reading, row: Row, head: Row | undefined): void {
   for (const field of productColumns) {
     const column = columns[field]
@@ -150,14 +157,18 @@ function readImages({ columns, values }: Reading, rows: Rows): ProductFields['im
     const src = row.text(columns.imageSrc)
     const alt = row.verbatim(columns.imageAlt) ?? ''
     const position = Number(row.text(columns.imagePosition)) || Number.MAX_SAFE_INTEGER
-    // Handmade files repeat an image in each variant's row.
+    // Skip duplicate images, because hand-written files often repeat an image in each variant's row.
     if (src) found.getOrInsert(`${position} ${src}`, { src, alt, position })
     else if (alt.trim() !== '') values.ignore(columns.imageAlt)
   }
   return [...found.values()].sort(ascending(({ position }) => position)).map(({ src, alt }) => ({ src, alt }))
 }
 
-/** A row without a SKU, price or option value only adds an image, unless the product has no other rows. */
+/**
+ * Returns the rows that describe a variant, which are those with a SKU, price or option value. Any other row
+ * only adds an image. If no row has any of the three, each row with another variant field, such as a
+ * quantity, counts as a variant.
+ */
 function selectVariantRows({ columns, values }: Reading, rows: Rows): Row[] {
   const isNamed = (row: Row): boolean =>
     row.isFilled(columns.price) ||
@@ -172,7 +183,10 @@ function selectVariantRows({ columns, values }: Reading, rows: Rows): Row[] {
   })
 }
 
-/** Returns undefined if the row has no option values. `names` is in the order of `columns.options`. */
+/**
+ * Returns a row's option values by option name, or undefined if it has none. `names` is in the order of
+ * `columns.options`.
+ */
 function readOptions(columns: ShopifyColumns, names: readonly string[], row: Row): VariantPatch['options'] {
   let options: VariantPatch['options']
   for (const [at, { index, value: column }] of columns.options.entries()) {
@@ -230,7 +244,10 @@ function readMeasurement({ columns, values }: Reading, row: Row): VariantPatch['
 
 const daySchema = z.iso.date().startsWith('2')
 
-/** Reads a scheduled sale. Its start and end are times, or its first and last day. */
+/**
+ * Reads a scheduled sale. Its start and end are each either a timestamp or a date. A date is the first or
+ * last day of the sale, in the shop's time zone.
+ */
 function readScheduledSale({ columns, values, timeZone }: Reading, row: Row): VariantPatch['scheduledSale'] {
   const price = values.optionalPrice(row, columns.salePrice)
   if (!price) return price
@@ -270,8 +287,9 @@ function readVariant(reading: Reading, row: Row): VariantPatch {
 }
 
 /**
- * As at Shopify, a quantity beside an empty tracker is not tracked. Without a quantity, no tracking starts or
- * stops.
+ * Reads a variant's stock, or returns null to leave it unchanged. As in Shopify, a quantity next to an empty
+ * tracker cell means that the variant is not tracked. If both cells are empty, tracking is neither started
+ * nor stopped.
  */
 function readStock({ columns, values }: Reading, row: Row): ImportedStock | null {
   const tracker = row.text(columns.tracker)
@@ -295,7 +313,8 @@ function readStock({ columns, values }: Reading, row: Row): ImportedStock | null
 
 function readProduct(reading: Reading, rows: Rows, before: ProductFields | null): FileProduct {
   const { columns, values } = reading
-  // Without a title, these are further rows of an existing product, whose empty cells say nothing about it.
+  // Find the row with the product's own fields, which is the row with a title. If no row has a title, the
+  // file only continues an existing product, and its empty cells must not clear that product's fields.
   const head = rows.find((row) => columns.title === undefined || row.isFilled(columns.title))
   if (head === undefined && before === null) throw new LineError(rows[0].line, 'the title is empty')
   for (const row of rows) if (row !== head) ignoreProductFields(reading, row, head)
@@ -329,8 +348,9 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
 }
 
 /**
- * Many formats have `SKU` and `Price`, so beside `SKU` only the columns of a price or stock list are
- * accepted.
+ * Returns whether a file is a price or stock list that identifies variants by SKU. Many unrelated formats
+ * also have `SKU` and `Price` columns. So a plain `SKU` column counts only if all other columns belong to
+ * such a list, or if staff chose the columns.
  */
 function namesVariantsBySku(header: Header, isChosen: boolean): boolean {
   const { sku, price, compareAtPrice, barcode, tracker, quantity, policy } = shopifyTitles

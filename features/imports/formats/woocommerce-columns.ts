@@ -64,7 +64,7 @@ const translations = {
   seoDescription: 'Meta: _yoast_wpseo_metadesc|Meta: rank_math_description',
 } as const
 type Field = keyof typeof translations
-/** The columns that guide the import, but whose values the catalog does not keep. */
+/** The columns that influence the import, but whose values are not stored in the catalog. */
 const guiding: readonly string[] = ['id', 'visibility', 'saleStart', 'saleEnd', 'position'] satisfies Field[]
 
 const attributeTranslations = {
@@ -82,7 +82,10 @@ const attributeTranslations = {
 /** The most attributes that are read. The columns of further ones are reported as ignored. */
 const attributesMax = 100
 
-/** The fields of a complete export by their distance from the name column, and from the weight column. */
+/**
+ * The positions of the fields in a complete export, as offsets from the name column (`afterName`) and from
+ * the weight column (`afterWeight`).
+ */
 const afterName = {
   name: 0,
   published: 1,
@@ -112,19 +115,23 @@ function readUnit(title = ''): string | undefined {
 }
 
 /**
- * Returns the English titles of a complete export in any language, which always has the same order of
- * columns.
+ * Translates a header to English by column position, which works because a complete export has the same
+ * column order in every language. Returns the titles unchanged if the header is not that of a complete
+ * export.
  */
 function translateByOrder(header: Header): string[] {
   const { titles } = header
   const names = [...titles]
   const name = titles[3]?.includes('GTIN') === true ? 4 : 3
-  // Releases before 3.5 lack one column between the name and the weight, which three dimensions follow.
+  // Find the weight column. It is the first of four consecutive titles with a unit in parentheses (weight,
+  // length, width, height). It is 15 columns after the name, or 14 in WooCommerce releases before 3.5.
   const weight = [name + 14, name + 15].find((at) =>
     [0, 1, 2, 3].every((step) => readUnit(titles[at + step])),
   )
   if (weight === undefined) return names
-  // Any title may be translated, even "ID" and "URL". Those that are not must be in their places.
+  // Check that this is a complete export in the standard order. No particular title can be required, because
+  // even "ID" and "URL" may be translated. But the titles that are recognized must be at their standard
+  // positions.
   const own = titles.slice(0, weight + afterWeight.position + 1)
   const isComplete = own.length > weight + afterWeight.position && !/[\d:]/.test(own.at(-1) ?? '')
   const url = own.findIndex((title) => /URL/i.test(title))
@@ -143,7 +150,9 @@ function translateByOrder(header: Header): string[] {
   place(name, afterName)
   place(weight, afterWeight)
   names[weight] = `Weight (${readUnit(titles[weight])})`
-  // An attribute has four columns with its number. A download has at most three, and one of them is a URL.
+  // Find and rename the attribute columns: each attribute is a run of four columns whose titles contain its
+  // number. Downloads have numbered columns too, but at most three each, and one of them has "URL" in its
+  // title.
   for (let at = weight + afterWeight.position + 1, number = 1; at + 4 <= titles.length; at += 1) {
     const run = titles.slice(at, at + 4)
     if (!run.every((title) => /\d+/.exec(title)?.[0] === String(number) && !/URL|ID|:/.test(title))) continue
@@ -206,12 +215,16 @@ export function isWooCommerce(header: Header): boolean {
   return !header.has('Handle', 'URL handle') || (hasOwnKey && !hasShopifyValues)
 }
 
-/** Where a file has each column. */
+/** The position of each known column in a file. */
 export type WooColumns = ReturnType<typeof findWooColumns>
 
-/** Finds the columns of a translated header, and marks those that are kept. */
+/**
+ * Finds the position of each known column in a translated header, and marks those that are imported, so that
+ * the others can be reported as ignored.
+ */
 export function findWooColumns(header: Header) {
-  // Plugins add columns with the same titles as WooCommerce's own, which come first.
+  // If a title occurs twice, import the first column. Plugins append columns with the same titles as
+  // WooCommerce's own.
   const entries = Object.entries(translations).map(([field, all]) => {
     const known = all.split('|')
     return [field, guiding.includes(field) ? header.find(...known) : header.keepFirst(...known)]

@@ -31,8 +31,9 @@ function warnOfSharing({ values }: Reading): void {
 }
 
 /**
- * Reads the stock in one row. If `isShared`, several variants take from its quantity, which is then kept only
- * if it is used up.
+ * Reads the stock in one row. `isShared` means that several variants draw on the row's quantity, which Souk
+ * can't represent. Those variants are then imported as sold out if the quantity is used up, and otherwise as
+ * available, with a warning.
  */
 export function readStock(reading: Reading, row: Row, isShared = false): ImportedStock | null {
   const { columns, values } = reading
@@ -50,7 +51,7 @@ export function readStock(reading: Reading, row: Row, isShared = false): Importe
   return 'available'
 }
 
-/** A variant with the row of its variation. One row may have become several variants. */
+/** A variant, with the WooCommerce variation row that it came from. One row can produce several variants. */
 export type Variation = { readonly row: Row; readonly patch: VariantPatch }
 
 /** Returns the variants with their stock. */

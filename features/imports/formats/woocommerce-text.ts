@@ -1,4 +1,4 @@
-/** Text as WordPress stores it and WooCommerce exports it. */
+/** Decodes text in the form in which WordPress stores it and WooCommerce exports it. */
 
 import { escapeHtml } from '#http/core/ui/format.ts'
 

@@ -13,21 +13,27 @@ import type { WooColumns } from './woocommerce-columns.ts'
 import { readStock, type Variation, withStock } from './woocommerce-stock.ts'
 import { decodeName, splitList } from './woocommerce-text.ts'
 
-/** What reading one product needs. */
+/** The context for reading one WooCommerce product. */
 export type WooReading = {
   readonly columns: WooColumns
   readonly values: ValueReader
   readonly nowMs: number
   readonly timeZone: string
 }
-/** An attribute in one row. In a variation, no value stands for any value of the product. */
+/**
+ * An attribute, such as size, in one row. In a variation's row, an empty `values` means "any of the parent
+ * product's values".
+ */
 export type Attribute = {
   readonly name: string
   readonly values: readonly string[]
   readonly isVisible: boolean
 }
 
-/** Returns a row's attributes. A value without a name has the name that `parent` has in the same column. */
+/**
+ * Returns a row's attributes. If the row has a value but no attribute name, the name is taken from the same
+ * column of the `parent` row.
+ */
 export function readAttributes({ columns, values }: WooReading, row: Row, parent?: Row): Attribute[] {
   return columns.attributes.flatMap(({ name: nameColumn, value, visible }) => {
     const text = decodeName(row.text(value) ?? '')
@@ -40,8 +46,8 @@ export function readAttributes({ columns, values }: WooReading, row: Row, parent
 }
 
 /**
- * Returns the times at which a date may begin. A spreadsheet program writes 1/2/2026 for January or for
- * February.
+ * Returns each possible reading of a date, as midnight UTC in milliseconds. There can be two, because
+ * 1/2/2026 may mean January 2 or February 1.
  */
 function parseDate(text: string): number[] {
   const [, first = '', second = '', third = ''] =
@@ -56,18 +62,23 @@ function parseDate(text: string): number[] {
   return text.includes('.') ? toTime(b, a) : [...toTime(b, a), ...toTime(a, b)]
 }
 
-/** A later day is as good as never, and may have no stored form. */
+/**
+ * Later dates are clamped to this day. They effectively mean "never", and may not fit the stored date format.
+ */
 const lastDayMs = Date.UTC(2999, 11, 31)
 
-/** Returns the instants at which a cell's day may begin or end in the shop's time zone, earliest first. */
+/**
+ * Returns the start of the day in the shop's time zone for each possible reading of a date, earliest first.
+ * Pass 1 as `daysLater` to get the end of the day.
+ */
 function readInstants({ timeZone }: WooReading, text: string, daysLater: number): string[] {
   const days = parseDate(text).map((ms) => new Date(Math.min(ms, lastDayMs)).toISOString().slice(0, 10))
   return [...new Set(days)].sort().map((day) => toStartOfDay(day, timeZone, daysLater))
 }
 
 /**
- * Returns a sale's period, or null if it is over or its dates don't tell. `startsAt` is null if it is
- * running. Of two readings of its end, the earlier applies.
+ * Returns a sale's start and end, or null if the sale is over or its dates are unclear. `startsAt` is null if
+ * the sale is already running. If the end date has two possible readings, the earlier applies.
  */
 function readPeriod(reading: WooReading, row: Row) {
   const { columns, values } = reading
@@ -86,11 +97,13 @@ function readPeriod(reading: WooReading, row: Row) {
 
 function readPrices(reading: WooReading, row: Row): VariantPatch {
   const { columns, values } = reading
-  // WooCommerce stores net prices with more decimal places than it shows.
+  // Round prices with extra decimal places instead of rejecting them. WooCommerce stores net prices with more
+  // decimal places than it shows.
   const regular = values.price(row, columns.regularPrice, true)
   const sale = values.price(row, columns.salePrice, true)
   if (columns.salePrice === undefined || (regular ?? sale) === undefined) return { price: regular }
-  // A second import must cancel a sale that the old shop no longer plans.
+  // If the file has a sale start column, clear any scheduled sale unless this row sets one. Importing a newer
+  // export then cancels a sale that was removed in WooCommerce since the first import.
   const unscheduled = columns.saleStart === undefined ? {} : { scheduledSale: null }
   const unreduced = { price: regular, compareAtPrice: null, ...unscheduled }
   if (sale === undefined) return unreduced
@@ -115,8 +128,8 @@ function readPrices(reading: WooReading, row: Row): VariantPatch {
 }
 
 /**
- * Reads a row's tax class. `parent` stands for the product's, which stays as it is if the file lacks that
- * row.
+ * Reads a row's tax class. The value `parent` means the tax class in the parent product's row. If the file
+ * lacks that row, the variant's tax class is left unchanged.
  */
 function readTaxClass(reading: WooReading, row: Row, parent: Row): VariantPatch['taxClass'] {
   const name = reading.values.taxClass(row, reading.columns.taxClass)
@@ -164,7 +177,8 @@ function readVariation(reading: WooReading, row: Row, parent: Row): VariantPatch
 }
 
 /**
- * Reads rows that change existing variants, which they name by SKU. What such a row inherits stays as it is.
+ * Reads rows that update existing variants, which they identify by SKU. Values that a row would inherit from
+ * its parent, such as the weight, are left unchanged.
  */
 export function readKnownVariants(reading: WooReading, rows: readonly Row[]): FileVariant[] {
   const { columns, values } = reading
@@ -203,7 +217,8 @@ function combine(row: Row, choices: readonly (readonly [string, readonly string[
 }
 
 /**
- * Reads the variations. One for "any size" becomes a variant for each size that has no variation of its own.
+ * Converts a product's variation rows to variants. A variation for "any size" becomes one variant for each
+ * size that has no variation of its own.
  */
 export function readVariations(
   reading: WooReading,

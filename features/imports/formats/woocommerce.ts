@@ -38,8 +38,9 @@ function isVariation(columns: WooColumns, row: Row): boolean {
 }
 
 /**
- * The export has no handles, so they are derived from the names. Variations find them by their parent's ID or
- * SKU, or else by their own SKU.
+ * Assigns each row to a product. A WooCommerce export has no handles, so they are derived from the product
+ * names. A variation finds its product by the parent's ID or SKU, or else by looking up its own SKU in the
+ * catalog.
  */
 class Parents {
   readonly #columns: WooColumns
@@ -64,7 +65,9 @@ class Parents {
     if (!name) throw new LineError(row.line, 'the name is empty')
     const id = /^\d{1,20}$/.exec(row.text(columns.id) ?? '')?.[0]
     const plain = deriveHandle(decodeName(name))
-    // A repeated name gets the ID appended. The product keeps that handle even if a later file has it alone.
+    // If an earlier product in the file has the same name, append the WooCommerce ID to the handle, as in
+    // `mug-42`. Also do so if the catalog already has this product under that handle, so that a later file
+    // without the first "Mug" still updates the right product.
     const withId = `${plain}-${id}` as Handle
     const needsId =
       id !== undefined &&
@@ -130,8 +133,9 @@ function readDescription(
 }
 
 /**
- * The first category that has no subcategory in the list is the product's. The other such categories become
- * tags.
+ * Reads the category and the tags. WooCommerce lists several categories, and Souk has one per product.
+ * Parents of other listed categories are dropped. The first remaining category becomes the product's
+ * category, and the rest become tags.
  */
 function readCategoryAndTags({ columns, values }: WooReading, row: Row, before: ProductFields | null) {
   const paths = splitList(row.text(columns.categories) ?? '')
@@ -171,8 +175,9 @@ function readFields(reading: WooReading, row: Row, before: ProductFields | null)
 }
 
 /**
- * WooCommerce shows a product without a price, but does not sell it. It stays a draft for as long as it has
- * none.
+ * Imports a simple product without a price as a draft with the price 0. WooCommerce shows such a product but
+ * doesn't sell it, and Souk would sell it for free. A product that already has a price in the catalog is left
+ * alone.
  */
 function draftIfUnpriced(
   { columns, values }: WooReading,
@@ -214,8 +219,9 @@ function readVariants(
 }
 
 /**
- * Returns the link by id, and the slugs that WordPress derives from the name by other rules. The export has
- * none unless a plugin adds them.
+ * Guesses a product's URL paths in the previous shop: `/?p=ID`, and the slugs that WordPress would derive
+ * from the name where they differ from Souk's handle. Guessing is needed because the export has no slugs,
+ * unless a plugin adds them.
  */
 function listOldPaths(columns: WooColumns, row: Row): string[] {
   const [id = '', name] = [row.text(columns.id), decodeName(row.text(columns.name) ?? '')]

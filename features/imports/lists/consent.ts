@@ -1,24 +1,26 @@
 /**
- * Reads the columns of a file that say who has agreed to a mailing list and who has left it. Only known words
- * count, because a wrong guess either mails people who have left, or unsubscribes others for good.
+ * Reads the columns of a subscriber file that say who has consented to the mailing list and who has
+ * unsubscribed. Only known words are accepted, because a wrong guess would either e-mail people who have
+ * unsubscribed, or unsubscribe others irreversibly.
  */
 
 import { parseBoolean } from '#http/core/csv/cells.ts'
 import { normalizeTitle, type Header, type Row } from '#http/core/csv/table.ts'
 
 /**
- * What a cell says about the address in its line. If the cells of a line disagree, the first of these wins.
- * `unconfirmed` has neither agreed nor left, and `none` leaves the decision to the other cells.
+ * The consent statuses that a cell can express, in order of precedence: if the cells of a line disagree, the
+ * earliest status in this list wins. `left` means unsubscribed, `unconfirmed` means neither consented nor
+ * unsubscribed, and `none` means that the cell has no information.
  */
 const statuses = ['left', 'unknown', 'unconfirmed', 'agreed', 'none'] as const
-/** What a cell or a line says about its address. */
+/** The consent status of an e-mail address, according to one cell or a whole line. */
 export type Status = (typeof statuses)[number]
 
 const klaviyoTitle = 'Email Marketing Consent'
 const shopifyTitles = ['Accepts Email Marketing', 'Accepts Marketing']
 /**
- * The titles of columns that say whether somebody has agreed. A column that staff choose is read like the
- * first.
+ * The titles of columns that say whether a person has consented. A column that staff choose by hand is read
+ * as if it had the first title.
  */
 export const agreedTitles = [
   klaviyoTitle,
@@ -28,7 +30,10 @@ export const agreedTitles = [
   'List status',
   'Global status',
 ]
-/** The same for columns that say whether, when or why somebody has left. */
+/**
+ * The titles of columns that say whether, when or why a person has unsubscribed. A column that staff choose
+ * by hand is read as if it had the first title.
+ */
 export const leftTitles = [
   'Unsubscribed',
   'Unsubscribed At',
@@ -38,7 +43,9 @@ export const leftTitles = [
 ]
 
 const leavingWord = /^(unsubscribed|bl[ao]cklisted|suppressed|cleaned|complained)$/i
-/** Matches the result of `normalizeTitle`. */
+/**
+ * Matches a status such as "never subscribed" or "pending", after `normalizeTitle` has been applied to it.
+ */
 const unconfirmedWord = /^((never|not|non)subscribed|unconfirmed|pending)$/
 /** Matches a date in this century. Databases write 0000-00-00 or 1970-01-01 for "never". */
 const datePattern = /^(2\d{3}[-/]\d\d?[-/]\d\d?|\d\d?[-./]\d\d?[-./](2\d{3}|[0-5]\d))(?!\d)/
@@ -59,20 +66,23 @@ function readCell(title: string, text: string): Status {
   const word = normalizeTitle(text)
   if (word === 'subscribed') return 'agreed'
   if (text === '' || unconfirmedWord.test(word)) return 'unconfirmed'
-  // In Listmonk, people who have left every list are still enabled.
+  // Treat "enabled" as no information. The newsletter tool Listmonk reports it even for people who have
+  // unsubscribed from every list.
   if (word === 'enabled') return 'none'
   const hasAgreed = parseBoolean(text)
-  // Each service numbers its statuses differently, so 1 and 0 mean nothing under such a title.
+  // Treat a number in a "status" column as unknown, even 1 or 0, because each mailing service numbers its
+  // statuses differently.
   if (hasAgreed === undefined || (/status$/i.test(title) && /^\d+$/.test(text))) return 'unknown'
   return hasAgreed ? 'agreed' : 'unconfirmed'
 }
 
 /**
- * Claims the status columns of a file, and returns the function that reads the status of a line.
+ * Marks a file's status columns as imported, and returns a function that reads the consent status of a line.
  * @throws `invalid-request` if the file has one of those columns twice
  */
 export function openStatus(header: Header): (row: Row) => Status {
-  // Klaviyo's files have its own consent, and an older one from Shopify.
+  // If the file has Klaviyo's consent column, ignore Shopify's. Exports from the mailing service Klaviyo have
+  // both, and the Shopify value is out of date.
   const outdated = header.has(klaviyoTitle) ? shopifyTitles : []
   const columns = [...agreedTitles, ...leftTitles]
     .filter((title) => header.has(title) && !outdated.includes(title))

@@ -1,5 +1,6 @@
 /**
- * Reads the customer exports of Shopify and WooCommerce. Every role can read a report, so none quotes a cell.
+ * Reads the customer exports of Shopify and WooCommerce. Errors and warnings never quote a cell, because
+ * cells contain personal data and every staff role can read an import's report.
  */
 
 import {
@@ -105,7 +106,7 @@ function readAddress(
   { warn }: RowNotes,
 ): Address | undefined {
   const country = findCountry(cells)
-  // A spreadsheet program drops the first zero of a postal code.
+  // Restore the leading zeros of a five-digit postal code. A spreadsheet program turns 01067 into 1067.
   const postalCode =
     fiveDigitCountries.has(country ?? '') && /^\d{3,4}$/.test(cells.postalCode)
       ? cells.postalCode.padStart(5, '0')
@@ -145,7 +146,8 @@ function readCustomer(
   row: Row,
   notes: RowNotes,
 ): ImportedCustomer {
-  // Shopify marks numbers as text with an apostrophe.
+  // Decode phone numbers and postal codes with `parseCode`. Shopify's export prefixes them with an
+  // apostrophe, so that spreadsheets treat them as text.
   const isCode = (field: string): boolean => /phone|postalCode/i.test(field)
   const cells = Object.fromEntries(
     Object.entries(columns).map(([field, column]) => {
@@ -163,7 +165,8 @@ function readCustomer(
   const address = cells.street === '' ? undefined : readAddress(cells, name ?? '', phone, notes)
   if (cells.street === '')
     for (const field of placeFields) if (cells[field] !== '') notes.ignore(columns[field])
-  // Souk has no fields for these, so staff find them in the note.
+  // Put the company, extra phone numbers and tags into the staff note about the customer, because Souk's
+  // accounts have no fields for them.
   const others = {
     Company: cells.company,
     Phone: phones.slice(address?.phone === undefined ? 0 : 1).join(', '),

@@ -1,6 +1,6 @@
 /**
- * Imports a file whose rows stand alone, such as redirects or customers. Like products, all are read before
- * any is sent.
+ * Imports a file with one independent item per row, such as redirects or customers. As with products, the
+ * whole file is validated before any item is committed.
  */
 
 import { createHash } from 'node:crypto'
@@ -18,9 +18,9 @@ import { withValues, type Message } from '#util/message.ts'
 
 /** An item and its line. */
 type Numbered<Item> = readonly [line: number, item: Item]
-/** What an import does with an item. */
+/** The outcome of importing one item. An object with a `reason` means that the item was rejected. */
 export type ItemOutcome = 'created' | 'updated' | 'unchanged' | { readonly reason: Message }
-/** How a reader reports what it does not keep. */
+/** The callbacks through which a reader reports warnings, and values that it does not import. */
 export type RowNotes = { readonly warn: Warn; readonly ignore: (column: Column) => void }
 
 /** Commits or previews batches. */
@@ -32,14 +32,14 @@ export type ListWriter<Item> = {
 /** Reads the rows of one file. */
 export type ListReader<Item> = ListWriter<Item> & {
   readonly kind: NonNullable<ImportReport['kind']>
-  /** True if the first line is a row, and no header. */
+  /** True if the file has no header, so that its first line is a data row. */
   readonly hasNoHeader?: boolean
   /**
    * Returns null for a row that needs no change.
    * @throws LineError
    */
   readonly read: (row: Row, notes: RowNotes) => Item | null
-  /** Two items with the same key are about the same thing. The second is rejected. */
+  /** Returns the key that identifies an item. A second item with the same key is rejected as a duplicate. */
   readonly toKey: (item: Item) => string
   readonly describeRepeated: (firstLine: number) => Message
 }
@@ -133,7 +133,10 @@ export async function writeItems<Item>(
   if (batch.length > 0) await flush()
 }
 
-/** Imports a file. `onProgress` gets the number of items, and whether that is all of them. */
+/**
+ * Imports a file. `onProgress` receives the number of items read so far, and whether the whole file has been
+ * read.
+ */
 export async function importList<Item>(
   file: CsvFile,
   reader: ListReader<Item>,

@@ -1,4 +1,7 @@
-/** Reads the redirects of Shopify and of WordPress's plugins, which differ mostly in their titles. */
+/**
+ * Reads redirect exports of Shopify and of WordPress plugins. The formats differ mostly in their column
+ * titles.
+ */
 
 import { setImmediate } from 'node:timers/promises'
 import type { ImportTally, SendOptions } from '#features/imports/batches.ts'
@@ -45,14 +48,14 @@ export const redirectFields: ColumnFields = {
   status: { label: msg('Active'), titles: titles.status },
 }
 
-/** The most redirects of one file that are followed to tell whether their target exists. */
+/** The longest chain of redirects within the file that is followed to check whether a target exists. */
 const hopsMax = 10
 const missingTargetWarning =
   'Redirects lead to pages that the shop does not have. They replace no link that works.'
 
 /**
- * Returns what writes redirects. With `keepsExisting`, it only adds. A dry run lists its changes in `tally`,
- * if there is one.
+ * Returns the writer that commits or previews batches of redirects. With `keepsExisting`, it adds new
+ * redirects but changes no existing ones. A dry run lists its changes in `tally`, if that is given.
  */
 export function createRedirectWriter(
   { node }: AppContext,
@@ -61,7 +64,7 @@ export function createRedirectWriter(
   keepsExisting = false,
 ): ListWriter<RedirectFields> {
   const { redirects } = node.servicesOf(redirectsModule)
-  /** What a dry run would have written so far. */
+  /** The redirects that the dry run would have written so far, as targets by path. */
   const planned = new Map<string, string>()
   const findTarget = (path: string): string | null => planned.get(path) ?? redirects.findTarget(path)
   let count: number | undefined
@@ -100,18 +103,22 @@ export function createRedirectWriter(
 const isUrl = (cell: string): boolean => /^(?:\/|https?:\/\/)/.test(cell)
 const isCode = (cell: string): boolean => /^[34]\d\d$/.test(cell)
 
-/** Several plugins write no header. Their first line then has two URLs, or one beside a status code. */
+/**
+ * Returns whether a file's first line is a redirect and not a header, as in the exports of several plugins.
+ * It is if it has two URLs, or a URL and a status code.
+ */
 function lacksHeader({ titles: cells }: Header): boolean {
   const [urls, codes] = [isUrl, isCode].map((test) => cells.slice(0, 4).filter(test).length)
   return urls! >= 2 || (urls === 1 && codes! > 0)
 }
 
-/** Names the columns of a file without a header by what its first line has. */
+/** Assigns column names to a file without a header, based on where its first line has the status code. */
 export function nameRedirectColumns(header: Header): Header {
   if (!lacksHeader(header)) return header
   const { titles: cells, line } = header
   const code = cells.findIndex(isCode)
-  // This is the order of the plugin Redirection, whose first line may lack the last two.
+  // Assume the column order of the WordPress plugin "Redirection", whose lines may omit the last two columns.
+  // If the status code is in one of the first three columns, assume only source, target and code.
   const names = ['source', 'target', 'regex', 'code']
   return new Header(
     cells,
@@ -126,7 +133,10 @@ export function isOfRedirects(header: Header): boolean {
   return header.has(...titles.from) && header.has(...titles.to) && !isOfProducts
 }
 
-/** Wraps a writer, so that a target without a page is reported, and replaces no redirect that works. */
+/**
+ * Wraps a writer to check that each redirect's target exists. A missing target causes a warning, and does not
+ * overwrite an existing redirect whose target works.
+ */
 function checkTargets(
   shop: AppContext,
   { write }: ListWriter<RedirectFields>,
@@ -190,7 +200,9 @@ export function openRedirects(
     const fields = parse(row)
     const { path, target } = fields
     const toKey = (url: string): string => (url.startsWith('/') ? toCanonicalPath(url) : url)
-    // Plugins need a line for each spelling of a URL, such as with a final slash. Souk needs none.
+    // Skip a redirect whose target is the same URL after normalization, or that repeats an earlier line.
+    // WordPress plugins need a line for each spelling of a URL, such as with a trailing slash, but Souk
+    // normalizes those.
     if (toKey(target) === path || toKey(inFile.get(path) ?? '') === toKey(target)) return null
     inFile.getOrInsert(path, target)
     if (!/^30[18]$/.test(code)) warn('assumption', 'Temporary redirects became permanent ones.')

@@ -1,6 +1,7 @@
 /**
- * Reads a file for the mailing list, by what staff say about who is in it. Every role can read a report, so
- * no report quotes a cell.
+ * Reads a file of mailing list subscribers. Staff must state whether the people in it have consented, have
+ * unsubscribed, or whether a column says which. Errors and warnings never quote a cell, because every staff
+ * role can read an import's report.
  */
 
 import { z } from 'zod'
@@ -47,7 +48,10 @@ function isAddress(cell: string): boolean {
   return emailField.safeParse(cell).success
 }
 
-/** Returns whether the first line has an e-mail address. Then that line is a row, and has personal data. */
+/**
+ * Returns whether the first line contains an e-mail address. If so, that line is a data row with personal
+ * data, and not a header.
+ */
 export function beginsWithAddress({ titles }: Header): boolean {
   return titles.some(isAddress)
 }
@@ -60,8 +64,9 @@ export function nameSubscriberColumns(header: Header): Header {
 }
 
 /**
- * Returns the status of a line, given what staff have said about the file.
- * @throws `invalid-request` if the line contradicts staff, as when they have picked the wrong file
+ * Returns a line's consent status, by combining the line's own `status` with what staff stated for the whole
+ * file (`consent`).
+ * @throws `invalid-request` if the two contradict each other, such as when staff picked the wrong file
  */
 function decideStatus(consent: NonNullable<ColumnChoice['consent']>, status: Status, line: number): Status {
   if (consent === 'by-column') return status
@@ -74,7 +79,10 @@ function decideStatus(consent: NonNullable<ColumnChoice['consent']>, status: Sta
   )
 }
 
-/** Warns of the unused columns that contradict a line which subscribes. */
+/**
+ * Warns if a line is about to be subscribed, but a column that is not imported suggests that the person has
+ * unsubscribed.
+ */
 function warnOfLeaving(header: Header, row: Row, { warn }: RowNotes): void {
   for (const [column, cell] of row.cells.entries())
     if (!header.isKept(column) && hintsAtLeaving(header.names[column] ?? '', cell.trim()))
@@ -89,7 +97,8 @@ function warnOfLeaving(header: Header, row: Row, { warn }: RowNotes): void {
 /**
  * Returns the function that imports a batch. A subscription counts as `created`, and an unsubscription as
  * `updated`. A dry run counts what the file says, and does not look at the mailing list.
- * @param leaving The comparable addresses that the file unsubscribes. No other line subscribes them.
+ * @param leaving The normalized addresses that the file unsubscribes. These are never subscribed, even if
+ * another line says so.
  */
 function createWrite(
   { node }: AppContext,
@@ -102,7 +111,8 @@ function createWrite(
     const addresses = batch
       .map(([, address]) => address)
       .filter(({ email, isSubscribed }) => !isSubscribed || !leaving.has(toComparableEmail(email)))
-    // The import outlasts its request, so name its author for the audit log.
+    // Name the import's author explicitly for the audit log, because the import keeps running after the HTTP
+    // request that identified them has ended.
     const results = dryRun
       ? addresses.map(({ isSubscribed }) => (isSubscribed ? 'subscribed' : 'unsubscribed'))
       : await actingAs({ kind: 'job', name: by }, () => subscribers.importBatch(addresses, wording))
@@ -136,7 +146,8 @@ export function openSubscribers(
   if (consent === 'by-column' && !header.has(...agreedTitles, ...leftTitles))
     throw unreadable('choose the column that says who has agreed, or who has left')
   const readStatus = openStatus(header)
-  // All rows are read before any is written, so this set is complete by then.
+  // Collect the addresses that the file unsubscribes. All rows are read before any is written, so the set is
+  // complete when `createWrite` uses it.
   const leaving = new Set<string>()
   const read = (row: Row, notes: RowNotes): ImportedAddress | null => {
     const email = emailField.safeParse(row.text(emailColumn)).data
@@ -163,7 +174,8 @@ export function openSubscribers(
     hasNoHeader: beginsWithAddress(header),
     batchLength: subscribersPerPageMax,
     read,
-    // A line that unsubscribes must not be rejected as the repetition of a line that subscribes.
+    // Include the status in the key. If an address is subscribed in one line and unsubscribed in a later one,
+    // the later line must not be rejected as a duplicate.
     toKey: ({ email, isSubscribed }) => `${isSubscribed} ${toComparableEmail(email)}`,
     describeRepeated: (first) => withValues('this email address is also in line {line}', { line: first }),
     write: createWrite(shop, options, tally, leaving),

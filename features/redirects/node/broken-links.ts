@@ -6,16 +6,22 @@ import { indexBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { brokenLinkSchema, brokenPathLengthMax, type BrokenLink } from './redirect.ts'
 
-/** The most paths that a node keeps of one visitor each, and again of those with several. */
+/**
+ * The size limit of each of the two caches: the paths requested by one visitor, and the paths requested by
+ * several.
+ */
 const pathsMax = 1_000
 /** The most paths that one visitor adds to a node in an hour. */
 export const pathsPerVisitorMax = 30
 const visitorsMax = 10_000
-/** A visitor counts again for a path only after this many others. */
+/**
+ * How many recent visitors are remembered per path. A visitor is counted again for a path only after this
+ * many other visitors.
+ */
 const recentVisitorsMax = 8
 const requestTimeoutMs = 2_000
 
-/** Requests the paths that a member has not found. */
+/** Asks a cluster member for the 404 paths that it has counted. */
 export const brokenLinksRpc = rpc('broken-links', {
   request: z.object({}),
   response: z.object({ items: z.array(brokenLinkSchema).max(2 * pathsMax) }),
@@ -28,8 +34,9 @@ function byFrequency(one: BrokenLink, other: BrokenLink): number {
 }
 
 /**
- * Counts the paths that were not found, in memory. It is a segmented LRU cache: a path is on probation until
- * a second visitor requests it, so that what one scanner tries can't evict a link that people follow.
+ * Counts the paths that returned 404, in memory. It is a segmented LRU cache: a path is on probation until a
+ * second visitor requests it. So the many paths that a single scanner tries can't evict a broken link that
+ * real visitors follow.
  */
 export class BrokenLinkService {
   readonly #core: Core
@@ -63,7 +70,8 @@ export class BrokenLinkService {
     const count = before?.hour === hour ? before.count : 0
     if (count >= pathsPerVisitorMax || path.length > brokenPathLengthMax) return null
     this.#added.set(visitor, { hour, count: count + 1 })
-    // A substring would keep its whole URL in memory.
+    // Copy the path through a Buffer. V8 stores a substring as a pointer into the original string, which
+    // would keep the whole URL in memory.
     return { path: Buffer.from(path).toString(), visitors: 0, requests: 0, recent: [] }
   }
 
@@ -72,7 +80,10 @@ export class BrokenLinkService {
     return counts.map(({ path, visitors, requests }) => ({ path, visitors, requests }))
   }
 
-  /** Returns the sums of all members that respond, those with the most visitors first. */
+  /**
+   * Returns the broken links of the whole cluster, with the most visitors first. It adds up the counts of all
+   * members that respond.
+   */
   async list(): Promise<BrokenLink[]> {
     const { failureDetector, rpc: router } = this.#core
     const sums = indexBy(this.#listOwn(), 'path')

@@ -17,7 +17,10 @@ import {
 } from './redirect.ts'
 import type { RedirectRows, RedirectTable } from './redirects-table.ts'
 
-/** A stored redirect that a command changes. Without `revision`, any will do. */
+/**
+ * Identifies the stored redirect that a command changes. If `revision` is given, the redirect must still have
+ * that revision.
+ */
 const storedSchema = z.object({ id: text().max(100), revision: z.int().min(0).optional() })
 
 function refuse(code: 'conflict' | 'invalid-request', path: string, message: Message): ApplyOutcome<never> {
@@ -43,7 +46,8 @@ function watchRedirects({ redirects }: RedirectRows, ...paths: (string | null)[]
 }
 
 /**
- * Adds a redirect, or puts it in the place of `replaces`. Adding an identical one succeeds, so a retry does.
+ * Adds a redirect, or replaces the redirect `replaces` with it. Adding a redirect that already exists with
+ * the same target succeeds, so retries are safe.
  */
 export const putRedirect = command('redirect.put', {
   level: 1,
@@ -82,7 +86,8 @@ export const deleteRedirect = command('redirect.delete', {
 })
 
 /**
- * Adds or changes redirects. A rejected one does not affect the others. With `keepsExisting`, it only adds.
+ * Adds or updates a batch of redirects. A rejected redirect does not affect the others. With `keepsExisting`,
+ * existing redirects are left unchanged.
  */
 export const importRedirects = command('redirects.import', {
   level: 1,

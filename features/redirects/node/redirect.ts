@@ -1,6 +1,6 @@
 /**
- * Redirects, and the canonical form in which URLs are compared. Commands run this code, so it uses neither
- * `URL` nor Unicode data.
+ * The schemas of redirects, and the canonical (normalized) form in which URLs are compared. Log commands run
+ * this code, so it avoids `URL` and Unicode data, whose results can differ between Node.js versions.
  */
 
 import { hash } from 'node:crypto'
@@ -9,16 +9,17 @@ import { messageSchema, text } from '#util/id-schemas.ts'
 import { withValues, type Message } from '#util/message.ts'
 
 /**
- * The most redirects that staff can add, as at Shopify. A changed handle adds its redirect even beyond that.
+ * The maximum number of redirects that staff can add, the same as in Shopify. The automatic redirect for a
+ * changed handle is added even beyond this limit.
  */
 export const redirectsMax = 100_000
-/** Why a full table takes no redirect. */
+/** The error message for adding a redirect beyond `redirectsMax`. */
 export const fullMessage = withValues('a shop can have at most {count} redirects', { count: redirectsMax })
 /** The length limit of a path or a target that staff enter, as at Shopify. */
 export const urlLengthMax = 1_024
-/** The most redirects of one command, and the most changed handles. */
+/** The maximum number of redirects in one command, and also of the handles that one command changes. */
 export const redirectsPerCommandMax = 100
-/** The most redirects in a row that staff can set up. */
+/** The longest chain of redirects (A to B, B to C, …) that staff can create. */
 const chainLengthMax = 10
 
 /** What staff enter. `path` is canonical, and `target` is a path of the shop or an absolute URL. */
@@ -52,7 +53,7 @@ export function isTrackingParameter(parameter: string): boolean {
   return trackingParameter.test(parameter)
 }
 
-/** Decodes all escapes but those of `reserved` characters, and escapes those. */
+/** Normalizes percent-encoding: decodes all escapes, and then encodes only the `reserved` characters. */
 function normalizeEscapes(part: string, reserved: RegExp): string {
   const decoded = part.replace(/(?:%[\da-f]{2})+/gi, (run) =>
     Buffer.from(run.replaceAll('%', ''), 'hex').toString(),
@@ -61,8 +62,8 @@ function normalizeEscapes(part: string, reserved: RegExp): string {
 }
 
 /**
- * Returns the form of a local URL that is equal for its spellings: decoded, with ASCII letters in lower case,
- * without empty segments, fragment and tracking parameters, and with a sorted query.
+ * Normalizes a local URL, so that different spellings of it compare equal. It decodes escapes, lowercases
+ * ASCII letters, sorts the query, and removes empty segments, the fragment and tracking parameters.
  */
 export function toCanonicalPath(url: string): string {
   const [, path = '', query = ''] = /^([^?#]*)\??([^#]*)/.exec(url)!
@@ -83,8 +84,9 @@ export function toRedirectId(path: string): string {
 }
 
 /**
- * Returns why a redirect can't join those that `findTarget` knows by their canonical paths, or null if it
- * can.
+ * Checks that adding a redirect creates neither a loop nor a chain longer than `chainLengthMax`. Returns the
+ * error message, or null if there is no problem. `findTarget` looks up an existing redirect by its canonical
+ * path.
  */
 export function checkChain(
   { path, target }: RedirectFields,
@@ -95,7 +97,8 @@ export function checkChain(
     const canonical = toCanonicalPath(next)
     if (canonical === path) return 'the redirect would lead back to its own path'
     next = findTarget(canonical)
-    // A handle that changed only its case has a redirect to itself.
+    // Stop at a redirect that points to its own canonical path, which is not a loop. Renaming the handle
+    // `Mug` to `mug` creates such a redirect.
     if (next !== null && toCanonicalPath(next) === canonical) return null
     if (next !== null && length === chainLengthMax)
       return withValues('more than {count} redirects would follow each other', { count: chainLengthMax })
@@ -103,13 +106,16 @@ export function checkChain(
   return null
 }
 
-/** What an import does with a redirect. */
+/** The outcome of importing one redirect. An object with a `reason` means that it was rejected. */
 export const outcomeSchema = z.union([
   z.enum(['created', 'updated', 'unchanged']),
   z.object({ reason: messageSchema }),
 ])
 
-/** Returns what importing a redirect does to a table of `count` redirects. */
+/**
+ * Returns the outcome that importing a redirect would have, without writing it. `count` is the number of
+ * existing redirects.
+ */
 export function planImport(
   fields: RedirectFields,
   findTarget: (path: string) => string | null,

@@ -41,7 +41,9 @@ export class RedirectTable {
     return this.#connection.all<Redirect>(sql, after, limit)
   }
 
-  /** Returns the number of redirects. Only voters know it. */
+  /**
+   * Returns the number of redirects. The count is stored only on voters, so don't call this on other nodes.
+   */
   count(): number {
     return this.#meta.get('redirect_count', 0)
   }

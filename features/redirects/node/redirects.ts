@@ -21,7 +21,10 @@ const parametersMax = 32
 /** The most combinations of those parameters that are looked up. */
 const lookupsMax = 256
 
-/** Replicates the redirects to non-voters. A changed handle changes up to two rows. */
+/**
+ * Replicates the redirects to non-voters. A page must fit all rows of one log entry, and each renamed handle
+ * changes up to two rows.
+ */
 export const redirectChanges = tableChanges({
   kind: 'redirects',
   label: 'redirects',
@@ -66,15 +69,16 @@ export class RedirectService {
   }
 
   /**
-   * Returns the redirects from the path of a canonical URL whose parameters are all among its own. Those with
-   * the most parameters come first.
+   * Returns the redirects that match a canonical URL: those with the same path, and with query parameters
+   * that are a subset of the URL's. Redirects with more parameters come first.
    */
   match(url: string): RedirectFields[] {
     const { redirects } = this.#core.stores.shop
     const [, path = '', query = ''] = /^([^?]*)\??(.*)/s.exec(url)!
     const parameters = query.split('&', parametersMax).filter(Boolean)
     const sources = new Set([url, path])
-    // Stored parameters are sorted too, so only a start that some redirect has is extended.
+    // Build the subsets of the URL's parameters to look up. Stored parameters are sorted like the URL's, so a
+    // prefix is extended only if some stored redirect begins with it. That avoids trying every subset.
     const extend = (start: string, first: number): void => {
       if (first === parameters.length || !redirects.page(start, 1)[0]?.path.startsWith(start)) return
       for (let at = first; at < parameters.length && sources.size < lookupsMax; at += 1) {
@@ -102,7 +106,8 @@ export class RedirectService {
   }
 
   /**
-   * Returns a page of redirects by path. `q` is part of the path or the target.
+   * Returns a page of redirects, sorted by path. With `q`, it returns only those whose path or target
+   * contains that text.
    * @throws `invalid-request` for an unknown cursor
    */
   async list({ q = '', cursor, limit }: ListQuery): Promise<{ items: Redirect[]; next: string | null }> {
@@ -132,12 +137,18 @@ export class RedirectService {
     return redirect
   }
 
-  /** @throws `not-found`, `precondition-failed` */
+  /**
+   * Deletes a redirect.
+   * @throws `not-found`, `precondition-failed`
+   */
   async delete(stored: Stored): Promise<void> {
     await this.#waitFor(await this.#core.log.submit(deleteRedirect, stored))
   }
 
-  /** Imports a batch, once per `id`, and returns the outcome of each redirect. */
+  /**
+   * Imports a batch of redirects, and returns the outcome of each. A retry with the same `id` has no further
+   * effect.
+   */
   async import(items: RedirectFields[], id: CommandId, options: { keepsExisting: boolean; by: string }) {
     const { outcomes, revision } = await this.#core.log.propose(importRedirects, id, { items, ...options })
     await this.#waitFor(revision)

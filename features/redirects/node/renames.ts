@@ -1,4 +1,7 @@
-/** Follows a changed handle in the log entry that changes it: the old URL gets a redirect. */
+/**
+ * Adds a redirect from the old URL when the handle of a product or another record changes. The redirect is
+ * written in the same log entry as the rename.
+ */
 
 import type { Command, Observer } from '#node/core/log/commands.ts'
 import { observeProductRenames } from '#node/shop/catalog/renames.ts'
@@ -11,7 +14,8 @@ type Rename = RecordsWrite['renames'][number]
 
 function redirect({ redirects }: RedirectRows, { prefix, from, to }: Rename, index: LogIndex): void {
   const toPath = (handle: string): string => `${prefix}/${encodeURIComponent(handle.toWellFormed())}`
-  // A handle that is changed back would otherwise close a loop.
+  // Delete any redirect from the new URL. Otherwise renaming A to B and back to A would leave the loop A → B
+  // → A.
   redirects.set(toCanonicalPath(toPath(to)), null, index)
   redirects.set(toCanonicalPath(toPath(from)), toPath(to), index)
 }

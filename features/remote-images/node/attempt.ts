@@ -6,7 +6,10 @@ import { formatMessage, nested, withValues, type Message, type MessageValue } fr
 import type { DownloadResult, RemoteImagePorts } from './port.ts'
 import type { RemoteImageRows } from './table.ts'
 
-/** Copying leaves 5% of the disk free for orders and carts, but no more than this. */
+/**
+ * Copying pauses when less than 5% of the disk is free, to leave room for orders and carts. On a large disk,
+ * the reserve is capped at this size.
+ */
 const diskReserveBytesMax = 2 * 1024 ** 3
 const diskReserveShare = 0.05
 /** The longest Retry-After that is honored. */
@@ -96,7 +99,8 @@ async function store(
 ): Promise<Attempt> {
   const sizes = await resizeImage(bytes)
   const { name, acks } = await images.add(sizes)
-  // An upload may succeed with one replica, but a product gives up its working link for this copy.
+  // Pause unless enough nodes have stored the image. An ordinary upload may succeed with a single replica,
+  // but this copy replaces a product's working link, so losing it would break the product.
   if (acks < Math.min(replicasMin, members.list().length)) return noReplica
   const { width, height } = sizes.at(-1) as ImageSize
   return { kind: 'stored', copy: formatImageUrl({ name, width, height }) }

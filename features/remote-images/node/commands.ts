@@ -1,6 +1,6 @@
 /**
- * The commands that copy remote images. Each does a bounded amount of work, and the primary repeats it while
- * some is left.
+ * The log commands that copy remote images. Each does a bounded amount of work, and the primary repeats the
+ * command until no work is left.
  */
 
 import { z } from 'zod'
@@ -17,9 +17,12 @@ import { withValues } from '#util/message.ts'
 import { reasonLengthMax } from './status.ts'
 import type { RemoteImage, RemoteImageRows } from './table.ts'
 
-/** One command reads no further product after this much JSON. */
+/** A command stops reading further products once it has read this many characters of product JSON. */
 const productsLengthMax = 256 * 1024
-/** Maximum images that one command handles, except that it finishes a product. */
+/**
+ * The maximum number of images that one command handles. A command may exceed it to finish the product that
+ * it has started.
+ */
 const imagesPerCommandMax = 400
 /** Maximum results in one command. */
 export const resultsMax = 100
@@ -55,8 +58,8 @@ function findUrls(json: string | null): Set<string> {
 }
 
 /**
- * Makes an image due at once, but after the untried ones, so that a run of broken images can't hold those
- * back again.
+ * Resets a failed image for an immediate retry. It is queued behind the images that were never tried (`dueMs`
+ * 0), so that many broken images can't delay those.
  */
 function retry({ remoteImages }: RemoteImageRows, image: RemoteImage): void {
   remoteImages.update(image, {
@@ -148,7 +151,10 @@ export const recordResults = command('remote-images.record', {
   },
 })
 
-/** Fails the next pending images of a host without requesting them. Returns whether there may be more. */
+/**
+ * Marks the next batch of a host's pending images as failed, without downloading them. Returns whether more
+ * may be left.
+ */
 export const abandonHost = command('remote-images.abandon', {
   level: 1,
   body: z.object({ host: text().max(1_000), failure: reasonSchema }),
@@ -160,7 +166,11 @@ export const abandonHost = command('remote-images.abandon', {
   },
 })
 
-/** Deletes the uses that a product no longer has. Fails an image whose copy the product did not take. */
+/**
+ * Cleans up after a product was rewritten. It deletes the product's links to images whose URL it no longer
+ * contains. If it still contains the URL of a stored image, the rewrite failed because the product would be
+ * too large, so the image is marked as failed.
+ */
 function pruneUses({ products, remoteImages }: RemoteImageRows, handle: Handle): void {
   const urls = findUrls(products.text(handle))
   for (const image of remoteImages.listImages(handle)) {
@@ -177,8 +187,8 @@ function pruneUses({ products, remoteImages }: RemoteImageRows, handle: Handle):
 }
 
 /**
- * Makes the next products refer to their stored copies, in one catalog version. It replaces URLs in the
- * products as they are now, so it overwrites no edit.
+ * Replaces remote image URLs with those of the stored copies in the next batch of products, as one catalog
+ * version. It edits the products as they are now, so edits that staff made during the download are preserved.
  */
 export const rewriteProducts = command('remote-images.rewrite', {
   level: 1,
@@ -192,8 +202,8 @@ export const rewriteProducts = command('remote-images.rewrite', {
     const changes = [...imageCopies.keys()].map((handle) => ({ op: 'merge', handle, fields: {} }) as const)
     const outcome = applyCatalogChange(rows, { changes, imageCopies, by: imageCopyAuthor }, atMs)
     assert(outcome.result.ok, 'the cluster exists')
-    // A product that did not fit into this version gets another chance in the next, unless it had this one to
-    // itself.
+    // Leave a product for the next command if it was rejected only because this batch grew too large. The
+    // first product of the batch is not deferred, because it is too large even by itself.
     const deferred = outcome.result.value.outcomes.filter(
       ({ code }, index) => code === 'too-large' && index > 0,
     )

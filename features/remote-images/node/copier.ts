@@ -38,13 +38,13 @@ const hostsPerSearchMax = 100
 const hostsMax = 1_000
 
 /**
- * Runs on the primary: scans the requested products, copies their images, and rewrites the products. All
- * progress is in the replicated tables, so the next primary repeats only the attempts that were not yet
- * recorded.
+ * Copies remote images, on the primary only. It scans the requested products for remote URLs, downloads the
+ * images, and rewrites the products to use the copies. All progress is stored in replicated tables, so after
+ * a failover the new primary repeats only the downloads whose results were not yet committed.
  */
 export class ImageCopier {
   readonly #context: RemoteImageContext
-  /** The hosts in use, least recently first. */
+  /** The circuit breaker of each host, least recently used first. */
   readonly #hosts = new Map<string, HostBreaker>()
   /** The keys of the images that are being copied, or whose result is not committed yet. */
   readonly #unrecorded = new Set<string>()
@@ -61,7 +61,8 @@ export class ImageCopier {
   start(): void {
     const tick = (): Promise<void> =>
       this.#tick().catch((error: unknown) => {
-        // The next tick repeats a command that failed for lack of a primary or of disk space.
+        // Only log an expected error, such as having no primary or no disk space. The next tick retries the
+        // command.
         if (!isSoukError(error)) throw error
         this.#context.logger.debug({ reason: error.message }, 'failed to commit the progress of image copies')
       })
@@ -73,7 +74,8 @@ export class ImageCopier {
     await this.#record()
     if (!log.mayRunJobs() || this.#isImportRunning()) return
     if (hasRequests(shop)) {
-      // Whoever asks again may have repaired a host.
+      // Reset all circuit breakers when new work was requested. Staff may be retrying because they have
+      // repaired a failing host.
       for (const host of this.#hosts.values()) host.reset()
       await this.#repeat(scanRequests, () => hasRequests(shop))
     }
@@ -101,7 +103,10 @@ export class ImageCopier {
     }
   }
 
-  /** Commits the results. They are valid even if this node is no longer the primary. */
+  /**
+   * Commits the results of finished downloads, and the reason for a pause. Results are committed even if this
+   * node is no longer the primary, because they are still valid.
+   */
   async #record(): Promise<void> {
     const { log, shop } = this.#context
     const progress = shop.remoteImages.progress()
@@ -133,8 +138,8 @@ export class ImageCopier {
   }
 
   /**
-   * Starts due images, taking turns between hosts. It waits for scans, so that a URL of many products is
-   * requested once.
+   * Starts downloading the images that are due, rotating between hosts. It starts none while a scan is
+   * unfinished, so that a URL shared by many products is downloaded only once.
    */
   #startDownloads(): void {
     const { clock, clusterTime, log, shop } = this.#context

@@ -6,13 +6,15 @@ export const downloadsPerHostMax = 2
 /** After this many temporary failures in a row, a host gets one request at a time, with backoff. */
 const failuresTolerated = 3
 /**
- * After this many temporary failures in a row, which take about an hour, a host's pending images all fail.
+ * After this many consecutive temporary failures, which take about an hour, all of a host's pending images
+ * are marked as failed.
  */
 export const hostFailuresMax = 24
 const hostBackoff = { minMs: 1_000, maxMs: 300_000 }
 
 /**
- * A circuit breaker for one host, so that an outage costs a few requests however many images the host has.
+ * A circuit breaker for one host. During the host's outage, it limits the copier to a few requests, no matter
+ * how many images are pending there.
  */
 export class HostBreaker {
   #running = 0
@@ -31,13 +33,16 @@ export class HostBreaker {
     return this.#running < runningMax && nowMs >= Math.max(this.#backoffUntilMs, this.#retryAfterUntilMs)
   }
 
-  /** Counts a download until it has ended. */
+  /** Counts a download toward the host's concurrency limit until it settles. */
   track<T>(download: Promise<T>): Promise<T> {
     this.#running += 1
     return download.finally(() => (this.#running -= 1))
   }
 
-  /** Forgets the failures, but not a delay that the host has asked for. */
+  /**
+   * Clears the failure count and the backoff. A delay that the host requested with `Retry-After` still
+   * applies.
+   */
   reset(): void {
     this.#failures = 0
     this.#backoffUntilMs = 0

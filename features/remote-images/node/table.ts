@@ -6,7 +6,10 @@ import type { CatalogRows } from '#node/shop/catalog/rows.ts'
 import type { Handle } from '#util/ids.ts'
 import type { Message } from '#util/message.ts'
 
-/** A remote image. `key` is the hash of its URL. It is `stored` until all its products refer to `copy`. */
+/**
+ * A remote image. `key` is the hash of its URL. Its state is `pending` until it is downloaded, and then
+ * `stored`, with the local URL in `copy`. The row is deleted once all its products refer to `copy`.
+ */
 export type RemoteImage = {
   readonly id: number
   readonly key: string
@@ -24,7 +27,9 @@ export type RemoteImage = {
 
 /** The number of images in each state, and the work that an administrator has requested. */
 type Progress = Readonly<Record<RemoteImage['state'], number>> & {
-  /** Images that all their products refer to, since copying last started. */
+  /**
+   * The number of images that were copied and whose products were all rewritten, since copying last started.
+   */
   readonly copied: number
   /** The last handle that a scan of the whole catalog has read, or null if none is running. */
   readonly scanAfter: string | null
@@ -60,8 +65,8 @@ function getOrigin(url: string): string {
 }
 
 /**
- * The remote images that are to be copied, and the products that use them. An image is deleted with its last
- * use.
+ * The tables of the remote images that are to be copied. A "use" is a row that links an image to a product
+ * that contains its URL. An image is deleted when its last use is deleted.
  */
 export class RemoteImageTable {
   readonly #connection: Connection
@@ -135,8 +140,8 @@ export class RemoteImageTable {
   }
 
   /**
-   * Returns the products of up to `limit` uses whose image is stored, and of as many whose product has
-   * changed.
+   * Returns the products that need rewriting: those that use an image that has been stored, and those that
+   * changed since their uses were recorded. It reads up to `limit` uses of each kind.
    */
   listOutdatedProducts(limit: number): Set<Handle> {
     const stored = `SELECT handle FROM remote_images CROSS JOIN remote_image_uses ON image = id
@@ -146,7 +151,8 @@ export class RemoteImageTable {
   }
 
   /**
-   * Records that a product's uses agree with the product. A trigger undoes that whenever the product changes.
+   * Marks a product's recorded image uses as up to date. A trigger marks them as stale again whenever the
+   * product changes.
    */
   markCurrent(handle: Handle): void {
     this.#connection.run('UPDATE remote_image_uses SET is_stale = 0 WHERE handle = ?', handle)

@@ -1,15 +1,20 @@
-/** The consent banner. The choice stays in the browser, so pages are the same for all visitors. */
+/**
+ * The consent banner. The visitor's choice is stored only in the browser, so the server sends the same
+ * cacheable page to all visitors.
+ */
 const consentKey = 'souk.consent'
 const consentLifetimeMs = 180 * 24 * 60 * 60 * 1000
 const hasGpc = navigator.globalPrivacyControl === true
 
 /**
- * Returns true or false, or undefined if the visitor has not been asked for all of the purpose's origins.
+ * Returns whether the visitor has consented to a purpose, such as analytics. Returns undefined if they must
+ * be asked, because they have no current answer that covers all of the purpose's origins.
  * @param {Snippets.Choice | null} choice
  * @param {Snippets.Purpose} purpose
  */
 function findAnswer(choice, { name, origins }) {
-  // Global Privacy Control declines, unless the visitor has accepted while it was on.
+  // Ignore a stored choice that has expired, or that was made before the browser began to send Global Privacy
+  // Control (GPC). GPC counts as declining, unless the visitor accepted while it was already on.
   const isCurrent = choice && choice.expiresAtMs > Date.now() && (choice.hasGpc || !hasGpc)
   const answer = isCurrent ? choice.answers?.[name] : undefined
   if (origins.every((origin) => answer?.origins?.includes(origin)) && answer) return answer.isGranted
@@ -17,8 +22,8 @@ function findAnswer(choice, { name, origins }) {
 }
 
 /**
- * Asks for `purposes` unless the visitor has chosen. Calls `onConsent` with the granted ones, now and
- * whenever they grow.
+ * Shows the consent banner for `purposes`, unless the visitor has already answered. Calls `onConsent` with
+ * the names of the granted purposes, immediately and again whenever the visitor grants more.
  * @param {Snippets.Purpose[]} purposes
  * @param {(granted: string[]) => void} onConsent
  */
@@ -36,7 +41,8 @@ export function askForConsent(purposes, onConsent) {
     granted = purposes.filter((purpose) => findAnswer(choice, purpose) === true).map(({ name }) => name)
     banner.hidden = purposes.every((purpose) => findAnswer(choice, purpose) !== undefined)
     for (const box of boxes) box.checked = granted.includes(box.name)
-    // Only a new page ends a script. That page deletes what the script has stored until then.
+    // If the visitor withdrew consent, reload the page, which is the only way to stop a running script. The
+    // reloaded page then deletes the data that the script stored.
     if (before.some((name) => !granted.includes(name))) return location.reload()
     const declined = purposes.filter((purpose) => findAnswer(choice, purpose) === false)
     if (declined.some(({ name }) => listUsedPurposes().includes(name))) deleteStoredData()
@@ -73,7 +79,8 @@ export function askForConsent(purposes, onConsent) {
     event.preventDefault()
     open()
   })
-  // The visitor may choose in another tab, or before going back to this page.
+  // Apply the stored choice again when another tab changes it, or when this page is restored from the
+  // back/forward cache.
   addEventListener('storage', ({ key }) => (key ?? consentKey) === consentKey && apply())
   addEventListener('pageshow', ({ persisted }) => persisted && apply())
 

@@ -1,6 +1,6 @@
 /**
- * Runs the snippets of the confirmation in their sandbox. It has no cookies or storage, so trackers get
- * stand-ins.
+ * Runs the order confirmation page's snippets inside a sandboxed iframe. The sandbox has no access to cookies
+ * or storage, so this script gives trackers in-memory replacements.
  */
 {
   /** @type {{ snippets: Snippets.Snippet[] }} */
@@ -12,8 +12,9 @@
   let isPurchaseSent = false
 
   /**
-   * Trackers recognize the visitor by the cookies that they have set on earlier pages. What they write here
-   * is not kept.
+   * Replaces `document.cookie`, `localStorage` and `sessionStorage` with in-memory versions. The cookies
+   * start as a copy of the parent page's, so that trackers recognize the visitor. Nothing that they write
+   * here is persisted.
    * @param {string[]} cookies
    */
   const provideStorage = (cookies) => {
@@ -58,7 +59,8 @@
 
   Object.assign(document.body.style, { margin: 0, display: 'flow-root' })
   const report = () => parent.postMessage({ height: document.body.offsetHeight }, '*')
-  // A frame that is out of sight is not rendered, so only a change of its content says that it has grown.
+  // Report the frame's height to the parent page on DOM changes as well as on resizes. The browser does not
+  // render an off-screen frame, so `ResizeObserver` alone would not fire.
   new MutationObserver(report).observe(document.body, { childList: true, subtree: true })
   new ResizeObserver(report).observe(document.body)
   report()

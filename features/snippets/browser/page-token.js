@@ -6,8 +6,9 @@
   /** @param {string | URL} url */
   const isOwn = (url) => new URL(url, location.href).origin === location.origin
 
-  // A tab in which staff have logged in again renews the token of the page that opened it, whose forms may
-  // hold input. Only a page that can read this one anyway is its opener.
+  // Send this page's token to the tab that opened it. When staff log in again in a new tab, the old tab gets
+  // the new token and can still submit its unsaved forms. This reveals nothing, because `opener` is set only
+  // for a page that can already read this one.
   opener?.postMessage({ pageToken: header[1] }, location.origin)
   addEventListener('message', ({ origin, data }) => {
     if (origin !== location.origin || typeof data?.pageToken !== 'string') return

@@ -1,4 +1,7 @@
-/** Starts the snippets of a page, or the frame of a confirmation, as far as the visitor consents. */
+/**
+ * Starts the snippets that the visitor has consented to: directly in the page, or in a sandboxed iframe on
+ * the order confirmation page.
+ */
 /**
  * @param {Document} page
  * @returns {Snippets.Data}
@@ -6,7 +9,8 @@
 const readData = (page) => JSON.parse(page.querySelector('script#snippet-data')?.textContent ?? '{}')
 
 /**
- * Returns the element for the visible snippets of a placement. It lies outside the parts that htmx replaces.
+ * Returns the container element for the snippets of a placement, creating it if needed. It lies outside the
+ * parts of the page that htmx replaces.
  * @param {string} placement
  */
 function findParent(placement) {
@@ -27,7 +31,8 @@ function findParent(placement) {
 function startPage(data) {
   const runtime = souk.startRuntime(data, findParent)
   if (data.event !== undefined) runtime.emit(data.event)
-  // The server marks the notice of an addition that has succeeded.
+  // Emit `add_to_cart` whenever an element with `data-add-to-cart` appears. The server puts that element in
+  // the notice that confirms an addition to the cart.
   new MutationObserver(() => {
     for (const mark of document.querySelectorAll('[data-add-to-cart]')) {
       mark.remove()
@@ -56,14 +61,16 @@ function startConfirmation(first) {
   const send = () => {
     if (!isReady || data.order === undefined) return
     const { purposes, order, event } = data
-    // Each purpose gets a purchase once. Without consent, nothing is stored.
+    // Send the `purchase` event only once per order and consent purpose, so that a reload isn't counted
+    // twice. Sent purchases are remembered in local storage. Without consent nothing is stored, and the event
+    // is sent only on the first view of the page.
     const marks = (purposes.length === 0 ? ['necessary'] : granted).map((name) => `${order.number} ${name}`)
     const known = /** @type {string[] | null} */ (readStored(purchasesKey)) ?? []
     const isNew = marks.length === 0 ? isFirstView : marks.some((mark) => !known.includes(mark))
     const cookies = document.cookie.split('; ').filter((cookie) => !/^(__Host-)?souk_/.test(cookie))
     const { color, font, colorScheme } = getComputedStyle(frame)
     const style = { color, font, colorScheme }
-    // The frame has no origin that could be named.
+    // Post to the target origin `*`, because a sandboxed frame has an opaque origin that can't be named.
     frame.contentWindow?.postMessage(
       { purposes, granted, order, event: isNew ? event : null, cookies, style },
       '*',
@@ -92,8 +99,9 @@ function startConfirmation(first) {
   })
 }
 
-// What keeps snippets out of the admin needs Fetch Metadata and opener policies, which work only over HTTPS
-// and on localhost. A script can't detect Fetch Metadata. Safari has it since 16.4, as it has import maps.
+// Run snippets only in a browser that can keep them out of the admin (see `isolation.ts`). That needs Fetch
+// Metadata and Cross-Origin-Opener-Policy, which work only over HTTPS and on localhost. A script can't detect
+// Fetch Metadata, so test for import maps, which Safari added in the same release, 16.4.
 if (isSecureContext && HTMLScriptElement.supports('importmap')) {
   const data = readData(document)
   if (data.frame === undefined) startPage(data)

@@ -1,5 +1,5 @@
 /** Runs snippets and delivers events to them, on a page or in the confirmation's frame. */
-// The block keeps its names from the snippets' scripts.
+// This block keeps the runtime's variables out of the global scope, which the snippets' scripts share.
 {
   /**
    * The page's data: its snippets, the purposes that need consent, and its product or order.
@@ -16,7 +16,8 @@
   const scriptTimeoutMs = 10_000
 
   /**
-   * The events so far. A snippet starts late, so its listeners also get those that it has missed.
+   * The events that have fired so far. Snippets start after the page has loaded, so these are replayed to
+   * listeners that they add later.
    * @type {Event[]}
    */
   const past = []
@@ -53,7 +54,7 @@
 
   /** @type {(...command: unknown[]) => void} */
   const gtag = function () {
-    // Google's tags tell a command from other data by its type, so an array would not do.
+    // Push the `arguments` object itself, and not an array. Google's tags recognize a command by that type.
     ;(globalThis.dataLayer ??= []).push(arguments)
   }
   const toConsentMode = () => {
@@ -77,7 +78,8 @@
     if (hasTagManager || granted.length > 0 || data.purposes.length === 0)
       for (const { name, params } of forTagManager.splice(0))
         layer.push({ ecommerce: null }, { event: name, ecommerce: params })
-    // gtag.js drops the events that precede its configuration.
+    // Hold back the events for gtag.js until a snippet has sent its `config` command, because gtag.js drops
+    // earlier events.
     if (layer.some((entry) => entry?.[0] === 'config'))
       for (const { name, params } of forGtag.splice(0)) gtag('event', name, params)
   }
@@ -94,8 +96,8 @@
     )
 
   /**
-   * Parses a snippet without loading anything. Values go into the parsed nodes, where they can't become
-   * markup or code.
+   * Parses a snippet's HTML without loading anything, and fills in placeholders such as `{{ product.title
+   * }}`. Values are inserted after parsing, so they can't inject markup or code.
    * @param {string} html
    */
   const parse = (html) => {
@@ -118,7 +120,8 @@
   }
 
   /**
-   * Replaces a parsed script, which never runs, with a copy. Resolves when the next one may run.
+   * Runs a script by replacing its element with a new copy, because a script parsed through `innerHTML` never
+   * runs. Resolves when the next script may run.
    * @param {HTMLScriptElement} parsed
    * @returns {Promise<Event | void>}
    */
@@ -146,7 +149,8 @@
         ? node.data.trim() !== ''
         : /** @type {Element} */ (node).matches?.(':not(script, style, link)'),
     )
-    // The head shows nothing.
+    // Put a `head` snippet with visible content into the footer instead, because content in `<head>` is not
+    // displayed.
     findParent(placement === 'head' && isVisible ? 'footer' : placement).append(content)
     for (const script of scripts.sort((one, other) => isDeferred(one) - isDeferred(other)))
       await runScript(script)
@@ -161,7 +165,8 @@
     if (inserted.size === 0) {
       replayMissedEvents(document, ['DOMContentLoaded'])
       replayMissedEvents(globalThis, ['load'])
-      // After a page has loaded, these would erase it.
+      // Disable `document.write` and `document.writeln`. Calling either after the page has loaded would erase
+      // the page.
       document.write = document.writeln = () => {}
     }
     granted = names
@@ -175,7 +180,8 @@
     pushEvents()
   }
 
-  // Snippets start once the page has been parsed, so that they always miss the same events.
+  // Start the queue only after the page has been parsed. Snippets then always start after `DOMContentLoaded`,
+  // so the replay of missed events behaves the same on every page load.
   /** @type {Promise<void>} */
   let queue = new Promise((resolve) => {
     if (document.readyState === 'complete') resolve()

@@ -1,4 +1,6 @@
-/** What the scripts of snippets share with the server, with each other and with trackers. */
+/**
+ * The types of the data that the snippet scripts exchange with the server, with each other and with trackers.
+ */
 
 declare namespace Snippets {
   type Snippet = { html: string; placement: string; purpose: string }
@@ -6,7 +8,10 @@ declare namespace Snippets {
   type TrackedEvent = { name: string; params: unknown }
   type Values = { [key: string]: string | number | null }
 
-  /** The JSON of `#snippet-data`. A confirmation has `frame`, and has `order` once that is placed. */
+  /**
+   * The JSON in `#snippet-data`. On an order confirmation page it has `frame`, and also `order` once the
+   * order is placed.
+   */
   type Data = {
     purposes: Purpose[]
     snippets?: Snippet[]
@@ -16,7 +21,7 @@ declare namespace Snippets {
     frame?: { [attribute: string]: string }
   }
 
-  /** What a confirmation posts to its frame. */
+  /** The message that the order confirmation page posts to its iframe. */
   type FrameMessage = Pick<Data, 'purposes' | 'order'> & {
     granted: string[]
     event: TrackedEvent | null

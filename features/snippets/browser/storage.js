@@ -1,6 +1,6 @@
 /**
- * What snippets store in the browser, and its deletion after a withdrawal. A browser does not tell which
- * script has stored something, so everything goes that is not Souk's.
+ * Tracks the data that snippets store in the browser, and deletes it when the visitor withdraws consent. A
+ * browser doesn't record which script stored an item, so everything that is not Souk's own is deleted.
  */
 const ownName = /^(__Host-)?souk[._]/
 const usedPurposesKey = 'souk.used-purposes'
@@ -31,7 +31,7 @@ export function store(key, value, area = 'localStorage') {
   try {
     window[area].setItem(key, JSON.stringify(value))
   } catch {
-    // The value then holds only for this page.
+    // Storage is unavailable or full. Ignore that, so that the choice still applies to the current page.
   }
 }
 
@@ -45,7 +45,8 @@ const readList = (key, area) => /** @type {string[] | null} */ (readStored(key, 
 export const listUsedPurposes = () => areas.flatMap((area) => readList(usedPurposesKey, area))
 
 /**
- * Remembers a cookie whose path is not `/`, because the page on which consent is withdrawn may not see it.
+ * Records the name and path of a cookie whose path is not `/`, so that it can be deleted later. The page on
+ * which the visitor withdraws consent may be unable to see that cookie.
  * @param {string} cookie
  */
 function recordCookie(cookie) {
@@ -57,7 +58,8 @@ function recordCookie(cookie) {
 }
 
 /**
- * Call it before the snippets of these purposes run.
+ * Records that snippets with these purposes may store data, and starts tracking the paths of the cookies that
+ * they set. Call it before those snippets run.
  * @param {string[]} names
  */
 export function recordUse(names) {
@@ -81,7 +83,8 @@ function deleteCookies() {
   const visible = document.cookie.split('; ').map((cookie) => `${cookie.split('=', 1)[0]}=; path=/`)
   for (const cookie of [...visible, ...readList(cookiePathsKey)].filter((one) => !ownName.test(one)))
     for (const domain of domains)
-      // A prefix such as `__Secure-` needs `secure`, and a partitioned cookie is another cookie.
+      // Try each combination of flags. A cookie with a prefix such as `__Secure-` can be deleted only with
+      // `secure`, and a partitioned cookie only with `partitioned`.
       for (const flags of ['', '; secure', '; secure; partitioned'])
         document.cookie = `${cookie}; max-age=0${domain}${flags}`
 }

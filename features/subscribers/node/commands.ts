@@ -17,27 +17,31 @@ import {
 } from './subscriber.ts'
 import type { SubscriberRows, SubscriberTable } from './subscribers-table.ts'
 
-/** A request that is repeated sooner causes no e-mail. */
+/** A repeated request to subscribe within this time sends no second e-mail. */
 const repeatAfterMs = hourMs
 
 /**
- * The proposer computes `emailKey`, which depends on the Unicode version. `id` and `unsubscribeSecret` are
- * used if the address is new.
+ * An e-mail address in a command. The proposing node computes the normalized `emailKey`, because that depends
+ * on the Unicode version and so can't be done in a command. `id` and `unsubscribeSecret` are used only if the
+ * address is new.
  */
 const addressSchema = subscriberSchema
   .pick({ id: true, email: true, unsubscribeSecret: true })
   .extend({ emailKey: text().max(1_000) })
 const unconfirmed = { confirmedAt: null, unsubscribedAt: null, confirmSecret: null, request: null }
 
-/** Deletes a request, and its address unless that has been on the list. */
+/**
+ * Deletes an unconfirmed request to subscribe. The subscriber's row is deleted too, unless the address was
+ * subscribed or unsubscribed before.
+ */
 function dropRequest(subscribers: SubscriberTable, one: Subscriber): void {
   if (one.status === 'pending') subscribers.delete(one.id, null)
   else subscribers.update({ ...one, confirmSecret: null, request: null }, null)
 }
 
 /**
- * Records a request to subscribe, in place of the oldest if there are too many. Its result never depends on
- * the address.
+ * Records a request to subscribe. If there are then too many unconfirmed requests, it drops the oldest. The
+ * result is always the same, so it doesn't reveal whether the address is known.
  */
 export const requestSubscription = command('subscriber.request', {
   level: 1,
@@ -52,7 +56,8 @@ export const requestSubscription = command('subscriber.request', {
     const isRepeated = earlier !== null && atMs < earlier.atMs + repeatAfterMs
     if (before?.status === 'subscribed' || isRepeated) return succeeded(null)
     const consent = { source: body.source, wording: body.wording, requestedAt: formatInstant(atMs) }
-    // The link in an earlier e-mail keeps working.
+    // Reuse the secret of an earlier request that has not expired, so that the link in the earlier e-mail
+    // keeps working.
     const confirmSecret = isOpen(earlier, atMs) ? before!.confirmSecret : body.confirmSecret
     const asked = { confirmSecret, request: { ...consent, client: body.client, atMs } }
     const event = 'subscriber.requested'
@@ -63,14 +68,18 @@ export const requestSubscription = command('subscriber.request', {
         emailKey,
         event,
       )
-    // A refusal would let a few clients close the list for days. The other requests expire, and that starts
-    // the purge for this one.
+    // If there are too many requests, drop the oldest instead of rejecting the new one. Otherwise a few
+    // clients could fill the table and block sign-ups for days. The dropped address is purged from the
+    // database files later, when `expireRequests` expires other requests.
     if (subscribers.countRequests() > requestsMax) dropRequest(subscribers, subscribers.getOldestRequest()!)
     return succeeded(null)
   },
 })
 
-/** Confirms an open request, and returns whether the address is then subscribed by it. Idempotent. */
+/**
+ * Confirms an unexpired request to subscribe. Returns true if the secret matches and the address is now
+ * subscribed. Idempotent.
+ */
 export const confirmSubscription = command('subscriber.confirm', {
   level: 1,
   body: z.object({ id: subscriberIdSchema, secret: secretSchema }),
@@ -114,10 +123,16 @@ export const unsubscribe = command('subscriber.unsubscribe', {
 })
 
 const outcomeSchema = z.enum(['subscribed', 'unsubscribed', 'unchanged', 'left'])
-/** What an import did with an address. `left` has unsubscribed earlier, and stays so. */
+/**
+ * The outcome of importing an address. `left` means that the address was not subscribed, because it had
+ * unsubscribed earlier.
+ */
 export type ImportOutcome = z.infer<typeof outcomeSchema>
 
-/** Imports addresses. It can unsubscribe any, but never subscribes one that has left. */
+/**
+ * Imports a batch of addresses. It can unsubscribe any address, but never subscribes an address that has
+ * unsubscribed.
+ */
 export const importSubscribers = command('subscribers.import', {
   level: 1,
   body: z.object({
@@ -154,7 +169,10 @@ export const importSubscribers = command('subscribers.import', {
   },
 })
 
-/** Deletes expired requests, and starts the purge that takes their addresses out of every file. */
+/**
+ * Deletes expired requests to subscribe. It also records an erasure, which starts the purge that removes the
+ * deleted addresses from the log and all other files.
+ */
 export const expireRequests = command('subscriber-requests.expire', {
   level: 1,
   body: z.object({}),

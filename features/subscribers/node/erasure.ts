@@ -1,4 +1,4 @@
-/** How an erasure reaches the mailing list. */
+/** Deletes a person's mailing list entry when their personal data is erased. */
 
 import { z } from 'zod'
 import { command, succeeded, type PersonalData } from '#node/core/module.ts'
@@ -8,7 +8,10 @@ import { subscriberIdSchema } from './subscriber.ts'
 import type { SubscriberRows } from './subscribers-table.ts'
 import { findQuery } from './subscribers.ts'
 
-/** Erases a subscriber. Its id is recorded with those of orders, so that a restore erases it again. */
+/**
+ * Erases a subscriber. The subscriber's id is recorded in the erasure's list of order ids, so that the
+ * erasure is repeated if an older backup is restored.
+ */
 export const eraseSubscriber = command('subscriber.erase', {
   level: 1,
   body: z.object({ id: subscriberIdSchema }),

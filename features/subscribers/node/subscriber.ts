@@ -2,7 +2,10 @@ import { z } from 'zod'
 import { dayMs } from '#util/durations.ts'
 import { orderIdSchema, text } from '#util/id-schemas.ts'
 
-/** How long the link that confirms a request works. A limited e-mail waits as long. */
+/**
+ * How long the link that confirms a subscription is valid. An e-mail that is delayed by a rate limit is
+ * retained for the same time.
+ */
 export const requestLifetimeMs = 3 * dayMs
 /** The most unconfirmed requests. */
 export const requestsMax = 10_000
@@ -11,19 +14,28 @@ export const subscribersPerPageMax = 200
 /** The length limit of the wording of a consent, in characters. */
 export const wordingLengthMax = 1_000
 
-/** `pending` has never confirmed. Only `subscribed` may get campaigns. */
+/**
+ * The statuses of a subscriber. `pending` means that the address has never been confirmed. Only `subscribed`
+ * addresses may be sent marketing e-mails.
+ */
 export const subscriberStatuses = ['subscribed', 'unsubscribed', 'pending'] as const
-/** A subscriber's id. It has the form of an order's, with which a restore repeats an erasure. */
+/**
+ * A subscriber's id. It has the same format as an order id, so that it fits into the list of erased ids that
+ * is replayed after a restore.
+ */
 export const subscriberIdSchema = orderIdSchema
-/** The random part of a link. */
+/** The random secret in a confirmation or unsubscribe link. */
 export const secretSchema = text().max(40)
 
 /** What somebody has agreed to, where and when. */
 export const consentSchema = z.object({
   source: z.enum(['checkout', 'footer', 'api', 'import']),
-  /** The text that was shown. For an import, what staff say about the consent. */
+  /**
+   * The consent text that the person was shown. For an imported address, it is staff's description of how the
+   * person consented.
+   */
   wording: text().max(wordingLengthMax),
-  /** When it was asked for or imported. */
+  /** When the person asked to subscribe, or when the address was imported. */
   requestedAt: text(),
 })
 
@@ -31,12 +43,15 @@ export const subscriberSchema = consentSchema.extend({
   id: subscriberIdSchema,
   email: text().max(254),
   status: z.enum(subscriberStatuses),
-  /** Null until it is confirmed, and if an import does not say. */
+  /** When the person confirmed. Null before then, and for an imported address whose file had no such time. */
   confirmedAt: text().nullable(),
   unsubscribedAt: text().nullable(),
-  /** It never changes, so the links in old campaigns keep working. */
+  /** The secret in the unsubscribe link. It never changes, so the links in old e-mails keep working. */
   unsubscribeSecret: secretSchema,
-  /** The secret of the last request. It stays after the confirmation, so that one can be repeated. */
+  /**
+   * The secret in the latest confirmation link. It is retained after the confirmation, so that clicking the
+   * link again still succeeds.
+   */
   confirmSecret: secretSchema.nullable(),
   /** The unconfirmed request. `client` is a keyed hash of its IP address, for the limits on e-mail. */
   request: consentSchema.extend({ client: text().max(100), atMs: z.number() }).nullable(),
@@ -66,7 +81,10 @@ export type ImportedAddress = Pick<Subscriber, 'email' | 'confirmedAt'> & { read
 /** What a link does. */
 export type LinkKind = 'confirm' | 'unsubscribe'
 
-/** Returns the token of a subscriber's link. It is stored, so it outlasts the cluster's keys. */
+/**
+ * Returns the token for a subscriber's confirmation or unsubscribe link. It contains a stored secret and no
+ * signature, so it stays valid when the cluster's signing keys change.
+ */
 export function toLinkToken(subscriber: Subscriber, kind: LinkKind): string {
   return `${subscriber.id}.${subscriber[`${kind}Secret`]}`
 }

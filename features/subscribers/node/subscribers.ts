@@ -32,7 +32,10 @@ import {
 } from './subscriber.ts'
 import type { SubscriberRows } from './subscribers-table.ts'
 
-/** How long a request is retried. It is shorter than the time in which a repetition sends no e-mail. */
+/**
+ * How long a request to subscribe is retried. It is shorter than `repeatAfterMs`, so a retry of a request
+ * that did commit sends no second e-mail.
+ */
 const retryTimeMs = 30 * minuteMs
 const retryDelays = { minMs: 1_000, maxMs: 30_000 }
 /** The most requests that one node retries at a time. */
@@ -56,8 +59,8 @@ const pageQuery = query('subscribers', {
 })
 
 /**
- * Reads and changes the mailing list, which only voters store. Every read throws `no-primary`, and every
- * change also `outcome-unknown`.
+ * Reads and changes the mailing list, which only voters store. Any read may throw `no-primary`, and any
+ * change may also throw `outcome-unknown`.
  */
 export class SubscriberService {
   readonly #context: Core<SubscriberRows>
@@ -103,7 +106,8 @@ export class SubscriberService {
   }
 
   /**
-   * Asks an address to confirm, unless it is subscribed or was just asked. The result does not tell which.
+   * Records a request to subscribe, which sends the confirmation e-mail. Nothing is sent if the address is
+   * already subscribed or made a request within the last hour. The result doesn't reveal which case applied.
    */
   async request(email: string, consent: Consent): Promise<void> {
     const body = { ...consent, address: this.#toAddress(email), confirmSecret: this.#createSecret() }
@@ -111,8 +115,9 @@ export class SubscriberService {
   }
 
   /**
-   * Like `request`, for a caller that does not wait. While there is no primary, it retries from memory.
-   * @throws the last error, after half an hour or while 1,000 others are retried
+   * Like `request`, but retries temporary errors, such as having no primary, for up to half an hour. The
+   * retries are held in memory only. Use it where the caller does not wait for the result.
+   * @throws the last error after half an hour, or the first error if 1,000 requests are already being retried
    */
   async requestWithRetries(email: string, consent: Consent): Promise<void> {
     const { clock, random } = this.#context
@@ -140,7 +145,10 @@ export class SubscriberService {
     return await this.#context.log.submit(confirmSubscription, { id: found.id, secret: found.confirmSecret! })
   }
 
-  /** @throws `not-found` */
+  /**
+   * Unsubscribes the subscriber with this id.
+   * @throws `not-found`
+   */
   async unsubscribe(given: string): Promise<void> {
     const id = subscriberIdSchema.safeParse(given).data
     if (id === undefined) throw new SoukError('not-found', 'there is no such subscriber')
@@ -156,10 +164,14 @@ export class SubscriberService {
     return await this.#context.log.submit(importSubscribers, { wording, addresses })
   }
 
-  /** Like `importBatch`, for addresses that may occur in both states. Returns the count of each outcome. */
+  /**
+   * Like `importBatch`, but an address may be listed as both subscribed and unsubscribed, in which case it is
+   * unsubscribed. Returns the count of each outcome.
+   */
   async import(all: readonly ImportedAddress[], wording: string): Promise<Record<ImportOutcome, number>> {
     const counts = { subscribed: 0, unsubscribed: 0, unchanged: 0, left: 0 }
-    // Those who left come first, so that an address in both states is never subscribed, even for a moment.
+    // Import the unsubscribed addresses first, so that an address listed in both states is never subscribed,
+    // even for a moment.
     const sorted = all.toSorted((one, other) => Number(one.isSubscribed) - Number(other.isSubscribed))
     for (const outcome of await this.importBatch(sorted, wording)) counts[outcome] += 1
     return counts
@@ -174,7 +186,10 @@ export class SubscriberService {
     return { id, email, emailKey: toComparableEmail(email), unsubscribeSecret: this.#createSecret() }
   }
 
-  /** Waits until a request has been expired for a day, so that there is at most one purge a day. */
+  /**
+   * Deletes the expired requests to subscribe, once the oldest has been expired for a day. Each deletion
+   * starts a purge of erased data from all files, so the delay limits those to one a day.
+   */
   async #expire(): Promise<void> {
     const { log, shop, clusterTime, logger } = this.#context
     const before = formatInstant(Math.max(0, getTrustedMs(clusterTime) - requestLifetimeMs - dayMs))

@@ -29,7 +29,10 @@ export async function commitProductChange(
   throw new SoukError(outcome.code ?? 'invalid-request', outcome.reason ?? 'the change was rejected')
 }
 
-/** Returns the handles of a change to the product `current` that is to have the handle `wanted`. */
+/**
+ * Returns the handle fields of a change to the product `current`. If `wanted` differs, the change renames the
+ * product, and has the old handle as `previousHandle`.
+ */
 export function toHandles(current: Handle, wanted = current): { handle: Handle; previousHandle?: Handle } {
   return wanted === current ? { handle: current } : { handle: wanted, previousHandle: current }
 }
@@ -84,8 +87,8 @@ export function parseProducts({ items }: ProductPage): Product[] {
 }
 
 /**
- * Converts the parameters of a product list to a query within a collection, whose order applies unless they
- * give one.
+ * Converts the parameters of a product list request to a query within a collection. The collection's own sort
+ * order applies, unless the request has a search or a sort order.
  */
 export function toScopedQuery(collection: Collection, query: z.output<typeof productsQuery>): ProductQuery {
   const wanted = toProductQuery(query, 'active')
@@ -100,13 +103,16 @@ export type ListedProduct = {
   readonly product: Product
   /** The variants that don't match. */
   readonly otherVariants?: readonly Variant[]
-  /** The id of the variant that its link opens, if the list names one. */
+  /**
+   * The id of the variant that the product's link preselects. It is undefined unless the list's filters or
+   * search matched specific variants.
+   */
   readonly variant: VariantId | undefined
   /** The URL of the photo to show. */
   readonly image: string | null
 }
 
-/** Returns the first of a product's matching variants that can be ordered, or else the first. */
+/** Returns the first of the `matching` variants that is not sold out, or the first of all if every one is. */
 export function chooseVariant({ stock }: SharedContext['node'], matching: readonly VariantId[]): VariantId {
   return matching.find((id) => !stock.isSoldOut(id)) ?? matching[0]!
 }

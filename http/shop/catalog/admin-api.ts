@@ -23,8 +23,8 @@ import {
 import { serializeProductList, toProductResponse } from './serializers.ts'
 
 /**
- * Returns the catalog version in a product's ETag, or null for any other tag. A write does not depend on what
- * is sold out.
+ * Returns the catalog version in a product's ETag, or null for any other tag. It ignores the ETag's optional
+ * suffix, which reflects the sold-out variants, so that a sale doesn't make a conditional write fail.
  */
 function parseEtag(tag: string): number | null {
   const digits = /^"(\d{1,15})(?:-[0-9a-f]{12})?"$/.exec(tag)?.[1]
@@ -32,9 +32,9 @@ function parseEtag(tag: string): number | null {
 }
 
 /**
- * Parses If-Match and If-None-Match (RFC 9110, 13.1.1 and 13.1.2). A change can require only one version, so
- * of several ETags this prefers that of this node's copy. A weak or malformed ETag becomes version 0, which
- * never matches.
+ * Parses If-Match and If-None-Match (RFC 9110, 13.1.1 and 13.1.2). A change can require only one version. So
+ * if If-Match lists several ETags, this picks the ETag that matches this node's copy of the product, or else
+ * the first. A weak or malformed ETag becomes version 0, which never matches.
  */
 function parsePrecondition({ shop, context }: AdminRequest, handle: Handle): Pick<ProductChange, 'ifMatch'> {
   const ifMatch = context.req.header('if-match')?.trim()
@@ -56,7 +56,10 @@ async function commit({ shop, context, staff }: AdminRequest, change: ProductCha
   return await commitProductChange(shop, change, staff.name, id)
 }
 
-/** Commits a change. Responds with the product that it made, even if that has been changed again since. */
+/**
+ * Commits a change, and responds with the product as that change left it, even if the product has been
+ * changed again since.
+ */
 async function write(request: AdminRequest, change: ProductChange): Promise<Response> {
   const { shop, context } = request
   const { version } = await commit(request, change)

@@ -1,4 +1,4 @@
-/** Formats the field-level diffs of the product history for display. */
+/** Formats the field-level diffs in a product's change history for display. */
 
 import { html } from 'hono/html'
 import sanitizeHtml from 'sanitize-html'
@@ -26,7 +26,10 @@ function formatMoney(text: string, i18n: I18n): string {
   return amount === undefined || currency === undefined ? text : i18n.money(Number(amount), currency)
 }
 
-/** Returns the strings of a JSON text, which the history may have truncated. */
+/**
+ * Returns the string values in a JSON text, without object keys. It also accepts JSON that the change history
+ * has truncated.
+ */
 function listStrings(text: string): string[] {
   return [...text.matchAll(/"((?:[^"\\]|\\.)*)(?:"(:)?|\\?…?$)/g)]
     .filter(([, , colon]) => colon === undefined)
@@ -137,7 +140,10 @@ function getFieldFormat(field: string): FieldFormat {
   return { ...known, label: isOnly ? label : t('{field} of {name}', { field: label, name }) }
 }
 
-/** Returns whether a change is only that of a variant's name along with its option values. */
+/**
+ * Returns whether a change to a variant's title is only the result of a change to its option values. Such a
+ * change is redundant, and is not shown.
+ */
 function followsOptions({ field, after }: FieldChange, fields: readonly FieldChange[]): boolean {
   if (!field.endsWith('.title')) return false
   const options = fields.find((other) => other.field === field.replace(/title$/, 'options'))
@@ -145,8 +151,8 @@ function followsOptions({ field, after }: FieldChange, fields: readonly FieldCha
 }
 
 /**
- * Returns the label, old value and new value of each changed field. The mark of a truncated list has only a
- * label.
+ * Returns the label, old value and new value of each changed field. If the list of changes was truncated, its
+ * last entry is "and more", with empty values.
  */
 export function describeChanges(i18n: I18n, fields: readonly FieldChange[]): [string, string, string][] {
   return fields

@@ -1,6 +1,6 @@
 /**
- * The model of the product form: a whole product as text, including input that is invalid or not on the
- * current page.
+ * The state of the product form, called a draft (unrelated to the product status `draft`). It holds the whole
+ * product as text, including invalid input and the variants on other pages of the form.
  */
 
 import { formatAmount, type AmountFormat } from '#http/core/ui/forms/numbers.ts'
@@ -69,7 +69,8 @@ export type VariantDraft = VariantTexts & {
 }
 
 /**
- * An option in the form. Variants refer to a `value`. Its `text` differs until `applyOptionEdits` renames it.
+ * An option in the form. For each of its values, `value` is what the variants refer to, and `text` is what
+ * staff typed. They differ after an edit, until `applyOptionEdits` renames the value in the variants.
  */
 export type OptionDraft = {
   readonly name: string
@@ -84,7 +85,10 @@ export type Draft = {
   readonly images: readonly Image[]
   readonly options: readonly OptionDraft[]
   readonly variants: readonly VariantDraft[]
-  /** The words that the listed variants contain, and which page of them is shown, from 1. */
+  /**
+   * `filter` is the text by which staff filter the variants, and `page` is the page of variants that is
+   * shown, starting at 1.
+   */
   readonly filter: string
   readonly page: number
 }

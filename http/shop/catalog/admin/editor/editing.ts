@@ -24,7 +24,7 @@ import { toPatch, type PatchResult } from './patch.ts'
 import { applySteps, type StepResult } from './steps.ts'
 import { readSubmission } from './submission.ts'
 
-/** What a form was loaded from. */
+/** The stored product that a form was loaded from. */
 export type Source = {
   /** The stored fields that the form's edits are relative to. Null for an empty form. */
   readonly base: ProductFields | null
@@ -77,8 +77,8 @@ export function toNewSource(shop: AppContext, from: string | undefined): Source 
 }
 
 /**
- * Finds the version that a form was loaded from. If it is no longer retained, the current one stands in for
- * it.
+ * Loads the product version that a submitted form was based on. If that version is no longer retained, it
+ * uses the current product's fields instead.
  */
 async function findSource(shop: AppContext, handle: Handle | null, form: FormValues): Promise<Source> {
   if (handle === null) return toNewSource(shop, form['from'])
@@ -89,7 +89,10 @@ async function findSource(shop: AppContext, handle: Handle | null, form: FormVal
   return toSource(shop, loaded ?? current, version)
 }
 
-/** A submitted form after its edits. `remark` reports on its uploads. */
+/**
+ * A submitted form, after its edits were applied to the draft. `remark` is a message for staff about its
+ * image uploads, if there is one.
+ */
 export type Editing = StepResult & {
   readonly form: FormValues
   readonly source: Source
@@ -106,7 +109,8 @@ export async function readEditing(visit: AdminVisit, handle: Handle | null): Pro
   const source = await findSource(shop, handle, form)
   const draft = readSubmission(form, source.stored, uploaded)
   const result = applySteps(draft, form, getAmountFormat(shop))
-  // With 2,048 variants, reading a form takes tens of milliseconds, and so does each thing that follows.
+  // Yield to the event loop. With 2,048 variants, reading the form takes tens of milliseconds, and so do
+  // validating and rendering it afterward.
   await setImmediate()
   return { ...result, form, source, remark }
 }
@@ -117,27 +121,35 @@ export function validateEditing(shop: AppContext, { draft, errors, source }: Edi
   return toPatch(shop, draft, source.base && source.stored, source.base)
 }
 
-/** Image copies change a product only every few seconds, so one retry is nearly always enough. */
+/**
+ * How often a save is retried after a conflict with the background job that copies remote images. That job
+ * changes a product only every few seconds, so one retry is nearly always enough.
+ */
 const retriesMax = 3
-/** The most history entries that are searched for the version of a form. */
+/**
+ * How many entries of a product's change history are searched for the version that a form was loaded from.
+ */
 const entriesMax = 200
 
 /**
- * Returns the product's last version that differs from `version` only by copied images. That may be `version`
- * itself.
+ * Returns the product's latest version that differs from `version` only by changes of the background job that
+ * copies remote images. Returns `version` itself if the next change was any other edit.
  */
 async function skipImageCopies(shop: AppContext, handle: Handle, version: number): Promise<number> {
   const { items } = await shop.node.catalog.history({ handle, limit: entriesMax })
-  // Without the entry of `version`, the history may lack later edits too.
+  // Give up if the fetched change history doesn't reach back to `version`, because it could then be missing
+  // real edits made after that version.
   if (!items.some((entry) => entry.version === version)) return version
   const newer = items.filter((entry) => entry.version > version)
   return newer[newer.findLastIndex((entry) => !isImageCopy(entry)) + 1]?.version ?? version
 }
 
 /**
- * Commits a form's change. The command id derives from the form and its idempotency key, so a resubmission
- * applies once. Images that were copied while the form was open are no conflict, because the catalog replaces
- * their URLs in every change.
+ * Commits a form's change. The command id is derived from the form and its idempotency key, so submitting the
+ * form twice applies it once.
+ *
+ * If the product was changed only by the job that copies remote images, the save is retried against the newer
+ * version. That is safe, because the catalog replaces the URLs of copied images in every later change.
  */
 export async function save(
   { shop, staff }: AdminVisit,
@@ -147,7 +159,8 @@ export async function save(
   const { op, handle } = change
   for (let { ifMatch } = change, retries = 0; ; retries += 1) {
     const id = computeCommandId('office', [op, handle, form, ...(retries === 0 ? [] : [ifMatch])])
-    // Validation, the commit and the page that follows a failure each get their own turn of the event loop.
+    // Yield to the event loop before and after the commit. For a large product, validating, committing and
+    // rendering an error page are each slow, and should not block the node in one stretch.
     await setImmediate()
     try {
       await commitProductChange(shop, { ...change, ifMatch }, staff.name, id).finally(setImmediate)

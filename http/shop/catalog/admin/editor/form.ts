@@ -27,7 +27,10 @@ function text(form: Section, name: keyof ProductTexts, label: string, more?: Par
   return draftField(form.errors, name, label, form.draft.texts[name], more)
 }
 
-/** Renders the SEO inputs below the search result that they produce. The script keeps the result current. */
+/**
+ * Renders the SEO inputs, below a preview of the search engine result. The form's script updates the preview
+ * as staff type.
+ */
 function seoSection(form: Section, handle: Handle | null): Html {
   const { title, description, seoTitle, seoDescription } = form.draft.texts
   const { locale } = form.shop.branding.brand
@@ -66,7 +69,10 @@ function organizationSection(form: Section): Html {
   </section>`
 }
 
-/** Renders the form of the product `handle`, or of a new product. `sections` are those of other features. */
+/**
+ * Renders the form of the product `handle`, or of a new product. `sections` are extra form sections that
+ * other features contribute.
+ */
 export function productForm(
   shop: AppContext,
   handle: Handle | null,

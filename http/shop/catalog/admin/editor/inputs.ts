@@ -12,14 +12,17 @@ import type { VariantPage } from './paging.ts'
 /** The content of a product form. */
 export type FormContent = {
   readonly source: Source
-  /** By default the unedited one. */
+  /** The form's state. It defaults to the unedited `source.stored`. */
   readonly draft?: Draft
   readonly errors?: Errors
-  /** What the last step changed among the variants. */
+  /** A summary of how the last button press, such as "Update variants", changed the variants. */
   readonly summary?: string
-  /** The submitted inputs, if the step failed. */
+  /** The submitted inputs, if the last button press failed. They are shown again for correction. */
   readonly unapplied?: FormValues
-  /** False for staff who can't submit the form, and therefore turn its pages with links. */
+  /**
+   * False for read-only staff. They can't submit the form, so they page through the variants with links
+   * instead of buttons.
+   */
   readonly canWrite?: boolean
 }
 
@@ -42,8 +45,8 @@ export function draftField(
 }
 
 /**
- * Renders a button that submits the form for a step of `applySteps`. `target` is the URL, with the section to
- * return to.
+ * Renders a button that submits the form to perform an editing `step` without saving, such as moving an
+ * option (see `applySteps`). `target` is the form's URL, with the fragment of the section to scroll to.
  */
 export function stepButton(target: string, step: string, text: string, label?: string): Html {
   const name = label === undefined ? '' : html`aria-label="${label}" title="${label}"`

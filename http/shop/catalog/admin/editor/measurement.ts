@@ -19,7 +19,7 @@ type InputError = { readonly input: keyof Inputs; readonly message: string }
 const inputLengthMax = 40
 const unitList = unitNames.map(formatUnit).join(', ')
 
-/** The messages of `measurementSchema` as sentences. */
+/** The error messages of `measurementSchema`, as full sentences marked for translation. */
 const problems: readonly string[] = [
   msg('This must be from 0.001 to 1,000,000, with at most three decimals.'),
   msg('This must be a whole number.'),

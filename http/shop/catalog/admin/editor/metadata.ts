@@ -11,7 +11,10 @@ import {
   type MetadataPatch,
 } from '#util/metadata.ts'
 
-/** Writes a text that a line could not hold as a JSON string. */
+/**
+ * Quotes a key or value as a JSON string if it would otherwise be misread, such as when it has a line break
+ * or surrounding spaces.
+ */
 function quote(text: string, isKey: boolean): string {
   return /^["\s]|\s$|\p{Cc}/u.test(text) || (isKey && text.includes(':')) ? JSON.stringify(text) : text
 }

@@ -1,4 +1,7 @@
-/** Carries edits of a draft's options over to its variants. A variant that remains keeps its id. */
+/**
+ * Applies edits of a product's options, such as renaming or adding a size, to the variants in the form.
+ * Existing variants keep their ids.
+ */
 
 import { type Errors, hasErrors } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
@@ -26,9 +29,15 @@ export function describeExcess(max: string | number): string {
   return t('This exceeds the maximum of {max}.', { max })
 }
 
-/** A comma, unless it is the only one in a number, as in `0,5` or `1,000`. */
+/**
+ * Matches a comma that separates option values. It skips a comma that is the only one within a number, as in
+ * `0,5` or `1,000`.
+ */
 const commaOutsideNumber = /(?<!(?<![\d.]|\d,)\d{1,9}),|,(?!\d{1,9}(?!\d|,\d))/
-/** A comma, unless it is a decimal mark. The lists `36,38,40`, `100,200` and `10x20,30x40` have none. */
+/**
+ * Matches a comma that separates option values, skipping decimal commas such as in `0,5`. All commas in
+ * `36,38,40`, `100,200` and `10x20,30x40` count as separators.
+ */
 const commaOutsideDecimal = /(?<!(?<![\p{L}\d.]|\d,)\d{1,9}),|,(?!(?:\d{1,2}|(?<=\b0,)\d{3})(?!\d|,\d))/u
 
 function findSeparator(text: string, locale: string): string | RegExp {
@@ -78,8 +87,8 @@ function checkOptions(options: readonly OptionDraft[], locale: string): Errors {
 }
 
 /**
- * Returns a new variant that is sold like `template`. Its SKU, barcode, image and quantity are left to the
- * merchant.
+ * Returns a new variant with the prices, weight, tax and shipping settings of `template`. Its SKU, barcode,
+ * image and quantity are left empty.
  */
 export function createVariant(template: VariantDraft, values: VariantDraft['values']): VariantDraft {
   const { price, compareAtPrice, saleLastDay, weightGrams, taxable, requiresShipping, taxClass } = template
@@ -89,8 +98,8 @@ export function createVariant(template: VariantDraft, values: VariantDraft['valu
 }
 
 /**
- * Renames an option's values, and removes those that were cleared. If all were cleared, the variants stay
- * without one.
+ * Applies an option's renamed values to the variants, and removes the variants whose value was cleared. If
+ * all of the option's values were cleared, the variants are retained, with no value for that option.
  */
 function renameValues(variants: VariantDraft[], { values }: OptionDraft, column: number): VariantDraft[] {
   const renamed = new Map(values.map((entry) => [entry.value, isCleared(entry) ? null : entry.text]))
@@ -103,7 +112,10 @@ function renameValues(variants: VariantDraft[], { values }: OptionDraft, column:
   })
 }
 
-/** Keeps the first of the variants that an edit has made indistinguishable. */
+/**
+ * Removes duplicate variants, which have the same option values after an option was removed. Of each group,
+ * it retains the first that is not marked for removal.
+ */
 function dropRepeated(variants: readonly VariantDraft[]): VariantDraft[] {
   const groups = Map.groupBy(variants, ({ values }) => toCombinationKey(values))
   return [...groups.values()].flatMap(
@@ -112,8 +124,9 @@ function dropRepeated(variants: readonly VariantDraft[]): VariantDraft[] {
 }
 
 /**
- * Combines new values of one option with the combinations of the other options that exist, so a sparse
- * product stays sparse. Returns null if there would be too many variants.
+ * Adds variants for new values of one option. Each new value is combined only with the combinations of the
+ * other options that already exist. For example, with Red/S and Blue/M, adding the color Green creates
+ * Green/S and Green/M. Returns null if there would be too many variants.
  */
 function addValues(
   variants: VariantDraft[],
@@ -155,8 +168,8 @@ function applyRemovals({ options, variants: before }: Draft): VariantDraft[] {
 type Edited = { readonly draft: Draft; readonly removedCount: number }
 
 /**
- * Renames, removes and adds options and values. The first value of a new option goes to the existing
- * variants.
+ * Applies the pending edits of options and their values to the draft. When a new option is added, the
+ * existing variants get its first value, and new variants are created for its other values.
  */
 export function applyOptionEdits(draft: Draft, locale: string): Edited | { readonly errors: Errors } {
   const errors = checkOptions(draft.options, locale)
@@ -202,7 +215,8 @@ export function findMissingCombinations({ options, variants }: Draft): string[][
 }
 
 /**
- * Appends a variant for each missing combination, priced like one with the same value of the first option.
+ * Appends a variant for each missing combination of option values. It copies its prices from an existing
+ * variant with the same value of the first option.
  */
 export function addMissingVariants(draft: Draft): Draft {
   const { variants } = draft
@@ -218,7 +232,7 @@ function moveUp<Item>(items: readonly Item[], index: number): readonly Item[] {
   return items.toSpliced(index - 1, 2, items[index] as Item, items[index - 1] as Item)
 }
 
-/** Swaps an option with the one before it or, if `index` is given, one of its values. */
+/** Moves an option one position up. If `index` is given, it moves that value of the option instead. */
 export function moveOptionUp(draft: Draft, column: number, index?: number): Draft {
   if (index === undefined) {
     const variants = draft.variants.map((variant) => ({ ...variant, values: moveUp(variant.values, column) }))
@@ -230,7 +244,7 @@ export function moveOptionUp(draft: Draft, column: number, index?: number): Draf
   return { ...draft, options }
 }
 
-/** Marks an option for removal or, if `index` is given, one of its values. */
+/** Marks an option for removal. If `index` is given, it marks that value of the option instead. */
 export function clearOption(draft: Draft, column: number, index?: number): Draft {
   const options = draft.options.map((option, own) => {
     if (own !== column) return option

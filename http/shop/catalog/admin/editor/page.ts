@@ -150,22 +150,25 @@ function toInvalidState({ source, draft }: Editing, errors: Errors, otherCount =
   return { source, draft: showErrors(draft, errors), errors, message, status: 400 }
 }
 
-/** Returns the form after a step or an upload, or null if it was submitted for saving. */
+/**
+ * Returns the form to show again, unsaved, after an editing step (such as "Update variants") or an image
+ * upload. Returns null if the form should be saved.
+ */
 function toReviewState(editing: Editing): FormState | null {
   const { source, draft, form, errors, summary, remark, needsReview } = editing
   if (hasErrors(errors)) return { ...toInvalidState(editing, errors), unapplied: form }
   return needsReview || remark !== null ? { source, draft, summary, message: remark } : null
 }
 
-/** Returns the form with the catalog's rejection. */
+/** Returns the form to show again, with the reason why the catalog rejected the change. */
 function toFailedState({ source, draft }: Editing, error: SoukError): FormState {
   const message = `${t('Not saved.')} ${describeError(error)}`
   return { source, draft, message, status: problemKinds[error.code].status }
 }
 
 /**
- * Returns the form after a concurrent edit. It is now relative to the `saved` product, so saving again
- * overwrites that.
+ * Returns the form to show after a concurrent edit, with a table of the differences. The form is now based on
+ * the `saved` product, so saving again overwrites the other person's changes.
  */
 function toConflictState(shop: AppContext, draft: Draft, saved: Product, own: ProductFields): FormState {
   const rows = describeChanges(shop.i18n, diffProducts(saved, own))
@@ -243,7 +246,8 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
   }
   try {
     const product = applyPatch(handle, read.fields, editing.source.base)
-    // The catalog assigns the ids, so a duplicate shares none with its original.
+    // Drop the variant ids and let the catalog assign new ones, so that a duplicate shares no ids with its
+    // original.
     const fields = { ...product, variants: product.variants.map(({ id: _id, ...variant }) => variant) }
     await save(visit, editing.form, { op: 'replace', handle, fields, ifMatch: 'none' })
     return seeOther(shop, savedHref(handle))
@@ -290,7 +294,9 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
     throw new SoukError('not-found', t('this version of the product is no longer available'))
   const { handle: _handle, catalogVersion: _version, updatedAt: _updatedAt, ...fields } = earlier
   const ifMatch = form['version'] === undefined ? 'none' : parseVersion(form['version'])
-  // A change keeps a scheduled sale that it omits, and would start one again whose first day has come.
+  // Restore a variant's scheduled sale only if it has not started yet, and otherwise set it to null
+  // explicitly. Omitting the field would retain the product's current scheduled sale, and restoring a past
+  // start date would start that sale again.
   const variants = (fields satisfies ProductFields).variants.map(({ scheduledSale: sale, ...variant }) => {
     const isAhead = sale !== undefined && Date.parse(sale.startsAt) > shop.node.clusterTime.calendarMs()
     return { ...variant, scheduledSale: isAhead ? sale : null }

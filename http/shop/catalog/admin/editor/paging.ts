@@ -46,12 +46,15 @@ export function selectPage(draft: Draft): VariantPage {
   return { rows, page, pagesCount, matchesCount: matches.length }
 }
 
-/** Returns the draft on the page of the variant at `index`. */
+/** Returns the draft with its filter cleared, and turned to the page that shows the variant at `index`. */
 export function showVariant(draft: Draft, index: number): Draft {
   return { ...draft, filter: '', page: Math.floor(index / pageLength) + 1 }
 }
 
-/** Returns the draft on a page that shows a variant's error, if there is one. */
+/**
+ * Returns the draft turned to the page of the first variant with an error, unless its current page already
+ * shows an error.
+ */
 export function showErrors(draft: Draft, errors: Errors): Draft {
   const indexes = Object.keys(errors)
     .filter((name) => /^(?!option|choice|values)\w+\.\d/.test(name))

@@ -34,8 +34,9 @@ export type CheckedUpdate = {
 
 /** Creates an empty Yjs document. Yjs adds each root map at its first use, and most carts use only one. */
 export function newDocument(): Y.Doc {
-  // Yjs deletes one of two items with the same key; `gc: false` keeps both readable as operations. The fixed
-  // guid avoids randomness.
+  // If two replicas write the same key, Yjs deletes one of the two items. `gc: false` keeps the deleted
+  // item's content, so that both items can still be validated as operations. The fixed guid stops Yjs from
+  // drawing a random one.
   return new Y.Doc({ gc: false, guid: 'cart' })
 }
 
@@ -51,8 +52,8 @@ export function unusedClientId(doc: Y.Doc, wanted: number): number {
 }
 
 /**
- * Returns the Yjs client id of `before` for its replacement `successor`, or a new id if a peer has used that
- * id.
+ * Returns the Yjs client id for `successor`, the document that replaces `before`. That is the client id of
+ * `before`, unless a peer has also written under that id.
  */
 export function chooseClientId(successor: Y.Doc, before: Y.Doc): number {
   const isOurs = Y.getState(successor.store, before.clientID) === Y.getState(before.store, before.clientID)

@@ -8,7 +8,7 @@ import type { NodeName, UserId } from '#util/ids.ts'
 import { trackValue } from '#util/read-set.ts'
 import { essentialModules, type EssentialModules } from './modules.ts'
 
-// `http/core` imports nothing from the modules. These are the types that it needs.
+// Re-export the modules' types that `http/core` needs, because `http/core` must not import the modules.
 export type { Audience, MailDocument } from '#node/shop/mail/mail.ts'
 export type { RecordKind, Stored } from '#node/shop/records/kind.ts'
 export type { Setting, SettingValue } from '#node/shop/settings/setting.ts'
@@ -46,13 +46,14 @@ export function createApi({ parts, services }: ClusterNode<EssentialModules>) {
     },
     metrics: parts.metrics,
     troubles: parts.troubles,
-    /** Hashes passwords, within the same limits as those of accounts. */
+    /** The password hasher. It is shared with shoppers' accounts, so the same limits apply. */
     hasher: parts.hasher,
     self: { node: nodeConfig.node, url: nodeConfig.nodeUrl },
     /** The clocks for everything that expires. They do not depend on this node's wall clock. */
     clusterTime: parts.clusterTime as ClusterTime,
     /**
-     * Returns whether this shop is a copy, which sends nothing out and must not be taken for the live shop.
+     * Returns whether this shop is a copy: a restored cluster that runs beside the live shop, such as for
+     * testing. A copy sends nothing to the outside, and must not be mistaken for the live shop.
      */
     isCopy: trackValue(() => parts.fence.isCopy()),
     /**
@@ -62,7 +63,7 @@ export function createApi({ parts, services }: ClusterNode<EssentialModules>) {
     timelineOffset: () => stores.shop.timelines.ofCluster<ShopTimeline>()?.firstEvent ?? 0,
     /** Returns the address of the user's home server as far as this node knows it, or null. */
     getHomeAddress: (user: UserId) => parts.homes.getHomeAddress(user),
-    /** Passes on the home server that the user's session names, which saves this node a lookup. */
+    /** Tells this node which home server the user's session names, which saves this node a lookup. */
     hintHome: (user: UserId, node: NodeName) => parts.homes.hints.offer(user, node),
   }
 }

@@ -85,9 +85,14 @@ interface CoreServices extends Environment, Ports {
   readonly raftDriver: RaftDriver
   /** Stores the rows of committed entries, and reports an entry that can't be stored. */
   readonly applier: Applier
-  /** Whoever still needs old entries registers here. Compaction waits for them, within its limits. */
+  /**
+   * Registry of the components that still need old log entries. Log compaction retains those entries, up to a
+   * size limit.
+   */
   readonly logReaders: Readers
-  /** The time that all members agree on, and the calendar. */
+  /**
+   * The replicated clocks that all members agree on: cluster time for durations, and the calendar for dates.
+   */
   readonly clusterTime: ClusterClock
   /** Connects the core to the module that replicates the catalog. */
   readonly catalogHooks: CatalogHooks
@@ -100,7 +105,7 @@ interface CoreServices extends Environment, Ports {
   readonly fields: MessageFields
   /** Publishes and receives the primary's announcements. */
   readonly announcer: Announcer
-  /** Carries a module's state to the non-voters, which have no log. */
+  /** Copies a module's state to the non-voters, which do not receive the log. */
   readonly changes: ChangeStreams
 
   // Members
@@ -138,20 +143,20 @@ interface CoreServices extends Environment, Ports {
   readonly hold: Hold
   /** Reports whether the whole cluster is on hold, and why. */
   readonly holdMonitor: HoldMonitor
-  /** Detects another live cluster that descends from the same origin, by a restore or a recovery. */
+  /** Detects another live cluster that was restored or recovered from the same data. */
   readonly siblings: SiblingDetector
 
   // Users
 
   /** Assigns each user a home server, and forwards the user's requests to it. */
   readonly homes: Homes
-  /** Tells a user's open event streams on this node about changes. */
+  /** Delivers change notifications to a user's open event streams on this node. */
   readonly userEvents: UserEventBus
 }
 
 /**
- * The core as a module gets it. `Rows` and `LocalRows` are the tables of `shop.db` and `local.db` that the
- * module can see.
+ * The core, as it is passed to a module. `Rows` and `LocalRows` are the tables of `shop.db` and `local.db`
+ * that the module can see.
  */
 export type Core<Rows = unknown, LocalRows = unknown> = CoreServices & {
   readonly stores: Stores<Rows, LocalRows>

@@ -16,9 +16,13 @@ export { query } from '#node/core/log/reads.ts'
 export type { Combined, Database, Events, PersonalData, StoredEvent } from '#node/core/state/definition.ts'
 
 /**
- * The services that `create` returns, by name. The core calls `start` and `stop` on each service that has
- * them. A graceful shutdown first awaits `flushBeforeStop`, which must resolve within seconds. So must
- * `beforeRetirement`, when the cluster has been replaced.
+ * The services that a module's `create` returns, by name. The core calls these methods on each service that
+ * has them:
+ *
+ * - `start` and `stop`.
+ * - `flushBeforeStop`, at the beginning of a graceful shutdown. It must resolve within seconds.
+ * - `beforeRetirement`, before the node stops because a restored cluster has replaced its cluster. It must
+ *   resolve within seconds too.
  */
 export type Services = { readonly [name: string]: object }
 
@@ -42,7 +46,7 @@ type ModuleDefinition<
    * this module.
    */
   readonly commands?: readonly AnyCommand[]
-  /** Sees the commands of all modules. See `Observer`. */
+  /** Called before each command of any module is applied. See `Observer`. */
   observe?(
     rows: Core<Combined<Needs, 'rows'> & Rows>['stores']['shop'],
     command: Command,

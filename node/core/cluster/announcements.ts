@@ -25,7 +25,7 @@ const announceSoonDelayMs = 30
 const hintTtlMs = 4_000
 
 type Announcement = MessageOf<typeof announcementTopic>
-/** An announcement, and the monotonic time of its arrival. */
+/** An announcement (the primary's periodic gossip message), with the monotonic time of its arrival. */
 type ReceivedAnnouncement = Announcement & { readonly receivedAtMs: number }
 
 type AnnouncerOptions = Environment & {
@@ -77,7 +77,7 @@ export class Announcer {
     return this.#hint
   }
 
-  /** Expires the current announcement if it came from `member`, which is dead. */
+  /** Expires the current announcement if it came from `member`. Called when that member is declared dead. */
   died(member: MemberId): void {
     if (this.#hint?.primary === member) this.#hint = { ...this.#hint, receivedAtMs: Number.NEGATIVE_INFINITY }
   }

@@ -1,7 +1,10 @@
 import { z } from 'zod'
 import { text } from '#util/id-schemas.ts'
 
-/** One kind of replicated data, as its module registers it. */
+/**
+ * One kind of replicated data, such as carts or files. A module registers it so that its replication lag is
+ * reported.
+ */
 export type DataKind = {
   /** The name on the wire and in metrics. */
   readonly kind: string
@@ -21,16 +24,16 @@ const backlogSchema = z.object({
   kind: text().max(40),
   /** The number of items that the member lacks, or has yet to send to other members. */
   pending: count,
-  /** How many items there are in all, if the member knows. */
+  /** The total number of items of this kind, if the member knows it. */
   total: count.optional(),
   /**
    * Items that no reachable member has. They don't count as `pending`, because waiting will not bring them.
    */
   unavailable: count.optional(),
   /**
-   * True until the member has compared its data with its peers, and while it lacks any item that it must
-   * fetch itself (`handOff: 'pull'`). For other data, recent writes are ignored, because some are always
-   * pending under load.
+   * Whether the member lags behind for this kind of data. It is true until the member has compared its data
+   * with its peers. For data that members fetch themselves (`handOff: 'pull'`), any missing item makes it
+   * true. For other data, recent writes are ignored, because some are always pending under load.
    */
   isBehind: z.boolean(),
 })
@@ -41,7 +44,10 @@ export const backlogsSchema = z.array(backlogSchema).max(32)
 /** The replication work that one member has left for one kind of data. */
 export type Backlog = z.infer<typeof backlogSchema>
 
-/** A live member's backlogs, or null until it has compared its data with its peers. */
+/**
+ * A live member's name and backlogs. `backlogs` is null until the member has compared its data with its
+ * peers.
+ */
 export type BacklogReport = {
   readonly node: string
   readonly backlogs: readonly (Backlog & DataKind)[] | null
@@ -78,8 +84,8 @@ export function findPulling(reports: readonly BacklogReport[]): BacklogReport[] 
 }
 
 /**
- * Counts, by label, the items that none of these members can get. Takes the minimum, because one member may
- * be cut off.
+ * Counts the items that none of these members can fetch, for each kind of data (by label). Uses the lowest
+ * count that any member reports, because a member that is cut off from its peers reports too many.
  */
 export function countUnavailable(reports: readonly BacklogReport[]): Map<string, number> {
   const labels = new Set(reports.flatMap(({ backlogs }) => backlogs?.map(({ label }) => label) ?? []))

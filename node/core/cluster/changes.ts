@@ -1,6 +1,7 @@
 /**
- * Change streams: how state that voters derive from the log reaches the other members. The primary announces
- * the log index of the newest change, and each member pulls the pages after its own watermark.
+ * Change streams copy state from the voters, which derive it from the Raft log, to the other members. The
+ * primary announces the log index of the newest change. Each member then pulls, in pages, the changes after
+ * its watermark (the log index of the last change that it has processed).
  */
 
 import { z } from 'zod'
@@ -32,7 +33,8 @@ type Names = {
   /** The announcement field that carries the log index of the newest change. */
   readonly field: string
   /**
-   * Spares the primary: the changes wait for the periodic announcement, and are pulled from the followers.
+   * Set this for data that changes often, to reduce the primary's load. Changes are then announced only with
+   * the next periodic announcement, and members prefer to pull them from the other voters.
    */
   readonly isFrequent?: true
 }
@@ -48,8 +50,8 @@ export type Changes<
 }
 
 /**
- * Defines a change stream with its own page format. Its `field` is optional: during an upgrade, the primary
- * may not know it.
+ * Defines a change stream with its own page format. The stream's field in the primary's announcement is
+ * optional, because during an upgrade the primary may run a release without this stream.
  */
 export function changes<Request extends PageRequest, Page extends ChangePage>(
   definition: Names & { readonly rpc: Rpc<Request, Page> },
@@ -119,7 +121,7 @@ export class ChangeStreams {
 
   /**
    * Processes the changes that are in the local `shop.db` but were not handled before a crash or restore.
-   * Normally the primary's announcement triggers this work, but the primary itself receives no announcements.
+   * Normally the primary's announcement triggers this work, but the primary receives no announcements itself.
    */
   start(): void {
     for (const catchUp of this.#catchUps) catchUp()
@@ -187,10 +189,11 @@ export class ChangeStreams {
       since: ({ afterIndex }) => readTablePage(table, afterIndex, stream.pageSize),
       store: async ({ items }) => {
         await shop.pendingRestart()
-        // Skip the page if this node became a voter while fetching it, because it now gets the rows from the
+        // Skip the page if this node became a voter while fetching it. A voter gets the rows from the Raft
         // log.
         if (appliesLog()) return
-        // No fsync is needed: the rows are durable on the voters.
+        // Write without an fsync. The rows are durable on the voters, so this node can fetch them again after
+        // a crash.
         shop.transaction(() => items.forEach((row) => table.put(row)), { isFlushed: false })
         onChange()
       },
@@ -199,8 +202,8 @@ export class ChangeStreams {
 }
 
 /**
- * Reads a page of rows. The rows of one log entry are never split, because the next page starts after that
- * entry.
+ * Reads the next page of changed rows. If the page would end in the middle of one log entry's rows, those
+ * rows are left for the next page, because a page can only start after a whole entry.
  */
 export function readTablePage<R extends Row>(
   table: Omit<ReplicatedTable<R>, 'put'>,

@@ -16,7 +16,8 @@ export const membersChanged = effect('members.changed')
 type MemberOutcome = ApplyOutcome<{ member: MemberRecord }>
 
 /**
- * Restarts the wait before an upgrade is finalized. Call it when a member's release appears or disappears.
+ * Restarts the waiting period after which an upgrade is finalized automatically. Call it whenever a member
+ * joins or leaves with, or changes, its release.
  */
 export function noteReleaseChange(tables: ClusterRows): void {
   const clusterLevel = tables.clusterLevel()
@@ -67,9 +68,9 @@ export function findNameConflict({ node, replaceable }: MemberRecord): string | 
 }
 
 /**
- * Adds a member or updates its addresses. A wiped node rejoins under its old name with a new id. If an
- * operator marked the old member replaceable, the node takes over its capacity and right to vote, and the old
- * id is banned.
+ * Adds a member, or updates an existing member's addresses. A node whose disk was wiped rejoins under its old
+ * name with a new id. That requires an operator to have marked the old member as replaceable. The new node
+ * then inherits the old member's capacity and eligibility to vote, and the old id is banned.
  */
 function applyMemberJoin(tables: ClusterRows, join: MemberJoin, index: LogIndex): MemberOutcome {
   if (tables.members.version() === 0) return failed('conflict', 'the cluster does not exist yet')
@@ -111,8 +112,8 @@ export const declareMember = command('member.declare', {
 })
 
 /**
- * Returns whether no member other than `id` may be a voter. Without one, the cluster could never elect a
- * primary.
+ * Returns whether no member other than `id` is eligible to be a voter. Without an eligible member, the
+ * cluster could never elect a primary.
  */
 function isLastEligible(members: readonly MemberRecord[], id: MemberId): boolean {
   return members.every((member) => !member.eligible || member.id === id)
@@ -153,7 +154,8 @@ export const updateMember = command('member.update', {
       level: update.level ?? before.level,
       release: update.release ?? before.release,
     }
-    // Setting the capacity resets the weight to 1.
+    // An operator's new capacity overrides any automatic reduction for overload, so reset the weight to its
+    // default of 1.
     if (update.capacity !== undefined) delete member.weight
     if (update.replaceable === true) member.replaceable = true
     if (update.replaceable === false) delete member.replaceable
@@ -182,7 +184,10 @@ export const retireMember = command('member.retire', {
   audit: watchMember,
 })
 
-/** Sets a member's weight. The primary proposes it according to load. */
+/**
+ * Sets a member's weight, the fraction of its capacity that counts when users are assigned. The primary
+ * proposes this command when a member becomes overloaded or recovers.
+ */
 export const weighMember = command('member.weigh', {
   level: 1,
   body: z.object({ id: memberIdSchema, weight: z.number().gt(0).max(1) }),
@@ -197,7 +202,7 @@ export const weighMember = command('member.weigh', {
   },
 })
 
-/** Records the operator's choice of the primary, or withdraws it with null. */
+/** Records which member the operator wants as the primary. An `id` of null withdraws that preference. */
 export const preferMember = command('member.prefer', {
   level: 1,
   body: z.object({ id: memberIdSchema.nullable() }),
@@ -215,7 +220,10 @@ export const preferMember = command('member.prefer', {
     })),
 })
 
-/** Records that users' data has reached the server sets of member list `version`, and forgets older lists. */
+/**
+ * Records that all users' data has moved to the replicas that member list `version` assigns. Older member
+ * lists are then dropped, because nobody needs to look for data on the replicas that they assigned.
+ */
 export const completeHandOff = command('member.complete-hand-off', {
   level: 1,
   body: z.object({ version: z.int().min(0) }),
@@ -248,9 +256,10 @@ export const removeMember = command('member.remove', {
 })
 
 /**
- * Raises the cluster's feature level to `level`, the level of every member's release. The entries after it
- * may use what that level adds, so no member can go back. An automatic proposal names the
- * `upgradedAtMs` that it has waited for.
+ * Finalizes an upgrade: raises the cluster's feature level to `level`, which every member's release must
+ * have. Later log entries may use the new level's commands and columns, so no member can be downgraded
+ * afterward. An automatic proposal includes `upgradedAtMs`, the start of its waiting period, and fails if a
+ * member's release has changed since.
  */
 export const finalizeUpgrade = command('upgrade.finalize', {
   level: 1,
@@ -277,8 +286,9 @@ export const finalizeUpgrade = command('upgrade.finalize', {
 })
 
 /**
- * Stores the current cluster time, as every command does, and changes nothing else. The primary proposes it
- * while the log is idle. The kind is the one that 1.0.0-rc.3 uses for the same purpose.
+ * Stores the current cluster time, as every command does, and changes nothing else. The primary proposes this
+ * command while the log is idle. It is called `state.check` because release 1.0.0-rc.3 uses that name for the
+ * same purpose.
  */
 export const persistClusterTime = command('state.check', {
   level: 1,

@@ -78,7 +78,7 @@ export class ClusterControlService {
       options.clusterTime.checkClocks(true)
       return { calendarMs: options.clusterTime.calendarMs() }
     })
-    // The joining node shows the error to its operator, so include the remedy.
+    // Add advice for the operator to a `no-primary` error, because the joining node displays this error.
     options.rpc.handle(joinRpc, (from, request) =>
       this.#withRemedy(() => options.admission.admit(from, request)),
     )
@@ -94,8 +94,9 @@ export class ClusterControlService {
   }
 
   /**
-   * Transfers the primary role to the voter `to`, or to any other voter if null. Returns the new primary.
-   * With several zones, the cluster remembers `to` as the operator's choice.
+   * Transfers the primary role to the voter `to`, or to any other voter if `to` is null. Returns the new
+   * primary. If the members are in several zones, `to` is also stored as the preferred primary, so that
+   * automatic placement does not move the role away again.
    */
   async handOver(to: NodeName | null): Promise<{ node: NodeName; term: number }> {
     const { members, clock, primaryTracker } = this.#options
@@ -104,8 +105,8 @@ export class ClusterControlService {
       throw new SoukError('conflict', `${to} is not a voter`)
     const deadlineMs = clock.monotonicMs() + transferTimeoutMs
     const response = await this.#requestTransfer(target, deadlineMs)
-    // A non-voter learns of the new primary slightly later. Wait, so that the operator's next command finds
-    // it.
+    // Wait until this node knows the new primary, so that the operator's next command reaches it. A non-voter
+    // learns of the new primary slightly after the transfer.
     await this.#waitForPrimary(({ term }) => term >= response.term, clock.monotonicMs() + successorKnownMs)
     const node = members.get(response.primary)?.node
     if (node === undefined) throw new SoukError('internal', 'the new primary is not in the member list')
@@ -148,10 +149,11 @@ export class ClusterControlService {
   }
 
   /**
-   * Updates a member. `confirmed` allows leaving a single replica of the log.
+   * Updates a member. `confirmed` allows a change that leaves only one copy of the Raft log.
    * `acceptsDataLoss` allows replacing a dead member that may hold the only copy of some data.
+   *
    * @throws `needs-confirmation` if a needed flag is missing; `conflict` with `awaitedBy` while other members
-   * still copy its data.
+   * are still copying this member's data.
    */
   async patchMember(
     node: NodeName,
@@ -187,7 +189,9 @@ export class ClusterControlService {
   }
 
   /**
-   * Moves the calendar to the members' wall clocks, however far. Returns its time in Unix milliseconds.
+   * Sets the cluster's calendar (the clock for dates that people see) to the members' wall clocks, however
+   * large the jump. Returns the new time in Unix milliseconds.
+   *
    * @throws `no-primary`
    */
   async confirmClocks(): Promise<number> {
@@ -219,8 +223,8 @@ export class ClusterControlService {
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     await this.#propose(retireMember, { id, confirmed })
     await this.#waitUntilReplaced(id)
-    // Check again for data that only this member has: it kept accepting uploads while it was replaced as a
-    // voter.
+    // Check again for data that only this member has. The member has kept accepting uploads while another
+    // member took over its vote.
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     const version = members.version()
     await this.#propose(removeMember, { id }, { waitLocal: true })
@@ -251,12 +255,14 @@ export class ClusterControlService {
   /**
    * Waits until the member is no longer a voter. A voter must not be removed earlier, because peers reject a
    * removed member's Raft messages, and the operator may wipe its disk at once.
-   * @throws `conflict` with `awaitedBy` while a live member can still take its vote; otherwise `no-primary`.
+   *
+   * @throws on timeout: `conflict` with `awaitedBy` if a live member is still catching up to take over the
+   * vote; otherwise `no-primary`.
    */
   async #waitUntilReplaced(id: MemberId): Promise<void> {
     const { clock, primaryTracker, raftDriver } = this.#options
     const deadlineMs = clock.monotonicMs() + retirementTimeoutMs
-    // An uncommitted membership change may still be reverted.
+    // Also wait until the change of voters is committed, because an uncommitted change may still be reverted.
     const isChanging = (): boolean => primaryTracker.followsLog() && raftDriver.raft.pendingConfigIndex > 0
     while (primaryTracker.voters().length === 0 || primaryTracker.voters().includes(id) || isChanging()) {
       if (clock.monotonicMs() >= deadlineMs) throw this.#notReplacedError()
@@ -272,12 +278,14 @@ export class ClusterControlService {
     const why = 'no other member has replaced it as a voter yet'
     if (absent.length > 0) return noPrimary(`${why}; start or remove ${absent.join(' and ')} first`)
     if (awaitedBy.length === 0 || primaryTracker.primary() === null) return noPrimary(`${why}; try again`)
-    // The snapshot of a large database takes minutes.
+    // The replacement is alive and still catching up. Sending it the snapshot of a large database can take
+    // minutes.
     return new SoukError('conflict', `${why}; the next voter is still copying the data`, { awaitedBy })
   }
 
   #memberId(node: NodeName): MemberId {
-    // Without a member list this node can't tell that a member does not exist.
+    // Fail with a retryable error, not `not-found`, while this node has no member list: the member may well
+    // exist.
     if (this.#options.members.version() === 0) throw noPrimary('this node is not in a cluster yet')
     const member = this.#options.members.byName(node)
     if (member === null) throw new SoukError('not-found', `no member is called ${node}`)

@@ -84,7 +84,10 @@ export class DrainTracker {
     return isKnownAlive && !this.isDraining(member)
   }
 
-  /** Returns whether the member `draining` is draining and another of `members` can take over its users. */
+  /**
+   * Returns whether the member `draining` should give up its users: it is draining, and another of `members`
+   * can take them over.
+   */
   shouldYield(draining: MemberId, members: readonly MemberId[]): boolean {
     return (
       this.isDraining(draining) && members.some((other) => other !== draining && this.acceptsUsers(other))

@@ -19,7 +19,10 @@ const heartbeatIntervalMs = 1_000
  * the heartbeats of 25 members keep two cores busy.
  */
 const membersAtFullRate = 10
-/** A member counts as dead after this many heartbeat intervals of silence, which tolerates lost messages. */
+/**
+ * A member counts as dead after this many heartbeat intervals of silence. Waiting for several intervals
+ * tolerates lost messages.
+ */
 const missedHeartbeatsMax = 3.2
 /** How long after startup a node waits for heartbeats before it concludes that a silent member is down. */
 const warmUpMs = 5_000
@@ -29,14 +32,16 @@ const warmUpMs = 5_000
  */
 const probeRetryDelayMs = 500
 /**
- * The age advances this long before a heartbeat, so that it is usually durable in time. No heartbeat waits
- * for it.
+ * How long before each heartbeat the node increments its `age`, the counter by which peers recognize an old
+ * copy of its data directory. Heartbeats carry only a durable value and never wait for the disk, so this lead
+ * gives the write time to finish.
  */
 const ageLeadMs = 100
 
 /**
- * A member's progress in moving users' data: the newest member lists for which it has scanned and replicated
- * it.
+ * A member's progress in moving users' data after a membership change: the newest member list version for
+ * which it has scanned its data (`placedVersion`), and for which it has finished sending that data to the new
+ * replicas (`handedOffVersion`).
  */
 export type PlacementVersions = Pick<Heartbeat, 'placedVersion' | 'handedOffVersion'>
 
@@ -136,7 +141,10 @@ export class FailureDetector {
     return id === this.#options.selfId || (this.#peers.get(id)?.alive ?? false)
   }
 
-  /** Returns whether the member says that it is far slower than its peers, so that work should avoid it. */
+  /**
+   * Returns whether the member has reported that it is far slower than its peers. Callers should then send
+   * work elsewhere.
+   */
   isSlow(id: MemberId): boolean {
     return this.lastHeartbeat(id)?.slow !== undefined
   }
@@ -147,13 +155,16 @@ export class FailureDetector {
     return members.list().flatMap(({ id }) => (id !== selfId && this.alive(id) ? [id] : []))
   }
 
-  /** Returns what a live member's wall clock shows now, or null if it has sent no heartbeat. */
+  /**
+   * Estimates a live member's current wall clock time from its last heartbeat. Returns null if the member is
+   * dead or has sent no heartbeat.
+   */
   readWallMs(id: MemberId): number | null {
     const heartbeat = this.alive(id) ? this.lastHeartbeat(id) : null
     return heartbeat && heartbeat.wallMs + this.#options.clock.monotonicMs() - heartbeat.receivedAtMs
   }
 
-  /** Returns what the wall clocks of the other live members show now. */
+  /** Estimates the current wall clock time of each other live member. */
   readPeerWallsMs(): number[] {
     return this.livePeers().flatMap((id) => this.readWallMs(id) ?? [])
   }
@@ -180,7 +191,10 @@ export class FailureDetector {
     return this.#peers.get(id)?.info ?? null
   }
 
-  /** Like `get`, but returns the last heartbeat sent for this node too, which is cheaper. */
+  /**
+   * Like `get`, but for this node it returns the heartbeat that was last sent, which is cheaper than
+   * computing a fresh one.
+   */
   lastHeartbeat(id: MemberId): Heartbeat | null {
     return id === this.#options.selfId ? this.#lastOwn : (this.#peers.get(id)?.info ?? null)
   }
@@ -200,9 +214,9 @@ export class FailureDetector {
   }
 
   /**
-   * Sends the final heartbeat before a shutdown, directly to each peer: peers distrust a gossiped one that
-   * arrives after the connection closes. `isStale` reports that this node's data directory is an outdated
-   * copy.
+   * Sends the final heartbeat before a shutdown directly to each peer. Gossip would be too slow: it could
+   * arrive after the connection has closed, and peers would then distrust it. `isStale` reports that this
+   * node's data directory is an outdated copy.
    */
   announceShutdown({ isStale }: { isStale: boolean }): void {
     for (const { id } of this.#options.transport.connected()) this.#send(id, { isStale })
@@ -242,8 +256,8 @@ export class FailureDetector {
     seen.stopping = false
     seen.receivedAtMs = this.#options.clock.monotonicMs()
     this.#setAlive(peer.id, seen, true)
-    // Send a heartbeat to the new peer only: broadcasts would dominate the traffic while a large cluster
-    // starts.
+    // Send a heartbeat to the newly connected peer only. Broadcasting on every new connection would dominate
+    // the traffic while a large cluster starts.
     this.#send(peer.id)
   }
 
@@ -269,8 +283,8 @@ export class FailureDetector {
     seen.receivedAtMs = this.#options.clock.monotonicMs()
     seen.info = {
       ...message,
-      // Keep the highest progress in moving users' data: a restarted member reports 0 until it has rescanned
-      // its data.
+      // Never lower the member's reported progress in moving users' data. A restarted member reports 0 until
+      // it has rescanned its data.
       placedVersion: Math.max(message.placedVersion, seen.info?.placedVersion ?? 0),
       handedOffVersion: Math.max(message.handedOffVersion, seen.info?.handedOffVersion ?? 0),
       receivedAtMs: seen.receivedAtMs,

@@ -1,12 +1,15 @@
 import type { z } from 'zod'
 import { assert } from '#util/errors.ts'
 
-/** Fields that a module adds to a message of the core. A module lists them in `fields` of its definition. */
+/**
+ * Extra fields that a module adds to one of the core's messages, such as the heartbeat. The module must list
+ * them under `fields` in its definition.
+ */
 export type Fields<Values = unknown> = {
   /** The schema of the message that is extended. */
   readonly message: z.ZodObject
   readonly shape: z.ZodRawShape
-  /** Returns the fields of a message that the transport has validated. */
+  /** Returns these fields from a received message, which the transport has already validated. */
   read(message: object): Values
 }
 

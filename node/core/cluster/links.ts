@@ -73,8 +73,9 @@ export class LinkMonitor {
   }
 
   /**
-   * Returns whether links that drop full-size packets separate the member, which may be this node, from a
-   * primary. Both ends see such a link, so the side without a primary takes the blame.
+   * Returns whether `member`, which may be this node, is cut off from a primary by a black hole: a link that
+   * drops full-size packets but passes small ones. Both ends see the same symptom, so the side that has no
+   * primary is blamed.
    */
   isBehindBlackHole(member: MemberId): boolean {
     const { failureDetector, members, primaryTracker, selfId, transport } = this.#options

@@ -21,7 +21,8 @@ export function createLogBacklog(
     backlog: () => {
       const hint = announcer.hint()
       if (hint === null || ![...hint.voters, ...hint.learners].includes(selfId)) return lag.measure(0, 0)
-      // This node's commit index is capped by its own log, so also use the index that the primary announced.
+      // This node's commit index can't exceed the end of its own log, so it would hide missing entries. Also
+      // use the index that the primary announced.
       const newest = Math.max(raftDriver.raft.commitIndex, hint.configIndex)
       return lag.measure(primaryTracker.followsLog() ? raftDriver.appliedIndex : 0, newest)
     },

@@ -15,17 +15,15 @@ export type ClusterRows = LogRows & {
   readonly timelines: TimelineTable
   startFromLog(): void
 }
-/**
- * The member list from which users' server sets are computed, and the list version since which it applies.
- */
+/** A member list as it is used to assign users to replicas, and the list version since which it applies. */
 export type Placement = {
   readonly since: LogIndex
   /** `capacity` is the effective capacity, with the weight applied. */
   readonly members: readonly Omit<PlacementMember, 'weight'>[]
 }
 /**
- * The maximum number of member lists kept while users' data moves to new server sets. Each membership change
- * during a move adds a list, and the oldest lists are dropped.
+ * The maximum number of member lists retained while users' data moves to new replicas. Each membership change
+ * during a move adds a list. Beyond this limit, the oldest lists are dropped.
  */
 export const placementsMax = 12
 
@@ -68,8 +66,8 @@ export class MemberTable {
   }
 
   /**
-   * Sets the member list's version after a change. If the change affects server sets, also keeps the earlier
-   * list.
+   * Sets the member list's version after a change. If the change affects which members store users' data, the
+   * previous list is retained too, so that data which has not moved yet can be found.
    */
   setVersion(version: LogIndex): void {
     const before = this.placements()
@@ -89,8 +87,9 @@ export class MemberTable {
   }
 
   /**
-   * Returns the member lists from which server sets are computed, the current one first. Users' data may
-   * remain in the sets of an earlier list until `member.complete-hand-off` is applied.
+   * Returns the member lists from which users' server sets (the replicas of their data) are computed, the
+   * current list first. Users' data may remain on the replicas of an earlier list until
+   * `member.complete-hand-off` is applied.
    */
   placements(): readonly Placement[] {
     const known = this.#meta.get<readonly Placement[] | null>('placements', null)

@@ -23,7 +23,7 @@ const memberListTimeoutMs = 1_500
  */
 const retryDelayMs = 1_000
 /**
- * How long a removed member stays connected, so that it learns of its removal from the primary's
+ * How long a removed member may stay connected, so that it can learn of its removal from the primary's
  * announcements.
  */
 const removalGraceMs = 1_500
@@ -51,7 +51,10 @@ export class Members {
   readonly changed = new Emitter<[list: object]>()
   /** Emitted when a newly connected peer has responded with its member list. */
   readonly received = new Emitter<[list: MemberList]>()
-  /** Peers at `--join` addresses. */
+  /**
+   * The peers at `--join` addresses. This node accepts a member list from them even if they are not known
+   * members.
+   */
   #trusted: ReadonlySet<MemberId> = new Set()
   readonly #sources: TrustedSources
   readonly #rejections: RejectionMonitor
@@ -98,8 +101,8 @@ export class Members {
   }
 
   /**
-   * Returns the member lists from which server sets are computed: the current one, then earlier ones whose
-   * sets may still hold users' data.
+   * Returns the member lists from which users' server sets (the replicas of their data) are computed: the
+   * current list, then earlier lists whose replicas may still hold data.
    */
   placements(): readonly Placement[] {
     return this.#placements
@@ -170,9 +173,9 @@ export class Members {
   }
 
   /**
-   * Rejects removed members after a grace period in which they can fetch the new list. A member must learn of
-   * its removal, or it keeps accepting writes that no other member has. A member that was offline fetches the
-   * list when it reconnects.
+   * Starts rejecting connections from removed members, after a grace period in which they can fetch the new
+   * list. A member must learn of its removal, or it keeps accepting writes that no other member has. A member
+   * that was offline fetches the list when it reconnects.
    */
   #rejectRemovedSoon(): void {
     if (this.#isRejectionPending) return
@@ -245,8 +248,8 @@ export class Members {
   }
 
   /**
-   * Fetches the list from a newly connected peer. Gossip takes a second or two, which would delay startup,
-   * and a node that was offline may not know the new members.
+   * Fetches the member list when a peer connects. Waiting for gossip would delay startup by a second or two,
+   * and a node that was offline may not know the members that send the gossip.
    */
   #syncWith(peer: MemberId): void {
     if (this.#options.stores.log.identity().clusterId === null) return

@@ -19,7 +19,7 @@ import { placementsMax } from './members-table.ts'
 
 const index = z.int().min(0)
 
-/** The most crashes that a member remembers and reports. */
+/** The maximum number of recent crashes that a member remembers and reports in its heartbeat. */
 export const crashesMax = 8
 const term = z.int().min(0)
 /** Cluster time at the sender. */
@@ -44,14 +44,17 @@ export const memberListSchema = z.object({
   membersVersion: index,
   members: z.array(memberRecordSchema).max(1_000),
   removed: z.array(memberIdSchema).max(10_000),
-  /** Null until the sender knows it. */
+  /** The cluster's feature level, or null if the sender does not know it yet. */
   clusterLevel: clusterLevelSchema.nullable(),
   term,
   primary: memberIdSchema.nullable(),
   /** The sender's catalog version, which tells a starting node how far behind it is. */
   catalogVersion: index,
   clusterTimeMs,
-  /** The member lists from which current and earlier server sets are computed, newest first. */
+  /**
+   * The member lists from which users' server sets (the replicas of their data) are computed, newest first.
+   * Earlier lists are included while data is still moving.
+   */
   placements: z
     .array(z.object({ since: index, members: z.array(placedSchema).max(1_000) }))
     .max(placementsMax),
@@ -60,8 +63,8 @@ export const memberListSchema = z.object({
 export type MemberList = z.infer<typeof memberListSchema>
 
 /**
- * Returns the replication work that the member has left, after it compares its data with the member
- * `comparedWith`. Null while it is starting.
+ * Returns the replication work that the member has left. If `comparedWith` names another member, the
+ * responder first compares its data with that member's. `backlogs` is null while the responder is starting.
  */
 export const backlogsRpc = rpc('backlogs', {
   request: z.object({ comparedWith: memberIdSchema.nullable() }),
@@ -101,7 +104,10 @@ export const transferPrimaryRpc = rpc('primary-transfer', {
   response: z.object({ primary: memberIdSchema, term }),
 })
 
-/** Tells the primary that the members' wall clocks are right. Returns the calendar's time after that. */
+/**
+ * Tells the primary that an operator has confirmed the members' wall clocks. The primary sets the cluster's
+ * calendar by them, and returns the new time.
+ */
 export const confirmClocksRpc = rpc('clocks-confirm', {
   request: z.object({}),
   response: z.object({ calendarMs: z.int() }),
@@ -140,7 +146,10 @@ export const announcementSchema = z.object({
   term,
   primary: memberIdSchema,
   catalogVersion: index,
-  /** Only 1.0.0-rc.3 reads this field, and rejects an announcement without it. */
+  /**
+   * The digest of the catalog. Only release 1.0.0-rc.3 reads this field, and it rejects an announcement
+   * without it.
+   */
   catalogDigest: digestSchema,
   membersVersion: index,
   /** The Raft configuration, from which each member learns whether it should follow the log. */
@@ -166,30 +175,36 @@ export const heartbeatSchema = z.object({
   age: index,
   /** True if the sender has found its data directory to be stale and is stopping. */
   isStale: z.boolean().optional(),
-  /** The index of a change that the backup has and the sender lacks. Absent if the sender knows of none. */
+  /**
+   * The log index of a change that is in the backup but not in the sender's log, which shows that the
+   * sender's data is old. Absent if the sender knows of no such change.
+   */
   missingIndex: index.optional(),
-  /** True while the sender runs from a data directory that was last in service on another machine. */
+  /** True if the sender's data directory was last used on another machine, so that it may be a clone. */
   isMoved: z.boolean().optional(),
-  /** Increases with each heartbeat of an incarnation, so that receivers can drop stale ones. */
+  /** Increases with each heartbeat of one process run, so that receivers can drop reordered heartbeats. */
   sequence: z.int().min(0),
   draining: z.boolean(),
-  /** The users whose home server the sender is. While it drains, only those that it has yet to move. */
+  /**
+   * The number of users for whom the sender is the home server. While the sender drains, this counts only the
+   * active users that it has yet to move.
+   */
   users: index,
-  /** The users that the sender has served in the last seconds. */
+  /** The number of users that the sender has served in the last ten seconds. */
   activeUsers: index,
   loadPercent: z.number().min(0),
-  /** The longest of the sender's typical waits for its disk, its CPU and its network. */
+  /** The longest of the sender's typical disk, CPU and network delays. */
   delayMs: index.optional(),
-  /** The longest delay that most of the sender's links have had lately. */
+  /** The median, over the sender's links, of each link's longest delay in the last 30 seconds. */
   peakDelayMs: index.optional(),
-  /** The sender's round trips to the voters' zones outside its region. Absent if there are none. */
+  /** The sender's round-trip times to zones outside its region. Absent if there are none. */
   distances: z
     .array(z.object({ zone: zoneSchema.optional(), ms: index }))
     .max(20)
     .optional(),
-  /** Set while the sender is far slower than its peers. */
+  /** The cause, while the sender is far slower than its peers. */
   slow: z.enum(slowCauses).optional(),
-  /** The fingerprints of the requests during which a process of the sender has lately ended. */
+  /** Fingerprints (hashes) of the requests that the sender was handling when it recently crashed. */
   crashes: z.array(index).max(crashesMax).optional(),
   /** The sender's wall clock. */
   wallMs: z.int(),
@@ -197,7 +212,8 @@ export const heartbeatSchema = z.object({
   catalogDigest: digestSchema,
   membersVersion: index,
   /**
-   * The latest member list version for which the sender has moved its users' data to their new server sets.
+   * The latest member list version for which the sender has scanned its users' data, to find what must move
+   * to new replicas. `handedOffVersion` is the latest version for which that data has also arrived there.
    */
   placedVersion: index,
   handedOffVersion: index,

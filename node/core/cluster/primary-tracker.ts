@@ -96,8 +96,8 @@ export class PrimaryTracker {
     if (!this.followsLog()) return this.#options.announcer.lastReceived()?.voters ?? []
     const hint = this.#options.announcer.hint()
     const { config, appliedIndex, raft } = this.#options.raftDriver
-    // If the primary announces that this node is no longer a voter, believe it: the local log may never get
-    // that change.
+    // If the primary announces that this node is no longer a voter, use the announced voters. The primary may
+    // have stopped sending entries to this node, so the local log may never show the change.
     const isHintNewer = hint !== null && hint.term >= raft.term && hint.configIndex > appliedIndex
     return isHintNewer && !hint.voters.includes(this.#options.selfId) ? hint.voters : config.voters
   }
@@ -106,13 +106,15 @@ export class PrimaryTracker {
   primary(): Primary | null {
     const { raft } = this.#options.raftDriver
     const hint = this.#options.announcer.hint()
-    // A non-voter's Raft core sees no elections, so it may still name an old primary.
+    // Without a current announcement, a non-voter knows no primary. Its Raft state is no help: it takes no
+    // part in elections, so it may still name an old primary.
     if (hint === null && !this.followsLog()) return null
     if (raft.primary !== null && (hint === null || raft.term >= hint.term))
       return { id: raft.primary, term: raft.term }
-    // Ignore this node's own announcement once it has stepped down.
+    // If the last announcement came from this node itself, ignore it: this node has stepped down since.
     if (hint === null || hint.primary === this.#options.selfId) return null
-    // A higher local term proves that the announced primary is deposed.
+    // Ignore the announcement if this node has seen a higher term, which proves that the announced primary is
+    // deposed.
     if (this.followsLog() && raft.term > hint.term) return null
     return { id: hint.primary, term: hint.term }
   }
@@ -139,8 +141,8 @@ export class PrimaryTracker {
   }
 
   /**
-   * Passes a Raft message to the driver if it comes from a member; any holder of the secret could send one.
-   * Drops appends while this node can't follow the log.
+   * Passes a Raft message to the driver, but only if it comes from a member: any node with the cluster secret
+   * could send one. Drops appends while this node can't follow the log.
    */
   receive(from: MemberId, message: RaftMessage): void {
     if (!this.#isTrusted(from)) return
@@ -174,8 +176,8 @@ export class PrimaryTracker {
   }
 
   /**
-   * Switches to the catalog broadcast when an announcement shows that this node is no longer a voter or
-   * learner.
+   * Stops following the Raft log when an announcement shows that this node is no longer a voter or learner.
+   * The node then gets the catalog from the primary's broadcast.
    */
   #checkDemotion(): void {
     const hint = this.#options.announcer.hint()
@@ -200,7 +202,8 @@ export class PrimaryTracker {
     const isMoved = ignoreDiskFull(logger, 'cannot reset the log to the snapshot yet', () => {
       shop.flush()
       if (log.termAt(index) === term) log.compact(index, term, config)
-      // An older snapshot must not discard entries that this node has acknowledged since.
+      // Reset the log only if the snapshot is newer than the log's start. An older snapshot must not discard
+      // entries that this node has acknowledged since.
       else if (index > log.snapshotIndex()) log.resetTo(index, term, config)
     })
     if (isMoved) raftDriver.snapshotInstalled()

@@ -10,8 +10,8 @@ export class Readiness {
   }
 
   /**
-   * Like `add`, for a check that only keeps load balancers and browsers away. The node still works as a home
-   * server and as the primary.
+   * Like `add`, but a failing check only tells load balancers and browsers to use another node. This node
+   * still serves forwarded requests, and may still be the primary.
    */
   addForIngress(check: () => string | null): void {
     this.#ingressChecks.push(check)
@@ -27,7 +27,7 @@ export class Readiness {
     return this.#isStarted ? findReason(this.#checks) : 'starting'
   }
 
-  /** Returns why requests should enter the cluster at another node, or null. */
+  /** Returns why clients should send their requests to another node, or null if this node can take them. */
   ingressReason(): string | null {
     return this.reason() ?? findReason(this.#ingressChecks)
   }

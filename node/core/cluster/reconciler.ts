@@ -79,8 +79,8 @@ export class Reconciler {
     this.#lastTickAtMs = options.clock.monotonicMs()
     this.#membersChangedAtMs = this.#lastTickAtMs
     options.rpc.handle(snapshotRequestRpc, (from) => this.#handleSnapshotRequest(from))
-    // Record a disconnected member's acknowledged log position now, because this node may die before it
-    // returns.
+    // Record a member's acknowledged log position as soon as it disconnects, because this node may die before
+    // the member returns. The position later reveals whether the member's disk was rolled back.
     options.rpc.disconnected.on((member) => this.#recordAck(member))
     options.raftDriver.snapshotWanted.on((member) => this.#sendSnapshot(member))
     options.raftDriver.applied.on(() => this.#reconcile())
@@ -100,8 +100,8 @@ export class Reconciler {
   }
 
   /**
-   * Proposes an empty command if no command has stored the cluster time for ten minutes. Rows expire by the
-   * stored time, so nothing would expire in an idle shop otherwise.
+   * Proposes an empty command if no command has stored the cluster time for ten minutes. Rows expire
+   * according to the stored time, so in an idle shop nothing would ever expire otherwise.
    */
   #persistTimeIfIdle(): void {
     const { clusterTime, log, raftDriver, shop } = this.#options
@@ -111,9 +111,9 @@ export class Reconciler {
   }
 
   /**
-   * Adds one interval to the downtime of each dead member. Every node counts, so that a failover does not
-   * restart the wait for a dead voter. A node that is paused or cut off does not, because to it every member
-   * looks dead.
+   * Adds one interval to the downtime of each dead member. Every node does this, so that a new primary need
+   * not restart the wait before it replaces a dead voter. Nothing is added while this node knows no primary:
+   * it may be cut off, and then every member looks dead.
    */
   #countDowntime(): void {
     const { members, failureDetector, primaryTracker } = this.#options
@@ -130,7 +130,8 @@ export class Reconciler {
     const { failureDetector, raftDriver, selfId } = this.#options
     if (!raftDriver.isPrimary() || !raftDriver.raft.hasCommittedInTerm) {
       this.#weights.reset()
-      // A slow primary may keep its followers, and still renew its lease too late each time.
+      // A slow primary tries to transfer its role even without a valid lease. It may be fast enough that no
+      // follower starts an election, but too slow to ever renew its lease in time.
       if (raftDriver.raft.role === 'primary' && failureDetector.isSlow(selfId))
         this.#transferIfDraining(raftDriver)
       return
@@ -195,7 +196,8 @@ export class Reconciler {
     const { draining, members, selfId } = this.#options
     if (this.#isChanging || !draining.isDraining(selfId)) return
     const isSlow = draining.ownReason() === 'slow'
-    // A vote waits for the disk, so an election that needs a slow voter may time out again and again.
+    // A slow primary transfers its role only if a majority of the voters is fast. A voter must write its vote
+    // to disk, so an election that depends on a slow voter may time out again and again.
     if (isSlow && !isMajority(raftDriver.config.voters, (voter) => this.#isFast(voter))) return
     const progress = raftDriver.raft.progress()
     const successor = raftDriver.config.voters.find(

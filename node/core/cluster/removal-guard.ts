@@ -26,8 +26,8 @@ type RemovalGuardContext = Environment & {
 }
 
 /**
- * Asks a member what data it still lacks, because its heartbeat may be a second old. Returns nothing if it is
- * dead.
+ * Asks a member what data it still lacks, because its last heartbeat may be a second old. Returns an empty
+ * list if the member is dead.
  */
 async function requestReport(
   { rpc, failureDetector, replication }: RemovalGuardContext,

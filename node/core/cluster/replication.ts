@@ -13,8 +13,8 @@ export type BacklogSource = {
   /** Called with every heartbeat, so it must be cheap. */
   backlog(): Omit<Backlog, 'kind'>
   /**
-   * Adds to the backlog what `member` has and this node lacks, or throws if `member` does not respond.
-   * Required for data with `handOff: 'pull'`.
+   * Compares this node's data with that of `member`, and adds the items that this node lacks to its backlog.
+   * Throws if `member` does not respond. Required for data with `handOff: 'pull'`.
    */
   compareWith?(member: MemberId): Promise<void>
 }
@@ -31,8 +31,8 @@ function isEmpty({ pending, unavailable = 0, isBehind }: Backlog): boolean {
 }
 
 /**
- * Collects from all modules what this node lacks or has yet to hand off, and sends it in the heartbeat.
- * Status, metrics, draining and member removal all rely on these backlogs.
+ * Collects each module's backlog (the data that this node lacks, or has yet to send to other members), and
+ * includes it in the heartbeat. Status, metrics, draining and member removal all rely on these backlogs.
  */
 export class Replication {
   readonly #options: ReplicationOptions
@@ -56,8 +56,8 @@ export class Replication {
   }
 
   /**
-   * Adds its `DataKind` to each of a peer's backlogs. A kind that this release does not know gets
-   * `handOff: 'pull'`.
+   * Adds the label and the `handOff` mode to each of a peer's backlogs. A kind that this release does not
+   * know gets `handOff: 'pull'`, which makes the removal of a member wait for it.
    */
   describe(backlogs: readonly Backlog[]): (Backlog & DataKind)[] {
     return backlogs.map((backlog) => ({
@@ -78,7 +78,10 @@ export class Replication {
       .map(({ data, source }) => ({ kind: data.kind, ...source.backlog() }))
   }
 
-  /** Returns true if this node lacks nothing that it can get, and has nothing left to hand off. */
+  /**
+   * Returns true if this node has no replication work left: nothing to fetch from reachable members, and
+   * nothing to send to them.
+   */
   isSettled(): boolean {
     return this.backlogs().every(({ pending, isBehind }) => pending === 0 && !isBehind)
   }

@@ -8,16 +8,20 @@ import { finalizeUpgrade } from './commands.ts'
 import type { Admission } from './joining/admission.ts'
 import type { Members } from './members.ts'
 
-/** How long every member can still go back after the last one was upgraded. Downtime does not count. */
+/**
+ * How long after the last member's upgrade the upgrade is finalized automatically. Until then, every member
+ * can still be downgraded. Time during which the cluster is down does not count.
+ */
 export const finalizeAfterMs = dayMs
 const checkIntervalMs = 10_000
 const memberListTimeoutMs = 4_000
 
-/** Where an upgrade stands. */
+/** The progress of a rolling upgrade. */
 export type UpgradeStatus = {
   /**
-   * `rolling`: the members run different releases. `pending`: they all have features that are not in use yet.
-   * `none`: neither.
+   * - `rolling`: the members run different releases.
+   * - `pending`: all members run a release with a higher feature level, but the upgrade is not finalized yet.
+   * - `none`: no upgrade is in progress.
    */
   readonly state: 'none' | 'rolling' | 'pending'
   /** The cluster's feature level, or null while this node is in no cluster. */
@@ -75,7 +79,8 @@ export class UpgradeService {
   }
 
   /**
-   * Puts the features of the members' release into effect now. It does nothing if they already are.
+   * Finalizes the upgrade now, which enables the features of the members' release. Does nothing if they are
+   * already enabled.
    *
    * @throws `conflict` if a member still runs an older release; `no-primary`; `outcome-unknown`.
    */

@@ -62,7 +62,8 @@ export class UserEventBus {
   subscribe(user: UserId, listener: Listener): Unsubscribe {
     if (this.#count >= listenersMax)
       throw new SoukError('overloaded', 'too many event streams at this node', {}, { retryAfterSeconds: 5 })
-    // One entry per subscription, even if the same function subscribes twice.
+    // Wrap the listener, so that each subscription has its own entry in the set even if the same function
+    // subscribes twice.
     const own: Listener = (event) => listener(event)
     const listeners = this.#users.get(user) ?? new Set()
     if (!this.#stopped) {

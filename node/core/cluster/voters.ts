@@ -8,7 +8,7 @@ export type VoterCandidate = {
   readonly zone?: string | undefined
   readonly eligible: boolean
   readonly alive: boolean
-  /** True if its log is nearly complete, so that it would not delay commits as a voter. */
+  /** True if the member's log is nearly complete, so that it would not delay commits as a voter. */
   readonly caughtUp: boolean
   /** How long the member has been dead, or 0 while it is alive. */
   readonly deadForMs: number
@@ -27,7 +27,7 @@ type VoterSituation = {
 /** The next step toward the desired set of voters. */
 export type VoterDecision =
   | { kind: 'none' }
-  /** The next configuration, which differs in one member. */
+  /** Switch to `config`, which differs from the current configuration in one member. */
   | { kind: 'change'; reason: 'learner' | 'promote' | 'remove'; config: RaftConfig }
   /** The primary must stop being a voter, so it transfers leadership first. */
   | { kind: 'primary-transfer'; to: MemberId }
@@ -90,7 +90,8 @@ function analyze({ members, config, replaceVoterAfterMs, quietForMs, self }: Vot
     config.voters.filter((id) => !mustGo(id)).map((id) => member(id)?.zone),
     isLearner,
   )
-  // Voters are uneven if a spare member's zone has at least two voters fewer than some other zone.
+  // The voters are spread unevenly if some zone has at least two more voters than the zone of a member that
+  // could become a voter.
   const isUneven = (): boolean =>
     spares.some((id) => config.voters.some((voter) => votersInZone(voter) >= votersInZone(id) + 2))
   const areAllResponsive = config.voters.every((id) => id === self || isResponsive(member(id)))
@@ -234,8 +235,8 @@ function compareLists(one: readonly number[], other: readonly number[]): number 
 }
 
 /**
- * Adds learners until `wanted` are alive, and drops unneeded ones. Replaces one that has been dead for
- * `timeoutMs`.
+ * Returns the next change that brings the number of live learners to `wanted`: it adds a learner or drops an
+ * unneeded one. A learner that has been dead for `timeoutMs` is dropped to make room for a live member.
  */
 function adjustLearners(view: View, wanted: number, timeoutMs = learnerTimeoutMs): VoterDecision {
   const { voters, learners } = view.config

@@ -12,7 +12,7 @@ import { noHome } from './retry-policy.ts'
 import { isHigher, selectHome } from './selection.ts'
 import type { UserData } from './user-data.ts'
 
-/** The maximum number of members that one search tries to appoint. */
+/** The maximum number of members that are asked in turn to become one user's home server. */
 const roundsMax = 4
 
 /** How to search for a user's home server. */
@@ -53,7 +53,8 @@ export class Appointments {
   }
 
   /**
-   * Returns an id from `createId` whose server set contains a suitable home server, without appointing it.
+   * Returns a new user id from `createId`, chosen so that the user's server set (the replicas of the user's
+   * data) contains a suitable home server. Does not appoint that home server.
    */
   drawUser(createId: () => UserId): UserId {
     const home = chooseNewHome(this.#context, this.#homes.loads, new Set())
@@ -69,8 +70,8 @@ export class Appointments {
     while (excluded.size < roundsMax && this.#context.members.refusal() === null) {
       const home = chooseNewHome(this.#context, this.#homes.loads, excluded)
       if (home === null) break
-      // Use a new id for each attempt, because a member that did not respond may have accepted the previous
-      // one.
+      // Draw a new user id for each attempt. A member that did not respond may still have become the home
+      // server for the previous id.
       const user = drawUser(this.#context, home, createId)
       const isInSet = this.#homes.serverSet(user).includes(home)
       const assignment = isInSet ? await this.#appoint(user, { epoch: 1, home }, true) : null
@@ -131,7 +132,8 @@ export class Appointments {
     if (response === null) return null
     const isServing = response.serving && response.assignment.home === assignment.home
     if (isServing) homes.loads.countAssigned(assignment.home)
-    // A hint costs no disk write. The assignment of a new user reaches the replicas with the first data.
+    // For a new user, only remember the home server in memory, as a hint, which saves a disk write. The
+    // replicas receive the assignment together with the user's first data.
     if (isServing && isNew) homes.hints.confirm(user, assignment.home)
     else await homes.follow(user, response.assignment)
     return isServing ? response.assignment : null

@@ -2,7 +2,7 @@ import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
 import type { HomeAssignment } from './messages.ts'
 
-/** A user's home assignment and last activity, in cluster time. */
+/** Which member is a user's home server, and when the user was last active, in cluster time. */
 export type AssignmentRow = { user: UserId; assignment: HomeAssignment; lastActiveAtMs: number }
 
 type Row = HomeAssignment & { user: UserId; last_active_at_ms: number }
@@ -25,8 +25,8 @@ export class AssignmentTable {
   }
 
   put(row: AssignmentRow): void {
-    // Not OR REPLACE: it fires no delete trigger for the replaced row, so the trigger-maintained counts would
-    // drift.
+    // Use an upsert instead of `INSERT OR REPLACE`. The latter fires no delete trigger for the replaced row,
+    // so the counts that triggers maintain would drift.
     this.#connection.run(
       `INSERT INTO home_assignments (user, epoch, home, last_active_at_ms) VALUES (?, ?, ?, ?)
        ON CONFLICT (user) DO UPDATE SET epoch = excluded.epoch, home = excluded.home,

@@ -14,8 +14,8 @@ const cachedAssignmentsMax = 20_000
 type CacheEntry = { row: AssignmentRow; writing: number; isStored: boolean; isNew?: boolean }
 
 /**
- * Caches which member is each user's home server; the highest epoch wins. The user's server set also persists
- * it.
+ * Caches which member is each user's home server. Each new assignment has a higher epoch (a counter), and the
+ * highest epoch wins. The members that store the user's data also persist the assignment.
  */
 export class AssignmentStore {
   readonly #clusterTime: ClusterTime
@@ -39,8 +39,8 @@ export class AssignmentStore {
   }
 
   /**
-   * Like `assignment`, but caches nothing, so that a scan does not displace the active users. Pass `stored`
-   * if you have just read the user's row.
+   * Like `assignment`, but does not add to the cache, so that a scan of all users does not evict the active
+   * ones. If you have just read the user's row, pass it as `stored` to save a query.
    */
   peek(user: UserId, stored?: HomeAssignment | null): HomeAssignment | null {
     const cached = this.#cache.peek(user)?.row.assignment
@@ -48,13 +48,19 @@ export class AssignmentStore {
     return stored === undefined ? (this.#local.assignments.get(user)?.assignment ?? null) : stored
   }
 
-  /** Stores an assignment, unless the user has one. Call it within a transaction. Caches nothing. */
+  /**
+   * Stores a user's home assignment on disk, unless the user already has one. Call it within a transaction.
+   * It bypasses the cache.
+   */
   insert(user: UserId, assignment: HomeAssignment): void {
     if (this.#cache.peek(user) === undefined)
       this.#local.assignments.insert({ user, assignment, lastActiveAtMs: this.#clusterTime.nowMs() })
   }
 
-  /** Like `forget`, but call it within a transaction. */
+  /**
+   * Deletes a user's home assignment from the disk and the cache. Unlike `forget`, it must be called within a
+   * transaction.
+   */
   delete(user: UserId): void {
     this.#local.assignments.delete(user)
     this.#cache.delete(user)
@@ -91,7 +97,8 @@ export class AssignmentStore {
     }
     const lastActiveAtMs = before?.row.lastActiveAtMs ?? this.#clusterTime.nowMs()
     const row: AssignmentRow = { user, assignment, lastActiveAtMs }
-    // Overwrite an older row on disk too, or it would reappear after eviction.
+    // If an older assignment is on disk, write the new one even without `persist`. Otherwise the older one
+    // would reappear once the cache entry is evicted.
     const hasOlder = before !== null && (before.isStored || before.writing > 0)
     const entry = before ?? { row, writing: 0, isStored: false }
     entry.row = row
@@ -107,7 +114,8 @@ export class AssignmentStore {
   }
 
   /**
-   * Writes an assignment that `create` has only cached. It commits with the user's first data, or before it.
+   * Writes a new user's home assignment, which `create` has only cached, to disk. The write commits together
+   * with the user's first data, or earlier.
    */
   persistNew(user: UserId): void {
     const entry = this.#cache.peek(user)
@@ -136,7 +144,7 @@ export class AssignmentStore {
     this.#cache.delete(user)
     await this.#commit.write(() => {
       this.#local.assignments.delete(user)
-      // A read may have cached the row again meanwhile.
+      // Evict the cache entry again, because a read may have cached the row while this write was waiting.
       if (this.#cache.peek(user)?.writing === 0) this.#cache.delete(user)
     })
   }

@@ -10,10 +10,15 @@ type Homes = { readonly assignments: AssignmentStore; readonly data: UserData }
 type Checkpoint = { readonly version: LogIndex; readonly atMs: number }
 
 /**
- * Tracks the move of users' data to new server sets after the member list changes. In phase 1
- * (`placedVersion`), every member scans its data under the new list and stops writing to the earlier sets. In
- * phase 2 (`handedOffVersion`), every member waits until the scanned data is replicated in the new sets. The
- * primary then tells all members to forget the earlier sets.
+ * Tracks the move of users' data to new server sets (the members that store each user's data) after the
+ * member list changes.
+ *
+ * 1. Every member scans its data under the new list, and stops writing to the earlier sets. It reports this
+ *    as `placedVersion`.
+ * 2. Every member waits until the scanned data is replicated in the new sets. It reports this as
+ *    `handedOffVersion`.
+ *
+ * The primary then tells all members to forget the earlier sets.
  */
 export class HandOffTracker {
   readonly #context: HomeContext
@@ -31,9 +36,9 @@ export class HandOffTracker {
   }
 
   /**
-   * Forgets the server sets from when this node was the only member, provided that it has served and restored
-   * no user. While those sets are kept, every quorum read needs a response from this node, and fails if it is
-   * down.
+   * Drops the member list from the time when this node was the cluster's only member, provided that this node
+   * stores no user's data. As long as that list is retained, this node counts as a former replica of every
+   * user. Every quorum read then needs its response, and fails while it is down.
    */
   #dropFounderPlacements(): void {
     const { log, members, selfId } = this.#context
@@ -72,7 +77,10 @@ export class HandOffTracker {
     if (log.isPrimary()) this.#proposeCompletion(this.#minVersion('handedOffVersion'))
   }
 
-  /** Proposes to forget the server sets that member list `version`, or an earlier one, has superseded. */
+  /**
+   * Proposes to drop the member lists that are older than the list in effect at `version`, because all users'
+   * data has moved to the newer replicas.
+   */
   #proposeCompletion(version: LogIndex): void {
     const { log, members, logger } = this.#context
     const superseding = members.placements().slice(0, -1)
@@ -99,7 +107,7 @@ export class HandOffTracker {
   }
 
   /**
-   * Returns the lowest member list version that any member reports for `phase`. One without a heartbeat
+   * Returns the lowest member list version that any member reports for `phase`. A member without a heartbeat
    * counts as 0.
    */
   #minVersion(phase: keyof PlacementVersions): LogIndex {

@@ -8,8 +8,9 @@ const hintsMax = 20_000
 type Homes = { serverSet(user: UserId): MemberId[] }
 
 /**
- * Remembers the home servers that users' sessions name. A hint only selects the member that is tried first.
- * It never becomes an assignment, and a member serves a user only under its own assignment.
+ * Remembers hints: the home server that each user's session names. A hint only selects the member to which a
+ * request is sent first. It is never stored as an assignment, and that member serves the user only if its own
+ * assignment says so.
  */
 export class HomeHints {
   readonly #context: HomeContext
@@ -21,7 +22,10 @@ export class HomeHints {
     this.#homes = homes
   }
 
-  /** Stores a session's hint, unless the user has one already, which may be newer. */
+  /**
+   * Stores the home server that a user's session names. An existing hint is left in place, because it may be
+   * newer than the session.
+   */
   offer(user: UserId, node: NodeName): void {
     if (this.#hints.get(user) === undefined) this.#hints.set(user, node)
   }
@@ -42,15 +46,19 @@ export class HomeHints {
   }
 
   /**
-   * Returns the member to try first, or null if the user has no hint. If the hinted member can't be the home
-   * server, returns another member of the server set, which either is its successor or names it.
+   * Returns the member to which a user's request should be sent first, or null if the user has no hint. If
+   * the hinted member is unavailable, returns another replica of the user's data. That replica has either
+   * become the new home server, or responds with the assignment that it knows.
    */
   guess(user: UserId): MemberId | null {
     if (this.#hints.peek(user) === undefined) return null
     return this.get(user) ?? this.#getCandidates(user)[0] ?? null
   }
 
-  /** Leaves out this node, which needs no hint to know that it is the home server. */
+  /**
+   * Returns the replicas of the user's data that can serve the user now. This node is left out, because it
+   * needs no hint to know whether it is the home server.
+   */
   #getCandidates(user: UserId): MemberId[] {
     const { draining, members, selfId } = this.#context
     if (members.refusal() !== null) return []

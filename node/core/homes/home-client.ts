@@ -37,7 +37,8 @@ type RequestOptions = {
   /** Extra time added to the deadline, for a request that is slow to process. */
   readonly workMs?: number
   /**
-   * The code of a refusal that also fences earlier attempts, so that their unknown outcome no longer matters.
+   * An error code with which the home server guarantees that no earlier attempt of this request has taken
+   * effect or ever will. Such an error is returned as it is, even if an earlier attempt got no response.
    */
   readonly fencingCode?: ErrorCode
 }
@@ -120,7 +121,8 @@ export class HomeClient {
       } catch (error) {
         if (!isSoukError(error)) throw error
         await this.#handleFailure(home, state, error)
-        // A member that was only a wrong guess has not failed, and may be appointed.
+        // If the member was tried only because of a hint and replied that it is not the home server, don't
+        // count that as a failure. The member may still be appointed as the home server.
         if (guess !== null && error.code === 'no-home') state.failed.delete(guess)
       }
     }
@@ -128,7 +130,10 @@ export class HomeClient {
     throw this.#finalError(state, state.reason ?? changing)
   }
 
-  /** Returns the member to try first if this node knows no assignment, or null. */
+  /**
+   * If this node does not know the user's home server, returns the member to try first according to the
+   * session's hint. Otherwise returns null.
+   */
   #guess(user: UserId, { isExcluded }: FindOptions): MemberId | null {
     const member = this.#homes.assignment(user) === null ? this.#homes.hints.guess(user) : null
     return member === null || isExcluded(member) ? null : member
@@ -161,7 +166,8 @@ export class HomeClient {
     const { request } = state
     if (home === selfId) return rpc.request(home, state.rpc, request, { timeoutMs: this.#remainingMs(state) })
     metrics.add('requests_passed_on_total')
-    // A forwarded write may have to be retried elsewhere, so it needs an idempotency key.
+    // Give a forwarded write an idempotency key if it has none, because it may have to be retried at another
+    // member.
     if (state.kind === 'unkeyed') {
       request.key = Buffer.from(random.bytes(16)).toString('base64url')
       state.kind = 'keyed'
@@ -170,7 +176,10 @@ export class HomeClient {
     return this.#probe.whileResponsive(home, response)
   }
 
-  /** Returns if the request may be retried. Otherwise throws the error for the client. */
+  /**
+   * Handles a failed attempt. Returns normally if the request may be retried, and otherwise throws the error
+   * for the client.
+   */
   async #handleFailure(home: MemberId, state: RetryState, error: SoukError): Promise<void> {
     const failure = classifyFailure(error)
     if (failure === 'refused') throw this.#finalError(state, error)

@@ -74,7 +74,8 @@ export class HomeService {
     try {
       return await this.#context.catalogHooks.hooks.waitForVersion(version)
     } catch (error) {
-      // The caller's catalog version is too far ahead of this node's to wait for.
+      // Report the catalog as missing if the caller's version is so far ahead of this node's that waiting for
+      // it is pointless.
       if (isSoukError(error)) return false
       throw error
     }

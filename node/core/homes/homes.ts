@@ -27,7 +27,7 @@ import { noUserData, type UserData } from './user-data.ts'
 
 /** How often a node updates its progress in moving users' data to new server sets, if no module does so. */
 const handOffIntervalMs = 1_000
-/** The maximum number of users whose server sets are cached. */
+/** The maximum number of users whose server sets (the members that store their data) are cached. */
 const cachedUsersMax = 20_000
 
 /** The addresses of a user's home server and server set, and the assignment's epoch. */
@@ -90,8 +90,8 @@ export class Homes {
   }
 
   /**
-   * Registers the one module that keeps user data at home servers. It must report its scans to
-   * `this.handOff`.
+   * Registers the one module that stores users' data at their home servers. After each change of the member
+   * list, that module must scan its data and report the scan to `this.handOff`.
    */
   attach(data: UserData): void {
     assert(this.data === noUserData, 'only one module can attach user data')
@@ -137,12 +137,17 @@ export class Homes {
     return this.#context.draining.isDraining(this.#context.selfId)
   }
 
-  /** Returns the user's current server set, in order of preference. */
+  /**
+   * Returns the user's current server set (the members that store the user's data), in order of preference.
+   */
   serverSet(user: UserId): MemberId[] {
     return this.#getSets(user).present
   }
 
-  /** Returns the user's earlier server sets, whose members may still hold changes to the user's data. */
+  /**
+   * Returns the user's server sets under earlier member lists. Their members may still hold changes to the
+   * user's data.
+   */
   earlierSets(user: UserId): readonly MemberId[][] {
     return this.#getSets(user).earlier
   }
@@ -177,7 +182,8 @@ export class Homes {
 
   /**
    * Returns whether another member may have served the user since the monotonic time `atMs` without this node
-   * being told: during a stall, or while this node was outside the server set.
+   * learning of it. That is possible while this node's process was stalled, or while this node was not among
+   * the user's replicas.
    */
   mayHaveMovedSince(user: UserId, atMs: number): boolean {
     if (atMs < this.stalls.unknownUntilMs(user)) return true
@@ -217,15 +223,15 @@ export class Homes {
   async adopt(user: UserId, assignment: HomeAssignment | null): Promise<boolean> {
     if (assignment === null || !isHigher(assignment, this.assignment(user))) return false
     const { selfId, stores } = this.#context
-    // Never store anything about an erased user.
+    // Don't store an assignment for a user whose personal data was erased.
     if (stores.local.isErased(user)) return false
     const wasHome = this.assignment(user)?.home === selfId
     const adopted = this.assignments.adopt(user, assignment, {
       persist: this.isInSet(user),
       isHome: assignment.home === selfId,
     })
-    // Mark the user's data as stale even if this node stays the home server: another may have served the user
-    // in between.
+    // Mark the user's data as stale even if the new assignment names this node again. Another member may have
+    // served the user between the two assignments.
     if (wasHome) this.data.deactivate(user)
     if (assignment.home === selfId) this.stalls.recordTakeover(user)
     else if (wasHome) this.loads.forget(user)
@@ -233,8 +239,9 @@ export class Homes {
   }
 
   /**
-   * Like `adopt`, for a node that only forwards the user's requests. A slow one does not wait for its disk:
-   * the home server has stored the assignment, and after a restart this node reads a quorum anyway.
+   * Like `adopt`, for a node that only forwards the user's requests. If this node is marked as slow, it does
+   * not wait for its own disk write. That is safe: the home server has stored the assignment, and after a
+   * restart this node reads a quorum anyway.
    */
   async follow(user: UserId, assignment: HomeAssignment): Promise<void> {
     const { failureDetector, logger, selfId } = this.#context
@@ -253,8 +260,9 @@ export class Homes {
   }
 
   /**
-   * Creates a user with an id from `createId`, on this node or in its zone while the load allows. That takes
-   * at most one message and no disk write.
+   * Creates a user with an id from `createId`, and gives the user a home server: this node or a member in its
+   * zone, if their load allows. That normally takes at most one message and no disk write.
+   *
    * @throws `no-home`
    */
   async create(createId: () => UserId): Promise<{ user: UserId; location: HomeLocation }> {
@@ -267,7 +275,7 @@ export class Homes {
     }
   }
 
-  /** Returns an id whose server set has a live member, which may be draining. */
+  /** Returns a new user id for which at least one replica is alive, even if that replica is draining. */
   #drawServable(createId: () => UserId): UserId {
     const { failureDetector, members, selfId } = this.#context
     const live = members.list().filter(({ id, capacity }) => capacity > 0 && failureDetector.alive(id))
@@ -276,8 +284,8 @@ export class Homes {
   }
 
   /**
-   * Returns an id from `createId` whose server set contains this node or a member in its zone, while the load
-   * allows.
+   * Returns a new user id from `createId`, chosen so that the user's replicas include this node or a member
+   * in its zone, if their load allows.
    */
   drawUser(createId: () => UserId): UserId {
     return this.#appointments.drawUser(createId)

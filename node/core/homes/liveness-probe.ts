@@ -12,12 +12,13 @@ const pingIntervalMs = 100
 const pingTimeoutMs = 500
 
 /**
- * A ping timeout that fires more than this late is ignored: it shows that this process stalled, not the peer.
+ * A ping timeout that fires more than this late is ignored, because it shows that this process stalled, and
+ * not the peer.
  */
 export const stallToleranceMs = 50
 
 type ProbeState = {
-  /** Each function aborts one late request to this member. */
+  /** One function for each overdue request to this member. Calling it aborts that request. */
   readonly waiting: Set<() => void>
   isUnresponsive: boolean
 }
@@ -74,7 +75,8 @@ export class LivenessProbe {
 
   async #probe(member: MemberId, watched: ProbeState): Promise<void> {
     const isDead = !this.#context.failureDetector.alive(member)
-    // Stop probing an idle member that is responsive, or that the failure detector already considers dead.
+    // Stop pinging once no request is waiting for the member, provided that it is responsive or that the
+    // failure detector has declared it dead.
     if (watched.waiting.size === 0 && (!watched.isUnresponsive || isDead)) {
       this.#watched.delete(member)
       return
@@ -89,7 +91,8 @@ export class LivenessProbe {
     const { clock, rpc } = this.#context
     const sentAtMs = clock.monotonicMs()
     if ((await rpc.tryRequest(member, pingRpc, {}, { timeoutMs: pingTimeoutMs })) !== null) return true
-    // If this process stalled, the timeout says nothing about the member.
+    // The ping failed. Still count the member as responsive if the timeout fired late, because then this
+    // process stalled and may have missed the response.
     return clock.monotonicMs() - sentAtMs > pingTimeoutMs + stallToleranceMs
   }
 }

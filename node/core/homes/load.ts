@@ -14,7 +14,10 @@ export const activeForMs = 10_000
  * The maximum number of active users that are tracked, which is more than a node can serve in `activeForMs`.
  */
 const activeUsersMax = 50_000
-/** After this many requests in a row through one other region, a user counts as being there. */
+/**
+ * After this many consecutive requests have arrived through nodes in the same distant zone, the user is
+ * assumed to be located there.
+ */
 const farRequestsMin = 5
 
 /** Tracks this node's active users, and estimates each member's load. */
@@ -27,7 +30,10 @@ export class LoadTracker {
    * member.
    */
   readonly #recentlyAssigned = new WeakMap<Heartbeat, number>()
-  /** The users whose last requests have all entered in one zone of another region. */
+  /**
+   * The users whose latest requests all arrived through nodes of one zone in another region, each with that
+   * zone and the number of requests.
+   */
   readonly #farEntries = new LruMap<UserId, { zone: string | undefined; count: number }>(activeUsersMax)
 
   constructor(context: HomeContext) {
@@ -36,7 +42,8 @@ export class LoadTracker {
     failureDetector.report(() => {
       this.#expire()
       const activeUsers = this.#active.size
-      // A draining node need not move its idle users: each gets another home server with its next request.
+      // A draining node reports only its active users. It need not move idle users, because each gets another
+      // home server with their next request.
       const users = draining.isDraining(selfId) ? activeUsers : stores.local.assignments.count(selfId)
       return { users, activeUsers }
     })
@@ -48,7 +55,7 @@ export class LoadTracker {
     if (this.#active.size < activeUsersMax) this.#active.set(user, this.#context.clock.monotonicMs())
   }
 
-  /** Records at which member a request of the user has entered. */
+  /** Records through which member (`entry`) a request of the user reached the cluster. */
   recordEntry(user: UserId, entry: MemberId): void {
     if (this.distanceMs(entry) === 0) return this.#farEntries.delete(user)
     const zone = this.#context.members.get(entry)?.zone
@@ -59,7 +66,9 @@ export class LoadTracker {
     })
   }
 
-  /** Returns the zone of another region in which the user keeps entering, or null. */
+  /**
+   * Returns the zone in another region through which the user's recent requests have all arrived, or null.
+   */
   findFarEntry(user: UserId): { readonly zone: string | undefined } | null {
     const entry = this.#farEntries.peek(user)
     return entry !== undefined && entry.count >= farRequestsMin ? entry : null

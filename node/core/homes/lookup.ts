@@ -53,7 +53,8 @@ export class HomeLookup {
     )
     const live = targets.filter((member) => !this.isKnownDead(member))
     const responses = await this.#query(user, live, own, mayMove)
-    // The failure detector may be wrong, so try the members it considers dead before failing the request.
+    // If no member responded and this node can't serve the user itself, also query the members that the
+    // failure detector considers dead. The detector may be wrong, and the request would fail otherwise.
     if (responses.size > 0 || this.#homes.isInSet(user)) return responses
     const others = targets.filter((member) => !live.includes(member))
     return await this.#query(user, others, own, mayMove)

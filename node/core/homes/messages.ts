@@ -4,11 +4,14 @@ import { memberIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import { traceSchema } from '#util/trace.ts'
 
 /**
- * A user's home server and the epoch of that choice. Replication messages carry it along with the user's
- * data.
+ * A user's home server, and the epoch of that choice: a counter that grows with each new assignment.
+ * Replication messages carry it along with the user's data.
  */
 export const homeAssignmentSchema = z.object({ epoch: z.int().min(1), home: memberIdSchema })
-/** A user's home server and the epoch of that choice. The higher (epoch, home) wins. */
+/**
+ * A user's home server, and the epoch of that choice: a counter that grows with each new assignment. Of two
+ * assignments, the one with the higher (epoch, home) wins.
+ */
 export type HomeAssignment = z.infer<typeof homeAssignmentSchema>
 
 /** The fields of every request that is forwarded to a home server. */
@@ -47,12 +50,15 @@ export const homeAssumeRpc = rpc('home-assume', {
   response: z.object({ assignment: homeAssignmentSchema, serving: z.boolean() }),
 })
 
-/** The maximum number of takeovers that a node remembers and lists. */
+/**
+ * The maximum number of takeovers (cases in which it became a user's home server) that a node remembers and
+ * reports.
+ */
 export const takeoversMax = 4_000
 
 /**
- * Lists the users of the caller's server sets whose home server the responder has become in the last
- * `withinMs`.
+ * Lists the users for whom the responder has become the home server in the last `withinMs`, if the caller is
+ * one of their replicas. A node sends this request after its process has stalled.
  */
 export const homeTakeoversRpc = rpc('home-takeovers', {
   request: z.object({ withinMs: z.int().min(0), membersVersion: z.int().min(0) }),

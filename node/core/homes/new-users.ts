@@ -1,6 +1,6 @@
 /**
- * A new user's home server is chosen first. The user's id is then drawn until its server set contains that
- * member.
+ * Places new users. The home server is chosen first. Random user ids are then drawn until one hashes to a
+ * server set (the members that store the user's data) that contains the chosen member.
  */
 
 import type { MemberId, UserId } from '#util/ids.ts'
@@ -9,16 +9,17 @@ import type { LoadTracker } from './load.ts'
 import { listNearest, serverSet, shouldPassOn, unitHash } from './placement.ts'
 
 /**
- * The maximum number of server sets computed for one new user. At equal capacities, most of them contain the
- * member.
+ * The maximum number of candidate ids for which a new user's server set is computed. If members have equal
+ * capacities, most candidates already contain the chosen home server.
  */
 const drawsMax = 16
 
 /**
- * Returns the home server for a new user, or null if no member accepts users. It is this node, unless a
- * random member of its zone is clearly less loaded, or it is overloaded (Mitzenmacher, 2001, "The power
- * of two choices in randomized load balancing"). An idle member so gets at most twice its share, whereas the
- * least loaded one would get all new users.
+ * Returns the home server for a new user, or null if no member accepts users. This node is preferred. It
+ * passes the user to a randomly picked member of its zone if that member is clearly less loaded, or to
+ * another zone if it is overloaded (Mitzenmacher, 2001, "The power of two choices in randomized load
+ * balancing"). This way an idle member gets at most twice its share, whereas always picking the least loaded
+ * member would send all new users there.
  */
 export function chooseNewHome(
   { draining, members, random, selfId }: HomeContext,
@@ -63,15 +64,17 @@ function listPartners({ draining, members, roundTrips }: HomeContext, home: Memb
 }
 
 /**
- * Draws random ids until the server set of one contains `home`, and a member of the nearest other zone, for
- * which each write waits. Settles for less after `drawsMax`, which takes members of very low capacity. The
- * choice costs an id only about log2(members) bits of its randomness.
+ * Draws random user ids until one has a server set that contains both `home` and a member of the nearest
+ * other zone. Each write waits for a replica in another zone, so that replica should be near. After
+ * `drawsMax` draws it returns the best id so far, which happens only if members have very low capacity. This
+ * selection removes only about log2(members) bits of an id's randomness.
  */
 export function drawUser(context: HomeContext, home: MemberId, createId: () => UserId): UserId {
   const { members, nodeConfig } = context
   const placed = members.placements()[0]?.members ?? []
   const partners = listPartners(context, home)
-  // A server set costs one hash per member, so compute it only for an id with a high score for `home`.
+  // Computing a server set costs one hash per member. So first filter the ids with a single hash, and compute
+  // the set only for an id that gives `home` a high score.
   const scoreMin = Math.max(0, 1 - nodeConfig.serverSetSize / placed.length)
   let found: UserId | null = null
   for (let draw = 1; draw < drawsMax; draw += 1) {

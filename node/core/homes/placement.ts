@@ -12,7 +12,7 @@ const hashBits = 52
 
 /** Hashes a user and a member to a uniform number in the open interval (0, 1). */
 export function unitHash(user: UserId, member: MemberId): number {
-  // A digest in a string is faster than one in a buffer, which is allocated outside the heap.
+  // Get the digest as a binary string. That is faster than a buffer, which is allocated outside the heap.
   const digest = hash('sha256', `souk placement\n${user}\n${member}`, 'binary')
   let bits = 0
   for (let at = 0; at < 6; at += 1) bits = 256 * bits + digest.charCodeAt(at)
@@ -21,8 +21,8 @@ export function unitHash(user: UserId, member: MemberId): number {
 }
 
 /**
- * Returns a member's score for a user, which is 0 only without capacity. Its chance of scoring highest is
- * proportional to its effective capacity.
+ * Returns a member's score for a user. The score is 0 only for a member without capacity. A member's chance
+ * of scoring highest is proportional to its effective capacity.
  */
 function rendezvousScore(user: UserId, member: PlacementMember, hashes?: Map<MemberId, number>): number {
   if (member.capacity <= 0) return 0
@@ -32,8 +32,8 @@ function rendezvousScore(user: UserId, member: PlacementMember, hashes?: Map<Mem
 }
 
 /**
- * Returns the position of the highest score above 0, or -1. It skips the zone of `avoided`. Ties go to the
- * lowest id.
+ * Returns the position of the member with the highest score above 0, or -1. Members in the zone of `avoided`
+ * are skipped. Ties go to the lowest id.
  */
 function findBest(
   members: readonly PlacementMember[],
@@ -51,12 +51,12 @@ function findBest(
 }
 
 /**
- * Returns the user's server set, in order of preference. Draining members stay in it, so a restart changes no
- * set. Members with capacity 0 are in no set.
+ * Returns the user's server set: the members that store the user's data, in order of preference. Draining
+ * members stay in the set, so a restart changes no set. Members with capacity 0 are in no set.
  *
- * If the set would lie in one zone, its last slot goes to a member of another zone. Zones matter only then,
- * which keeps sets balanced and stable. To compute a user's sets under several member lists, share `hashes`
- * between the calls.
+ * If the set would lie in one zone, its last slot goes to a member of another zone. Zones have no other
+ * effect, which keeps sets balanced and stable. To compute a user's sets under several member lists, share
+ * `hashes` between the calls.
  */
 export function serverSet(
   user: UserId,
@@ -64,7 +64,8 @@ export function serverSet(
   size: number,
   hashes?: Map<MemberId, number>,
 ): MemberId[] {
-  // A hand-off computes millions of sets, and a sort would allocate more than all the rest of it.
+  // Pick the best members by repeated scans instead of sorting. After a membership change this function runs
+  // millions of times, and a sort would allocate more memory than all the rest of that work.
   const scores = members.map((member) => rendezvousScore(user, member, hashes))
   const set: PlacementMember[] = []
   while (set.length < size) {
@@ -139,13 +140,14 @@ const migrationEndUsers = 2
 const migrationLoadPercent = 50
 
 /**
- * By how much the preferred member must exceed another of its zone before that one gets a user: in CPU load,
- * or else both in the ratio and in the number of users.
+ * How much more loaded the preferred member must be than another member of its zone before that other member
+ * gets the user. The gap is either 25 points of CPU load, or else both 5% more users per capacity and more
+ * than 4 users.
  */
 const tolerance = { loadPercent: 25, ratio: 1.05, users: 4 }
 /**
- * In another zone, a user pays a round trip for each request. So users go there only from a member that is
- * overloaded, and only to one that has room.
+ * The CPU loads that allow giving a user a home server in another zone, which adds a round trip to each
+ * request. The preferred member must be `overloaded`, and the other member's load must be at most `hasRoom`.
  */
 const zoneLoadPercent = { overloaded: 80, hasRoom: 50 }
 
@@ -158,7 +160,7 @@ function exceeds(from: Load, to: Load, ratio: number, difference: number): boole
   return to.capacity > 0 && more > ratio * fewer && more - fewer > difference
 }
 
-/** Returns whether a member may take users from another zone. */
+/** Returns whether a member's CPU load is low enough for it to take users from another zone. */
 export function hasRoom({ loadPercent }: Load): boolean {
   return loadPercent <= zoneLoadPercent.hasRoom
 }
@@ -184,8 +186,9 @@ export function listNearest(candidates: readonly MemberId[], loads: Loads): Memb
 }
 
 /**
- * Returns the first of `preferred` that is a candidate in this node's zone, unless another candidate in the
- * zone is clearly less loaded, or it is overloaded. Returns null without candidates.
+ * Chooses a user's home server among `candidates`, or returns null if there are none. It picks the first
+ * member of `preferred` that is among the nearest candidates. It switches to another nearby candidate if that
+ * one is clearly less loaded, and to another zone if the pick is overloaded.
  */
 export function chooseHome(
   candidates: readonly MemberId[],
@@ -203,8 +206,8 @@ export function chooseHome(
 }
 
 /**
- * Returns whether rebalancing should move users to another zone. It tolerates more than the choice of a home
- * server.
+ * Returns whether rebalancing should move users from `from` to the member `to` in another zone. This needs a
+ * larger imbalance than choosing a new home server there does.
  */
 export function shouldLeaveZone(from: Load, to: Load): boolean {
   return shouldPassOn(from, to, 'far') && shouldStartRebalancing(from, to)

@@ -28,16 +28,16 @@ const balancedUsersMin = 10
 /** The maximum number of active users that one pass considers. */
 const usersPerTickMax = 500
 /**
- * An imbalance must last this many passes before users move, because placing new users usually evens it out
- * sooner. It exceeds `activeForMs`, so that a burst that has ended moves nobody. Balancing then runs for as
- * many passes.
+ * An imbalance must last for this many passes before users are moved, because placing new users usually evens
+ * it out sooner. The time exceeds `activeForMs`, so a burst that has already ended moves nobody. Once
+ * started, balancing runs for at least as many passes.
  */
 const patienceTicks = (1.5 * activeForMs) / rebalanceIntervalMs
 
 /**
- * Moves active users to another home server when this node drains, has left their server set, or stays much
- * more loaded than another member of the set. It never reads stored assignments: an idle user causes no load,
- * and gets another home server with the next request if necessary.
+ * Moves active users to another home server when this node drains, no longer stores their data, or stays much
+ * more loaded than another of their replicas. Idle users are never moved: they cause no load, and get another
+ * home server with their next request if necessary.
  */
 export class Rebalancer {
   readonly #context: HomeContext
@@ -83,7 +83,10 @@ export class Rebalancer {
     if (target !== null) await this.#move(user, target)
   }
 
-  /** Moves users to the region in which they keep entering, for example after its node has returned. */
+  /**
+   * Moves users to the distant zone through which their requests keep arriving. That happens, for example,
+   * when a failed node in the user's own region has returned.
+   */
   async #followUsers(users: readonly UserId[]): Promise<void> {
     const { loads } = this.#homes
     const moves = users.values().flatMap((user) => {
@@ -97,7 +100,10 @@ export class Rebalancer {
     await Promise.all(moves.take(movesMax))
   }
 
-  /** Advances the hysteresis by one pass, and returns whether users should move in it. */
+  /**
+   * Updates the counters that start and stop balancing, and returns whether users should be moved in this
+   * pass.
+   */
   #isBalancing(): boolean {
     const { draining, members, selfId } = this.#context
     const own = this.#homes.loads.get(selfId)
@@ -109,7 +115,10 @@ export class Rebalancer {
     return this.#balancingTicks > 0
   }
 
-  /** `hasMore` applies within the zone. A member whose CPU is much busier gets no users. */
+  /**
+   * Returns whether users should move from this node to `member`. Within this node's zone, `hasMore` decides.
+   * For another zone, this node must be overloaded. A member whose CPU is much busier never gets users.
+   */
   #shouldMove(own: Load, member: MemberId, hasMore: (from: Load, to: Load) => boolean): boolean {
     const { loads } = this.#homes
     const load = loads.get(member)
@@ -124,8 +133,8 @@ export class Rebalancer {
     const { loads } = this.#homes
     const { selfId } = this.#context
     let left = Math.min(movesMax, Math.max(balancedUsersMin, loads.get(selfId).users * balancedShare))
-    // Those who have moved least go first, so that a member that got too many users does not send the same
-    // ones back.
+    // Move the users with the lowest epoch first, that is, those who have changed home server least often.
+    // Otherwise a member that received too many users would send the same users back.
     const epochs = new Map(users.map((user) => [user, this.#homes.assignment(user)?.epoch ?? 0]))
     for (const [user] of [...epochs].sort(([, one], [, other]) => one - other)) {
       if (left <= 0) return
@@ -135,8 +144,8 @@ export class Rebalancer {
       const target = fewestUsers(near.length > 0 ? near : all, (member) => loads.get(member))
       if (target === null) continue
       left -= 1
-      // Count the user twice until the target's next heartbeat, because other members are moving users there
-      // too.
+      // Count this user toward the target's load here, and once more in `#move`, until the target's next
+      // heartbeat. The double count allows for other members that are moving users there too.
       loads.countAssigned(target)
       await this.#move(user, target)
     }

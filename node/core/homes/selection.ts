@@ -58,8 +58,9 @@ type HomeSelection =
   | { readonly kind: 'unreachable' }
 
 /**
- * Keeps the home server if it has confirmed the highest known assignment and need not give up the user.
- * Otherwise picks a new one at the next epoch.
+ * Decides on a user's home server. The current one stays if it has confirmed the highest known assignment,
+ * unless it is draining, or the user is idle and may move. Otherwise a new home server is picked, with the
+ * next epoch.
  */
 export function selectHome(input: SelectionInput): HomeSelection {
   const best = [...input.responses.values()]

@@ -11,8 +11,8 @@ const stallThresholdMs = 500
 const stallCheckIntervalMs = 200
 const requestTimeoutMs = 500
 /**
- * A request also covers this much time before the stall, because the responder counts back from when it
- * arrives.
+ * When a node asks a member which users it took over during a stall, it extends the period by this margin.
+ * The member counts back from the request's arrival, so the margin covers the request's time in transit.
  */
 const marginMs = 2_000
 /** The maximum number of requests to one member. A request is repeated only if another stall delayed it. */
@@ -28,8 +28,9 @@ type Tick = { readonly atMs: number; readonly membersVersion: LogIndex }
 type Takeover = { readonly user: UserId; readonly set: readonly MemberId[]; readonly atMs: number }
 
 /**
- * Finds out which users another member may have served while this node was stalled. Every node remembers its
- * recent takeovers, and a node that has stalled asks each member for them once.
+ * Finds out which users another member may have served while this node's process was stalled. Every node
+ * remembers its recent takeovers (the users whose home server it became). After a stall, a node asks each
+ * member for that list once.
  */
 export class StallRecovery {
   readonly #context: HomeContext
@@ -37,10 +38,13 @@ export class StallRecovery {
   #tick: Tick | null = null
   /** The users whose home server this node has recently become, oldest first. */
   readonly #takeovers: Takeover[] = []
-  /** `#takeovers` is complete from this monotonic time on. */
+  /** `#takeovers` contains every takeover since this monotonic time. Older ones may have been dropped. */
   #completeSinceMs: number
   readonly #pending = new Map<MemberId, Promise<unknown>>()
-  /** Per member, the end of the last stall for which it did not list its takeovers. */
+  /**
+   * For each member that could not list its takeovers after a stall of this node, the monotonic time at which
+   * that stall ended.
+   */
   readonly #unknownUntilMs = new Map<MemberId, number>()
 
   constructor(context: HomeContext, homes: Homes) {
@@ -65,8 +69,9 @@ export class StallRecovery {
   }
 
   /**
-   * Returns the responses that must arrive before this node may serve the user, or null if there was no
-   * recent stall.
+   * After a stall, returns a promise that resolves when the user's other replicas have reported whether they
+   * took over the user. This node must wait for it before serving the user. Returns null if no such request
+   * is pending.
    */
   pending(user: UserId): Promise<unknown> | null {
     this.#detect()
@@ -75,7 +80,8 @@ export class StallRecovery {
   }
 
   /**
-   * Returns the last monotonic time at which a member may have served the user without this node being told.
+   * Returns the latest monotonic time at which another member may have served the user without this node
+   * learning of it, or -Infinity.
    */
   unknownUntilMs(user: UserId): number {
     if (this.#unknownUntilMs.size === 0) return -Infinity
@@ -133,7 +139,8 @@ export class StallRecovery {
   ): ResponseOf<typeof homeTakeoversRpc> {
     const { clock, members } = this.#context
     const sinceMs = clock.monotonicMs() - withinMs
-    // Under another member list, a member that the caller does not ask may have taken over.
+    // Respond with null (unknown) if the takeovers of that period were dropped, or if the member list has
+    // changed. Under another member list, the user may have moved to a member that the caller does not ask.
     if (sinceMs <= this.#completeSinceMs || membersVersion !== members.version()) return { users: null }
     const recent = this.#takeovers.filter(({ set, atMs }) => atMs >= sinceMs && set.includes(from))
     return { users: recent.map(({ user }) => user) }

@@ -2,18 +2,24 @@ import type { MemberId } from '#util/ids.ts'
 import { pause } from '#util/timing.ts'
 import type { HomeContext } from './context.ts'
 
-/** The longest wait. It leaves a request enough of its eight seconds for a quorum read and a write. */
+/**
+ * How long a starting node waits at most for contact with the other members. A waiting request then has
+ * enough of its eight-second deadline left for a quorum read and a write.
+ */
 export const startupWaitMaxMs = 5_000
 
 /**
- * Keeps a node that has just started from serving users and appointing home servers, until it is in contact
- * with every member that runs. Before that, each side takes the other for dead. Both would become home server
- * of the same user, and neither would see the other's writes.
+ * Keeps a node that has just started from serving users and appointing home servers until it is in contact
+ * with every running member. Without contact, two nodes each consider the other dead. Both would become home
+ * server of the same user, and neither would see the other's writes.
  */
 export class StartupBarrier {
   readonly #context: HomeContext
   readonly #opened = Promise.withResolvers<void>()
-  /** The members that are neither in contact nor known to be down. Null until the node is verified. */
+  /**
+   * The members that are neither in contact nor known to be down. Null until the peers have had the chance to
+   * report this node's data directory as stale.
+   */
   #awaited: Set<MemberId> | null = null
   #isOpen = false
 
@@ -24,7 +30,7 @@ export class StartupBarrier {
     context.failureDetector.received.on((_heartbeat, from) => this.#check(from))
   }
 
-  /** Resolves when the node may serve users. Null from then on. */
+  /** A promise that resolves when the node may serve users, or null if it already may. */
   get pending(): Promise<void> | null {
     return this.#isOpen ? null : this.#opened.promise
   }
@@ -52,14 +58,18 @@ export class StartupBarrier {
   }
 
   /**
-   * A member sends a heartbeat when it sees the connection, so from then on it knows that this node is alive.
+   * Stops waiting for a member once it is connected and has sent a heartbeat. A member sends a heartbeat when
+   * it sees a new connection, so the heartbeat proves that it knows that this node is alive.
    */
   #check(member: MemberId): void {
     if (this.#isOpen) return
     if (this.#isConnected(member) && this.#context.failureDetector.get(member) !== null) this.#release(member)
   }
 
-  /** A port that accepts connections belongs to a running member, however slow it is. */
+  /**
+   * Probes a member's port, and stops waiting for the member if the connection is refused or can't be made.
+   * If the port accepts the connection, the member is running, however slow it is, and the wait continues.
+   */
   #probe(member: MemberId, p2p: string): void {
     const { logger, transport } = this.#context
     transport.probe(p2p).then(

@@ -4,9 +4,15 @@ import { pause, repeatingTask } from '#util/timing.ts'
 import type { LogClient } from './client.ts'
 
 const pollIntervalMs = 2_000
-/** A batch takes a few milliseconds, so this pause leaves most of the primary's time to requests. */
+/**
+ * The pause before each batch. A batch takes a few milliseconds, so the pause leaves most of the primary's
+ * time to requests.
+ */
 const pauseMs = 10
-/** The longest that a batch waits for an idle log, so that a job also ends in a shop that is always busy. */
+/**
+ * The longest that a batch waits for the log to become idle. The limit lets a job finish even in a shop that
+ * is always busy.
+ */
 const deferralMsMax = 5_000
 
 type Context = Pick<Environment, 'clock' | 'logger'> & {
@@ -22,7 +28,7 @@ type BatchJob = {
   readonly failureMessage: string
 }
 
-/** Resolves after a pause in which no command was under way, or after `deferralMsMax`. */
+/** Resolves once no command has been in progress for `pauseMs`, or after `deferralMsMax` at the latest. */
 async function waitForIdleLog({ clock, raftDriver }: Context): Promise<void> {
   const deadlineMs = clock.monotonicMs() + deferralMsMax
   let appliedIndex: LogIndex
@@ -33,8 +39,9 @@ async function waitForIdleLog({ clock, raftDriver }: Context): Promise<void> {
 }
 
 /**
- * While this node is the primary, runs one batch at a time for as long as the job is due. Other commands go
- * first, so the work that a sale causes is mostly done after its peak.
+ * While this node is the primary, runs one batch at a time for as long as the job is due. Each batch waits
+ * for other commands, so during a rush of orders the background work is mostly postponed until the rush is
+ * over.
  */
 export function startBatchJob(core: Context, job: BatchJob): void {
   const catchUp = async (): Promise<void> => {

@@ -1,26 +1,28 @@
 /**
- * The calendar: the clock of every date that a person sees, such as a payment deadline. It is cluster time
- * plus an offset, which grows by the time that the cluster was down. It follows the wall clocks, unless they
- * make an implausible jump.
+ * The calendar is the clock for every date that a person sees, such as a payment deadline. It is cluster time
+ * (the replicated clock, which stops while the cluster is down) plus an offset, which grows by the downtime.
+ * The calendar follows the members' wall clocks. If they make an implausible jump, the calendar is marked as
+ * "doubted" until they return or an operator confirms them.
  */
 
 import { z } from 'zod'
 import { dayMs } from '#util/durations.ts'
 
 /**
- * The calendar's state. While it `isDoubted`, the wall clocks disagree with it, and an operator must decide.
+ * The calendar's state. `isDoubted` is true while the members' wall clocks have made an implausible jump,
+ * which an operator must confirm or correct.
  */
 export const calendarSchema = z.object({
   offsetMs: z.int(),
   isDoubted: z.boolean(),
   /**
-   * Set if the doubt began with downtime. It lasts as long, so that neither waiting nor a restart changes the
-   * verdict.
+   * Set if the implausible jump was first seen right after the cluster had been down. It stays set while
+   * `isDoubted` is, so that the jump is judged by the same limit later, and after a restart.
    */
   isAfterDowntime: z.literal(true).optional(),
   /**
-   * The part of `offsetMs` that is doubted: a jump forward that the calendar has followed, because the time
-   * may have passed.
+   * The part of `offsetMs` that is unconfirmed: an implausible jump forward that the calendar has followed
+   * anyway, because that much time may really have passed.
    */
   doubtedMs: z.int().optional(),
 })
@@ -31,13 +33,19 @@ export const initialCalendar: Calendar = { offsetMs: 0, isDoubted: false }
 
 /** Clocks that differ by at most this much agree. Cluster time slews the difference away. */
 export const clockToleranceMs = 60_000
-/** The largest jump that is believed of a running machine, which may have been suspended overnight. */
+/**
+ * The largest jump of the wall clocks that a running cluster accepts without an operator. One day allows for
+ * a machine that was suspended overnight.
+ */
 const jumpMaxMs = dayMs
-/** The longest downtime that is believed without an operator. */
+/**
+ * The largest jump forward that is accepted without an operator when the cluster starts, where it counts as
+ * downtime.
+ */
 const downtimeMaxMs = 30 * dayMs
 /**
- * How long after a start a jump counts as downtime. A machine without a clock battery needs NTP to answer
- * first.
+ * For this long after the cluster starts, a jump of the wall clocks counts as downtime. A machine without a
+ * clock battery shows the right time only once NTP has responded.
  */
 const startupMs = 5 * 60_000
 
@@ -46,17 +54,20 @@ export type ClockReadings = {
   readonly clusterTimeMs: number
   /** The wall clocks of the primary and of the live members. */
   readonly wallsMs: readonly number[]
-  /** Whether they are enough to outvote one wrong clock, as far as the cluster's size allows. */
+  /** Whether `wallsMs` has enough clocks to outvote one wrong clock, as far as the cluster's size allows. */
   readonly isQuorum: boolean
-  /** How long this node has known a primary since it started, or since a long time without one. */
+  /**
+   * How long the cluster has had a primary: since this node started, or since the last long period without a
+   * primary.
+   */
   readonly uptimeMs: number
   /** Whether an operator says that the clocks are right. */
   readonly isConfirmed: boolean
 }
 
 /**
- * Returns the median. Of two, it is the one nearer to `calendarMs`, so that half of the clocks can't move the
- * calendar.
+ * Returns the median of the wall clocks. For an even number of clocks, it takes the middle value that is
+ * nearer to `calendarMs`, so that half of the clocks alone can't move the calendar.
  */
 function findMedianMs(wallsMs: readonly number[], calendarMs: number): number {
   const sorted = wallsMs.toSorted((one, other) => one - other)
@@ -65,7 +76,10 @@ function findMedianMs(wallsMs: readonly number[], calendarMs: number): number {
   return Math.abs(low - calendarMs) <= Math.abs(high - calendarMs) ? low : high
 }
 
-/** Returns the next state of the calendar, and the time with which to date a command now. */
+/**
+ * Compares the calendar with the members' wall clocks. Returns the calendar's next state, and the timestamp
+ * for a command that runs now.
+ */
 export function checkCalendar(calendar: Calendar, readings: ClockReadings): [Calendar, timestampMs: number] {
   const { isDoubted, isAfterDowntime, doubtedMs: earlierJumpMs = 0 } = calendar
   const offsetMs = calendar.offsetMs - earlierJumpMs
@@ -74,13 +88,15 @@ export function checkCalendar(calendar: Calendar, readings: ClockReadings): [Cal
   const jumpMs = Math.round(medianMs - trustedMs)
   if (Math.abs(jumpMs) <= clockToleranceMs) return [{ offsetMs, isDoubted: false }, medianMs]
   const isStarting = isDoubted ? isAfterDowntime === true : readings.uptimeMs < startupMs
-  // A clock that was wrong at a start may take its jump back.
+  // Accept a jump backward of up to one day plus the whole offset. If a wrong clock at startup was mistaken
+  // for downtime, this lets the calendar return when the clock is corrected.
   const jumpMinMs = -jumpMaxMs - Math.max(0, offsetMs)
   const isPlausible = jumpMs >= jumpMinMs && jumpMs <= (isStarting ? downtimeMaxMs : jumpMaxMs)
   if (readings.isConfirmed || (isPlausible && readings.isQuorum))
     return [{ offsetMs: offsetMs + jumpMs, isDoubted: false }, medianMs]
   const doubted: Calendar = { offsetMs, isDoubted: true, ...(isStarting && { isAfterDowntime: true }) }
-  // If the time may really have passed, a deadline from the old date would end as soon as that is confirmed.
+  // Follow an unconfirmed jump forward if that much time may really have passed. Otherwise new deadlines
+  // would be computed from the old date, and would expire the moment that an operator confirms the jump.
   const mayHavePassed = jumpMs > 0 && (isStarting || jumpMs <= downtimeMaxMs)
   if (!mayHavePassed) return [doubted, trustedMs]
   const doubtedMs = Math.abs(jumpMs - earlierJumpMs) <= clockToleranceMs ? earlierJumpMs : jumpMs
@@ -88,8 +104,8 @@ export function checkCalendar(calendar: Calendar, readings: ClockReadings): [Cal
 }
 
 /**
- * Returns the calendar's time without a doubted jump. Whatever can't be undone, such as a deletion, goes by
- * it.
+ * Returns the calendar's time without any jump forward that an operator has yet to confirm. Use it for
+ * actions that can't be undone, such as deleting expired data.
  */
 export function getTrustedMs(source: { calendarMs(): number; calendar(): Calendar }): number {
   return source.calendarMs() - (source.calendar().doubtedMs ?? 0)

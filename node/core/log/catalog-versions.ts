@@ -4,7 +4,10 @@ import { emptyDigest } from '#util/digest.ts'
 import type { CatalogVersion, Digest } from '#util/ids.ts'
 import { Readers } from './readers.ts'
 
-/** The number of catalog versions kept for lagging members. One that is further behind is sent a snapshot. */
+/**
+ * The number of catalog versions retained for lagging members. A member that is further behind gets a
+ * snapshot.
+ */
 const versionsMax = 2_000
 /**
  * The maximum total size of the catalog versions kept for lagging members, about that of a large snapshot.
@@ -30,7 +33,10 @@ export class VersionTable {
   readonly #meta: Meta
   /** Cached total size of the retained versions. Null if it must be recomputed. */
   #sizeBytes: number | null = null
-  /** A member that downloads a snapshot needs the versions after it, so `dropOldest` retains them. */
+  /**
+   * Members that are downloading a snapshot register here. They need the catalog versions after that
+   * snapshot, so `dropOldest` retains those versions.
+   */
   readonly readers = new Readers()
 
   constructor(connection: Connection, meta: Meta) {
@@ -68,7 +74,10 @@ export class VersionTable {
     this.#sizeBytes = replaced > 0 || this.#sizeBytes === null ? null : this.#sizeBytes + sizeBytes
   }
 
-  /** Deletes the versions that this node need not retain. That differs by node, so no command does it. */
+  /**
+   * Deletes the old catalog versions that this node no longer needs. Each node does this itself, outside the
+   * replicated commands, because which versions are needed differs between nodes.
+   */
   dropOldest(): void {
     const newest = this.current().version
     const needed = this.readers.oldest() ?? newest

@@ -10,8 +10,8 @@ const pullOptions = { timeoutMs: 2_000, lane: 'bulk' } as const
 /** The delay before trying again when no member could supply the next page of changes. */
 const retryDelayMs = 1_000
 /**
- * The most non-voters that are asked for a page that no voter could supply. They store only some kinds of
- * changes.
+ * The maximum number of non-voters that are asked for a page of changes that no voter could supply. The
+ * number is small because non-voters store only some kinds of changes.
  */
 const nonVotersAskedMax = 5
 
@@ -29,13 +29,19 @@ export type ChangePullerContext = Environment & {
 interface ChangeSource<Page extends ChangePage> {
   /** The name of the changes in log messages. */
   readonly kind: string
-  /** Asks the followers first. That spares the primary, but a paused follower delays the pull. */
+  /**
+   * If true, pages are requested from the other voters before the primary. That reduces the primary's load,
+   * but a paused voter then delays the pull.
+   */
   readonly prefersFollowers?: boolean
   watermark(): LogIndex
   /** Reads a page from this node's own rows. */
   localPage(afterIndex: LogIndex): Page
   fetchPage(member: MemberId, afterIndex: LogIndex, options: typeof pullOptions): Promise<Page>
-  /** Resolves once the page and the new watermark are durable. */
+  /**
+   * Stores a page and advances the watermark (the log index of the last stored change). Resolves once both
+   * are durable.
+   */
   storePage(page: Page): Promise<void>
 }
 
@@ -53,7 +59,8 @@ export function pageEnd(
 }
 
 /**
- * Fetches the changes that this node has not stored yet, because it does not apply the log or was offline.
+ * Fetches committed changes that this node has not stored yet, because it is a non-voter and gets no log
+ * entries, or because it was offline.
  */
 export class ChangePuller<Page extends ChangePage = ChangePage> {
   readonly #context: ChangePullerContext
@@ -91,8 +98,8 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
   }
 
   /**
-   * Asks one member for changes that have not been announced yet. Does nothing while announced ones are
-   * missing.
+   * Asks one member for changes that the primary has not announced yet. Does nothing while this node still
+   * lacks announced changes.
    */
   poll(): void {
     if (this.#isPulling || this.isBehind()) return

@@ -16,18 +16,22 @@ export function computeHeaderCrc({ index, term, kind }: Omit<LogEntry, 'data'>):
 }
 
 /**
- * Returns whether an entry stands for a command that is damaged on disk. It must be neither applied nor sent.
+ * Returns whether an entry is the placeholder for a command whose data is damaged on disk. Such an entry must
+ * be neither applied nor sent.
  */
 export function isDamaged({ kind, data }: LogEntry): boolean {
   return kind === 'command' && data === damagedData
 }
 
-/** No proposal has this data, because commands are JSON. */
+/**
+ * The data of the placeholder for a damaged command. No real command has this data, because commands are
+ * JSON.
+ */
 const damagedData = '\0'
 
 /**
- * Returns the entry in a row. A damaged command is replaced (see `isDamaged`). Returns null for any other
- * damage.
+ * Verifies a row's checksums and returns its log entry. If only a command's data is damaged, returns a
+ * placeholder (see `isDamaged`). Returns null for any other damage.
  */
 export function verifyEntry(row: EntryRow | undefined): LogEntry | null {
   if (row === undefined || computeHeaderCrc(row) !== row.header_crc) return null

@@ -39,8 +39,9 @@ const commandSizeBytesMax = 3 * 1024 * 1024
 /** How long a proposal with the option `waitLocal` waits for this node to apply the committed command. */
 const applyWaitMs = 2_000
 /**
- * How long background jobs wait for a backup that has not responded since the start, because the node may run
- * from an old snapshot. It is long enough for a network or a mount that comes up after the node.
+ * How long background jobs wait after startup for the backup storage to respond. The backup would reveal that
+ * this node runs from an old snapshot, in which case no job may run. Two minutes allow for a network or a
+ * mount that comes up after the node.
  */
 const backupWaitMs = 120_000
 
@@ -102,7 +103,8 @@ export class LogClient {
         if (index <= options.raftDriver.appliedIndex) this.#entries.reject(index, outcomeUnknown)
     })
     options.rpc.handle(proposeRpc, async (_from, { timeoutMs, ...proposal }) => {
-      // The proposer has validated the body, so a field that gets lost here is one of a newer release.
+      // Reject the command if parsing has dropped a field. The proposing node has already validated the body,
+      // so that field must come from a newer release, and this primary would silently ignore it.
       const body = options.checks.parse(proposal.body)
       const field = findMissingField(proposal.body, body)
       if (field === null) return await this.proposeLocally({ ...proposal, body }, timeoutMs)
@@ -124,9 +126,9 @@ export class LogClient {
   }
 
   /**
-   * Returns whether this node holds the lease and no other can. A fast failover does not wait for the old
-   * lease, and its evidence can be wrong. The log tolerates that, but an effect on the outside, such as an
-   * e-mail, must wait for this.
+   * Returns whether this node is the primary and no former primary can still hold a lease. A fast failover
+   * does not wait for the old lease to expire, and it may be wrong about the old primary being dead. The Raft
+   * log is safe regardless, but an external effect, such as an e-mail, must wait until this returns true.
    */
   isExclusivePrimary(): boolean {
     const { clock, raftDriver } = this.#options
@@ -135,9 +137,11 @@ export class LogClient {
   }
 
   /**
-   * Returns whether this node is the primary and may start the commands of a background job. A job may be
-   * what ended the previous primary. So if the majority can't spare this node, jobs wait up to 15 seconds for
-   * a voter that has just gone. `CrashGuard` decides once it is back.
+   * Returns whether this node is the primary and may start the commands of a background job.
+   *
+   * A job may be what crashed the previous primary, and could crash this node too. So if losing this node
+   * would also lose the majority, jobs wait up to 15 seconds for a voter that has just disappeared. Once that
+   * voter is back, it reports the command that it crashed on, and `CrashGuard` can refuse that command.
    */
   mayRunJobs(): boolean {
     const { failureDetector, hold, primaryTracker } = this.#options
@@ -149,8 +153,9 @@ export class LogClient {
   }
 
   /**
-   * Like `mayRunJobs`, for a job that a failover must not delay, such as recording a payment. It waits only
-   * if the last two primaries have both just gone, so that the job does not end a third.
+   * Like `mayRunJobs`, for a job that a failover must not delay, such as recording a payment. It returns
+   * false on the primary only if the last two primaries have both just disappeared, so that the job does not
+   * crash a third.
    */
   mayRunUrgentJobs(): boolean {
     const { failureDetector } = this.#options
@@ -160,9 +165,9 @@ export class LogClient {
   }
 
   /**
-   * Returns the term in which this node is the primary, with or without a lease, or null. What only the
-   * primary remembers lasts as long as this term. Only what it does to the outside needs
-   * `isExclusivePrimary`.
+   * Returns the term in which this node is the primary, with or without a lease, or null if it is not the
+   * primary. Use it to scope state that the primary keeps in memory: that state is valid as long as the term
+   * stays the same. For external effects, use `isExclusivePrimary`.
    */
   primaryTerm(): Term | null {
     const { raft, halted } = this.#options.raftDriver
@@ -170,8 +175,8 @@ export class LogClient {
   }
 
   /**
-   * Returns whether the cluster has the level of a feature, as far as this node knows. Within a command,
-   * use `rows.supports` instead.
+   * Returns whether the cluster's feature level enables `feature`, as far as this node knows. Within a
+   * command, use `rows.supports` instead.
    */
   supports(feature: Feature): boolean {
     return isInEffect(feature, this.#options.members.clusterLevel())
@@ -198,7 +203,8 @@ export class LogClient {
       throw overloaded('too many commands are in flight at this node')
     this.#proposalCount += 1
     try {
-      // The copy makes a command that runs on this node equal to one that has crossed the network.
+      // Copy the body through JSON, so that a command that runs on this node is identical to one that was
+      // sent over the network.
       const body = this.#options.checks.parse(JSON.parse(JSON.stringify({ kind: command.kind, ...fields })))
       const proposal = { id, actor: this.#options.currentActor(), body }
       const { result, index } = await this.#proposeWithRetry(proposal, options.timeoutMs ?? proposeTimeoutMs)
@@ -208,7 +214,8 @@ export class LogClient {
         command.result === undefined ? result.value : parseStored(compiled(command.result), result.value)
       ) as Value
     } catch (error) {
-      // A primary that does not know the command's kind rejects it as malformed.
+      // If the cluster does not support this command yet, report that instead of `invalid-request`. A primary
+      // with an older release rejects an unknown kind of command as malformed.
       const isMalformed = isSoukError(error) && error.code === 'invalid-request'
       if (isMalformed && !this.supports(command)) throw unsupported(command)
       throw error
@@ -228,7 +235,10 @@ export class LogClient {
     return this.propose(command, this.freshCommandId(), fields, options)
   }
 
-  /** Waits for the local apply. A timeout is ignored, because the command is already committed. */
+  /**
+   * Waits until this node has applied the entry at `index`. A timeout is ignored, because the command is
+   * already committed.
+   */
   async #waitForLocalApply(index: LogIndex): Promise<void> {
     if (!this.#options.primaryTracker.followsLog()) return
     await this.reads.waitApplied(index, applyWaitMs).catch(ignoreExpected)
@@ -245,8 +255,8 @@ export class LogClient {
       if (remainingMs <= 0)
         throw maybeSent ? outcomeUnknown() : (diskFullError ?? noPrimary('no primary could be reached'))
       const primary = this.#targetPrimary()
-      // If no primary has taken the command within the default timeout, fail now, even if `timeoutMs` is
-      // longer.
+      // If no primary has accepted the command within the default timeout, fail now, even if the caller's
+      // `timeoutMs` is longer.
       if (!maybeSent && clock.monotonicMs() - startMs >= proposeTimeoutMs)
         throw diskFullError ?? noPrimary('no primary is accepting commands')
       if (primary !== null && this.#lostAttempts.isHeld(proposal.id, primary)) maybeSent = true
@@ -262,7 +272,8 @@ export class LogClient {
             maybeSent = true
             this.#lostAttempts.add(proposal.id, primary)
           }
-          // A primary with a full disk transfers its role, so a retry helps unless it is the only voter.
+          // Remember a `disk-full` error, but keep retrying: a primary with a full disk transfers its role to
+          // another voter. Give up at once only if there is no other voter.
           if (isDiskFull(error)) diskFullError = error
           if (diskFullError !== null && !maybeSent && primaryTracker.voters().length === 1)
             throw diskFullError
@@ -366,8 +377,9 @@ export class LogClient {
   }
 
   /**
-   * Waits until an entry is applied, which may already have happened. Until then even a refusal is not true:
-   * it may rest on entries that never commit.
+   * Waits until a command's entry is applied, which may already have happened. The command's result must not
+   * be returned earlier, even if it is a rejection, because it may depend on earlier entries that never
+   * commit.
    */
   async #waitForCommit({ index, term, result }: Appended): Promise<Committed> {
     const { raftDriver } = this.#options

@@ -23,8 +23,9 @@ type ClusterClockOptions = {
 }
 
 /**
- * This node's view of cluster time and the calendar. The primary advances them; other members learn them from
- * the log or from announcements.
+ * This node's view of the two replicated clocks: cluster time, which measures durations and stops while the
+ * cluster is down, and the calendar, which gives dates. The primary advances them. Other members learn them
+ * from the log or from announcements.
  */
 export class ClusterClock implements ClusterTime {
   readonly #options: ClusterClockOptions
@@ -34,15 +35,20 @@ export class ClusterClock implements ClusterTime {
   #updatedAtMs: number
   #hasAnnouncement = false
   #calendar: Calendar
-  /** The stored calendar when this node last looked. */
+  /** The calendar's state in `shop.db` when this node last read it. */
   #storedCalendar: Calendar
   /**
-   * The primary's cluster time less this node's monotonic time. By it the calendar keeps running while
-   * cluster time lags or stops. Until it is known, only the wall clock can tell how long this node was down.
+   * The primary's cluster time minus this node's monotonic time. With this difference, the calendar keeps
+   * running between updates of cluster time, and while there is no primary. It is null until this node hears
+   * from a primary. Until then the calendar uses the wall clock, which alone can tell how long this node was
+   * down.
    */
   #primaryLeadMs: number | null = null
   #resumedAtMs: number | null = null
-  /** What the primary adds to its wall clock to date a command. */
+  /**
+   * What the primary adds to its own wall clock to timestamp a command. It is 0 unless that clock is off by
+   * more than a minute.
+   */
   #correctionMs = 0
   #lastAtMs = 0
 
@@ -92,7 +98,10 @@ export class ClusterClock implements ClusterTime {
     return this.nowMs()
   }
 
-  /** Like `advance`, but returns all times of a command. */
+  /**
+   * Advances cluster time like `advance`, and returns the time fields of a new command. `calendar` is
+   * included only if its state differs from the stored one.
+   */
   stamp(): Pick<Command, 'atMs' | 'clusterTimeMs' | 'calendar'> {
     const clusterTimeMs = this.advance()
     const atMs = nextTimestampMs(this.#lastAtMs, this.#options.clock.wallMs() + this.#correctionMs)
@@ -166,7 +175,10 @@ export class ClusterClock implements ClusterTime {
     this.#updatedAtMs = this.#options.clock.monotonicMs()
   }
 
-  /** Persists cluster time on a non-voter, where no log entry does it. */
+  /**
+   * Periodically writes the cluster time to disk on a non-voter. Voters need no such write, because applying
+   * log entries stores the time.
+   */
   #persistIfDue(): void {
     const { shop, logger } = this.#options
     const nowMs = this.nowMs()

@@ -1,5 +1,6 @@
 /**
- * Cluster time is the replicated clock that measures durations. A wrong wall clock can only change its rate.
+ * Cluster time is the replicated clock that measures durations. It never jumps with the wall clock: a wrong
+ * wall clock can only make it run up to 10% faster or slower.
  */
 
 import { dayMs } from '#util/durations.ts'
@@ -9,7 +10,10 @@ import { dayMs } from '#util/durations.ts'
  * machine.
  */
 export const stepMaxMs = 10 * 60_000
-/** The earliest cluster time (in 2024). A machine without a clock battery boots in 1970. */
+/**
+ * The earliest time (in 2024) at which a new cluster's time can start. The limit is needed because a machine
+ * without a clock battery boots in 1970.
+ */
 const earliestMs = 20_000 * dayMs
 /**
  * Cluster time runs at 0.9 to 1.1 times real speed to approach the wall clock, so expiries are within 10%.

@@ -26,13 +26,16 @@ export type Command = {
   readonly atMs: number
   /** The cluster time at proposal, which measures durations. */
   readonly clusterTimeMs: number
-  /** Set if it may differ from the stored one. */
+  /**
+   * The state of the cluster's calendar, which maps cluster time to dates. Set only if it may differ from the
+   * stored state.
+   */
   readonly calendar?: Calendar | undefined
   readonly actor?: Actor | undefined
   readonly body: CommandBody
 }
 
-/** A command before the primary has stamped it. */
+/** A command before the primary has added its timestamps. */
 export type Proposal = Pick<Command, 'id' | 'actor' | 'body'>
 
 /** A valid command that waits to run. `fingerprint` is a checksum of its body, and `sizeBytes` its size. */
@@ -51,18 +54,24 @@ type Definition<Rows, Body, Value, Stored> = {
    * that level, because an older primary could not run it. A new command takes its release's level.
    */
   readonly level: number
-  /** The schema of the body. It may gain optional fields: an older primary refuses a request with one. */
+  /**
+   * The schema of the body. A later release may add optional fields. A primary with an older release refuses
+   * a request that uses a field it does not know.
+   */
   readonly body: z.ZodType<Body>
-  /** Validates the result at the proposer, which may have received it over the network. */
+  /**
+   * The schema of the result. The proposing node validates the result with it, because the result may have
+   * come over the network.
+   */
   readonly result?: z.ZodType
   /**
-   * Changes the rows, on the primary. The change may never commit, so it must do nothing else. It uses no
-   * clock, randomness or I/O.
+   * Runs the command by changing the rows. Only the primary calls it. It must have no other side effects,
+   * because the change may never commit, and it must use no clock, randomness or I/O.
    */
   readonly apply: (rows: Rows, body: Body, position: EntryPosition) => ApplyOutcome<Value>
   /**
-   * Set to keep the result for 24 hours, for clients that retry with an Idempotency-Key. Other commands are
-   * retried only by nodes, for a minute.
+   * Set this to store the result for 24 hours, for clients that retry with an Idempotency-Key. Other commands
+   * are retried only by nodes, for at most a minute.
    */
   readonly isRepeatableForDay?: true
   /**
@@ -70,10 +79,14 @@ type Definition<Rows, Body, Value, Stored> = {
    * returns the function that describes the change afterwards.
    */
   audit?(rows: NoInfer<Rows>, body: NoInfer<Body>): Describe
-  /** Returns who has asked for the command, if it belongs to a job that outlasts their request. */
+  /**
+   * Returns who requested the command, for the audit log. Needed for commands of a background job that
+   * outlasts the request which started it.
+   */
   author?(body: NoInfer<Body>): string
   /**
-   * Returns true if an idle shop runs this command too, and a backup may lack it. It then is no `lastChange`.
+   * Returns true if this command is routine maintenance that an idle shop runs too, so that a backup without
+   * it has lost nothing. It then does not update `lastChange`.
    */
   isHousekeeping?(body: Body): boolean
   /**
@@ -112,8 +125,8 @@ export function command<const Kind extends string, Rows, Body extends object, Va
 }
 
 /**
- * Runs before a new command is applied. It may return a function, which gets the result in the same
- * transaction if the command has succeeded.
+ * A hook that runs before each new command is applied. If it returns a function and the command succeeds,
+ * that function is called with the result, in the same transaction.
  */
 export type Observer<Rows = never> = (
   rows: Rows,
@@ -152,8 +165,9 @@ export type Evaluation = { readonly data: string; readonly result: CommandResult
 /** Runs commands on the primary. */
 export interface CommandEvaluator {
   /**
-   * Runs the first of the requests on the state at the end of the log, and leaves no trace of that. Their
-   * entries must be the next ones in this term. Returns none while too much of the log is not applied yet.
+   * Runs as many of the requests as fit into one batch, in order, on the state at the end of the log, and
+   * then rolls their writes back. Returns the data of their log entries, which the caller must append next,
+   * in the same term. Returns an empty list while too much of the log is not applied yet.
    *
    * @throws A failure of the storage.
    */

@@ -70,7 +70,8 @@ export function planCompaction(
   const needed = [...progress.values()]
     .filter(({ recentActive, state }) => recentActive && state !== 'snapshot')
     .map(({ matchIndex }) => matchIndex)
-    // A member that lacks a damaged entry can only catch up by a snapshot.
+    // Don't retain entries for a member that still lacks a damaged entry. That entry can't be sent, so the
+    // member needs a snapshot anyway.
     .filter((matchIndex) => matchIndex >= log.damagedIndex())
   if (oldestRead !== null) needed.push(oldestRead)
   const extent = {

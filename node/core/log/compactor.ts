@@ -21,18 +21,23 @@ export type CompactorOptions = {
   readonly fatal: (error: unknown) => void
 }
 
-/** Compacts the log, but only through entries whose rows are durable. It never waits for an fsync. */
+/**
+ * Compacts the Raft log. It deletes only entries whose effects on `shop.db` are already durable, and it never
+ * blocks on an fsync.
+ */
 export class Compactor {
   readonly #options: CompactorOptions
   readonly #onFlushed: () => void
   /**
-   * The applied index that survives a power failure. A snapshot replaces the object, so a pending fsync can't
-   * change it.
+   * The highest applied index that is known to be durable in `shop.db`. Installing a snapshot replaces this
+   * object, so that an fsync which began before the snapshot can't update the new value.
    */
   #durable = { index: 0 }
   #isFlushing = false
 
-  /** `onFlushed` is called when `step` can continue. */
+  /**
+   * `onFlushed` is called when an fsync of `shop.db` has finished, so that the caller can run `step` again.
+   */
   constructor(options: CompactorOptions, onFlushed: () => void) {
     this.#options = options
     this.#onFlushed = onFlushed
@@ -44,7 +49,9 @@ export class Compactor {
   /** Compacts the log if due, retaining the entries that slow members and snapshot downloads still need. */
   step({ index, config }: AppliedState, progress: ReadonlyMap<MemberId, MemberProgress>): void {
     const { stores, oldestRead, logger, limits } = this.#options
-    // An entry that stays cached for a second reaches V8's old generation, and causes full collections.
+    // Evict the entries that are applied and that all active members have from the in-memory cache now. An
+    // entry that stays cached for a second is promoted to V8's old heap space, which causes full garbage
+    // collections.
     const active = [...progress.values()].filter(({ recentActive }) => recentActive)
     stores.log.evictBefore(Math.min(index, ...active.map(({ matchIndex }) => matchIndex)))
     const durableIndex = Math.min(index, this.#durable.index)
@@ -54,8 +61,9 @@ export class Compactor {
     if (!isDurable) return this.#flushRows(index)
     if (stores.log.pendingRestart() !== null) return
     ignoreDiskFull(logger, 'log compaction is postponed', () =>
-      // `config` may be newer than entry `through`. That is safe: replaying the later entries ends in the
-      // same `config`. No fsync is needed: a power failure only brings the entries back.
+      // `config` is the configuration at the applied index, so it may be newer than entry `through`. That is
+      // safe, because replaying the later entries ends in the same configuration. No fsync is needed, because
+      // a power failure would only bring the deleted entries back.
       stores.log.compact(through.index, through.term, config, { isFlushed: false }),
     )
   }

@@ -10,8 +10,8 @@ const entriesMax = 200_000
 /** The maximum number of command results kept for 24 hours: 100 per second all day, which takes 2 GB. */
 const dayRowsMax = 10_000_000
 /**
- * Expired rows deleted per insert: more than one so that the table shrinks, but few enough to keep commands
- * fast.
+ * How many expired rows each insert deletes: more than one so that the table shrinks, but few enough to keep
+ * commands fast.
  */
 const pruneRowsMax = 8
 
@@ -48,8 +48,8 @@ export class DeduplicationTable {
   }
 
   /**
-   * Returns whether table `idempotency_results` has space for another row. Its first and last row numbers
-   * give its size.
+   * Returns whether the table `idempotency_results` has room for another row. The row count is computed from
+   * the first and last row numbers, which avoids a scan.
    */
   hasDayCapacity(clusterTimeMs: number): boolean {
     const sql =

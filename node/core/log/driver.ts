@@ -26,13 +26,13 @@ type RaftDriverOptions = Environment &
     transport: Transport
     applier: StateMachine
     evaluator: CommandEvaluator
-    /** Keeps this node from leading while its data may be old or a copy. */
+    /** Keeps this node from becoming or staying primary while its data may be an old snapshot or a clone. */
     hold: { mayLead(): boolean; readonly changed: Emitter }
   }
 
 /**
- * Runs the Raft core against the disk, the network and the clock. Each cycle evaluates, steps, persists,
- * sends and applies.
+ * Connects the Raft core, which does no I/O, to the disk, the network and the clock. Each cycle runs the
+ * waiting commands, steps the core, persists its writes, sends its messages, and applies committed entries.
  */
 export class RaftDriver {
   /** Emitted for each applied batch, in log order. */
@@ -56,7 +56,10 @@ export class RaftDriver {
   readonly #ticks: Ticker
   readonly #compactor: Compactor
   readonly keepAlive: KeepAlive
-  /** The first input keeps the core from campaigning until `#updateCanLead` has allowed that. */
+  /**
+   * The inputs for the next cycle. The initial input forbids the Raft core to start an election until
+   * `#updateCanLead` allows it.
+   */
   #inbox: RaftInput[] = [{ kind: 'can-lead', can: false }]
   readonly #cycleTask: CoalescedTask
   #stopped = false
@@ -108,8 +111,9 @@ export class RaftDriver {
       self: selfId,
       ...toRaftTiming(nodeConfig),
       random: () => random.next(),
-      // The id of a term's generation includes the time. A process that resumes twice from one snapshot with
-      // memory has the same incarnation, term and random numbers both times.
+      // Create the term's generation: a unique id, stored in the term's first entry, by which forked logs are
+      // told apart. It includes the wall clock time, because a process that is resumed twice from one VM
+      // snapshot has the same incarnation id, term and random numbers both times.
       createNoopData: (term) =>
         hash('sha256', `${stores.log.incarnation().id} ${term} ${clock.wallMs()}`).slice(0, 16),
       log: stores.log,
@@ -257,7 +261,8 @@ export class RaftDriver {
     this.#updateCanLead()
     if (this.#needsSnapshot()) this.stateWanted.emit()
     this.#inbox.push(...ticks)
-    // On a busy node, one more event loop iteration can take much of the election timeout.
+    // A primary runs the cycle at once to send its heartbeats. On a busy node, waiting for one more event
+    // loop iteration can take much of the election timeout.
     if (this.#raft.role === 'primary') this.#cycleTask.runNow()
     else this.#cycleTask.schedule()
   }
@@ -274,10 +279,10 @@ export class RaftDriver {
   }
 
   /**
-   * Tells the Raft core whether this node may campaign. It may not while it needs a snapshot, has halted, or
-   * has stopped applying the log, but it still votes and acknowledges. A primary in that state first attempts
-   * a transfer, then steps down. A primary whose data may be old steps down at once, because its successor
-   * would have the same data.
+   * Tells the Raft core whether this node may start an election. It may not while it needs a snapshot, has
+   * stopped applying the log, or has data that may be old or cloned, but it still votes and acknowledges
+   * entries. A primary that loses this right first tries to transfer its role, and then steps down. If its
+   * data may be old, it steps down at once, because its successor would have the same data.
    */
   #updateCanLead(): void {
     const { hold, stores } = this.#options
@@ -303,7 +308,8 @@ export class RaftDriver {
       const restart = this.#options.stores.log.pendingRestart()
       if (restart !== null) await this.#waitForDisk(restart, true)
       if (this.#stopped) return
-      // The proposals come first, so that no other input changes the log or the term that they were run for.
+      // Pass the proposals to the Raft core before any other input. They were computed for the current term
+      // and the current end of the log, which another input could change.
       const proposals = this.#evaluate()
       const inputs = this.#fullDisk.admit([...proposals, ...this.#inbox], this.#raft.term, (ref, error) =>
         this.#waiters.proposals.reject(ref, () => error),
@@ -351,7 +357,8 @@ export class RaftDriver {
       this.#batcher.rejectAll(this.diskFull ?? noPrimary('this node is not the primary'))
       return []
     }
-    // The results of the last batch leave first, so that the others answer their users while this one runs.
+    // Send the queued messages with the last batch's results first. The other voters can then respond to
+    // their users while this node is busy running the next batch.
     for (const voter of this.config.voters) transport.flush(voter)
     try {
       const restart = stores.shop.pendingRestart()
@@ -388,8 +395,8 @@ export class RaftDriver {
   }
 
   /**
-   * Waits for `log.db`. Heartbeats continue meanwhile, so that a slow disk costs neither the lease nor an
-   * election.
+   * Waits for a write to `log.db`, and keeps sending heartbeats or heartbeat replies meanwhile. That way a
+   * slow disk neither lets the primary's lease expire nor causes an election.
    */
   async #waitForDisk(disk: Promise<void>, isTermDurable: boolean): Promise<void> {
     const { clock } = this.#options
@@ -398,7 +405,8 @@ export class RaftDriver {
       this.#sender.send(keepAliveMessages(this.#raft, this.#inbox, clock.monotonicMs()), false)
     }
     const wasSlow = await this.keepAlive.during(disk, send)
-    // The wait must not count toward a timeout: heartbeats or their replies may be in the inbox.
+    // Don't count the time spent waiting for the disk toward Raft's timeouts. The heartbeats or replies that
+    // arrived meanwhile are still unread in the inbox.
     if (wasSlow || this.#raft.role !== 'primary') this.#ticks.discardElapsed()
   }
 
@@ -423,7 +431,11 @@ export class RaftDriver {
     this.#waiters.rollBack(effects, error, sentThrough)
   }
 
-  /** With `hasTick`, a heartbeat among the messages may be the periodic one, which must not be held back. */
+  /**
+   * Carries out the effects of one Raft step: persists its writes, sends its messages, and settles the
+   * waiting callers. `hasTick` says that the step included a tick. Its heartbeats may then be the periodic
+   * ones, so they are sent without delay.
+   */
   async #perform(effects: RaftEffects, hasTick = false): Promise<void> {
     // A primary whose term and vote are durable may replicate in parallel with its own write (dissertation
     // 10.2.1).
@@ -449,8 +461,8 @@ export class RaftDriver {
   }
 
   #apply(): void {
-    // A non-voter gets the catalog by gossip. Also applying its old log entries would apply catalog versions
-    // twice.
+    // A non-voter does not apply log entries. It gets the catalog by gossip, so also applying its leftover
+    // entries would apply catalog versions twice.
     if (this.#options.stores.shop.replicationMode() !== 'log') return
     const { clock, metrics, stores } = this.#options
     const restart = stores.shop.pendingRestart()

@@ -7,7 +7,10 @@ import { z } from 'zod'
 import { text } from '#util/id-schemas.ts'
 import { seePage } from '#util/pages.ts'
 
-/** Something that an older release can't read. `level` is the feature level of the release that added it. */
+/**
+ * A command, query or column that an older release does not understand. `level` is the feature level of the
+ * release that added it.
+ */
 export type Feature = { readonly level: number }
 
 /** Validates the version of a release, such as `1.0.0`. */
@@ -16,9 +19,9 @@ export const releaseSchema = text().min(1).max(100)
 /** Validates the cluster's feature level. */
 export const clusterLevelSchema = z.object({
   level: z.int().min(1),
-  /** A release that has this level, for messages that say which one to use. */
+  /** The version of a release that has this level. Error messages name it as the release to install. */
   release: releaseSchema,
-  /** The log index at which the level rose, or 0 if the cluster began with it. */
+  /** The log index at which the level was raised, or 0 if the cluster was created with this level. */
   index: z.int().min(0),
   /** The cluster time at which the set of the members' releases last changed. */
   upgradedAtMs: z.int().min(0),
@@ -26,12 +29,18 @@ export const clusterLevelSchema = z.object({
 /** The cluster's feature level. */
 export type ClusterLevel = z.infer<typeof clusterLevelSchema>
 
-/** Returns whether a feature is in effect. Before a cluster exists, only those of level 1 are. */
+/**
+ * Returns whether the cluster's feature level enables a feature. Before a cluster exists, only features of
+ * level 1 are enabled.
+ */
 export function isInEffect({ level }: Feature, cluster: ClusterLevel | null): boolean {
   return level <= (cluster?.level ?? 1)
 }
 
-/** Returns why a release can't serve a cluster and what to do instead, or null if it can. */
+/**
+ * Returns an error text with a remedy if a release is too old for the cluster's feature level, and otherwise
+ * null.
+ */
 export function findLevelRefusal(releaseLevel: number, cluster: ClusterLevel | null): string | null {
   if (cluster === null || cluster.level <= releaseLevel) return null
   return (

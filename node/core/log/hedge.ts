@@ -4,14 +4,18 @@ import { isSoukError, type SoukError } from '#util/errors.ts'
 /** The response of the first attempt that succeeded, or undefined if a wait has ended without one. */
 type Response = { readonly value: unknown } | undefined
 
-/** Returns whether another voter may serve a query that failed. Every voter would reject an invalid one. */
+/**
+ * Returns whether a failed query may be retried at another voter. An invalid query may not, because every
+ * voter would reject it.
+ */
 export function isRetryable(error: unknown): error is SoukError {
   return isSoukError(error) && error.code !== 'invalid-request'
 }
 
 /**
- * The open attempts at one query, of which the first response counts (hedged requests; Dean and Barroso,
- * "The Tail at Scale"). Each wait ends with that response, or rejects with an error that is not retryable.
+ * Tracks concurrent attempts to run one query, and uses the first successful response (hedged requests; Dean
+ * and Barroso, "The Tail at Scale"). Every method that waits resolves early with that response, or rejects if
+ * any attempt fails with an error that is not retryable.
  */
 export class Hedge {
   readonly #clock: Clock
@@ -28,7 +32,7 @@ export class Hedge {
     return this.#lastError
   }
 
-  /** Whether an attempt at this node is open. */
+  /** Whether an attempt that runs on this node is still in progress. */
   get hasLocal(): boolean {
     return this.#local !== null
   }
@@ -46,7 +50,10 @@ export class Hedge {
     return this.#waitAtMost(ended, overdueMs)
   }
 
-  /** Waits for `delay`, and then for this node's handler if it runs, because no attempt would be faster. */
+  /**
+   * Waits for `delay` before the next attempt. If this node's own handler is already running the query by
+   * then, also waits for that handler, because no new attempt would be faster.
+   */
   pause(delay: Promise<void>): Promise<Response> {
     const ended = delay.then(() => (this.#local?.isHandling() ? this.#local.ended : undefined))
     return Promise.race([this.#first.promise, ended])

@@ -10,8 +10,8 @@ import { WaitMeter } from '#util/wait-meter.ts'
 const keepAliveMsMax = 5_000
 
 /**
- * Returns whether processing `input` leaves the member's term, its vote and its trust in its peers as they
- * are.
+ * Returns whether processing `input` can't change this member's term or vote, and does not report the loss of
+ * a peer that matters to it.
  */
 function isRoutine(input: RaftInput, raft: Raft): boolean {
   if (input.kind === 'peer-gone') return raft.role === 'follower' && input.member !== raft.primary
@@ -22,9 +22,12 @@ function isRoutine(input: RaftInput, raft: Raft): boolean {
 }
 
 /**
- * Returns the heartbeats, or the reply to one, that a member with a durable term may send before it processes
- * `inbox`. They acknowledge no entry. A reply promises not to vote for a while. The member keeps that
- * promise, because the primary's message stays in the inbox, and nothing before it can lead to a vote.
+ * Returns the messages that a member may send while it waits for its disk and has not processed `inbox`:
+ * heartbeats on the primary, or a reply to the primary on a follower. The member's term must be durable.
+ *
+ * A reply acknowledges no entry, but it promises not to vote for another candidate for a while. The follower
+ * keeps that promise, because the primary's message stays in the inbox, and no input before it can lead to a
+ * vote.
  */
 export function keepAliveMessages(
   raft: Raft,
@@ -33,24 +36,29 @@ export function keepAliveMessages(
 ): RaftEffects['messages'] {
   if (!inbox.every((input) => isRoutine(input, raft))) return []
   if (raft.role === 'primary') return raft.renewLease(inbox, nowMs)
-  // A sole voter needs no message to elect itself.
+  // Only a follower replies, and not if its configuration has just one voter. A sole voter can elect itself
+  // without any message, which would break the promise that a reply makes.
   if (raft.role !== 'follower' || raft.config.voters.length < 2) return []
   const last = inbox.findLast((input) => input.kind === 'message' && input.from === raft.primary)
   if (last?.kind !== 'message' || (last.message.kind !== 'heartbeat' && last.message.kind !== 'append'))
     return []
   const { term, round } = last.message
-  // Rejecting index 0 only acknowledges the round. After a `heartbeat-reply`, the primary would take the
-  // appends that wait for this disk as lost, and send them again.
+  // Reply with an append rejection at index 0, which acknowledges the heartbeat round and nothing else. A
+  // `heartbeat-reply` would make the primary conclude that the appends waiting for this disk were lost, and
+  // send them again.
   const rejection = { ok: false, matchIndex: 0, conflictIndex: 0, conflictTerm: 0 }
   return [{ to: last.from, message: { kind: 'append-reply', term, ...rejection, round } }]
 }
 
 type KeepAliveOptions = Pick<Environment, 'clock' | 'nodeConfig'>
 
-/** Keeps a slow disk from costing an election. */
+/**
+ * Keeps heartbeats and their replies flowing while this node waits for its disk, so that a slow disk does not
+ * cause an election.
+ */
 export class KeepAlive {
   readonly #options: KeepAliveOptions
-  /** Times the waits for `log.db`. */
+  /** Measures how long this node waits for `log.db`. */
   readonly waits: WaitMeter
   #isHung = false
 
@@ -65,8 +73,8 @@ export class KeepAlive {
   }
 
   /**
-   * Calls `send` twice per heartbeat interval until `disk` settles, up to `keepAliveMsMax`. Returns whether
-   * it did.
+   * Waits for `disk`, and meanwhile calls `send` twice per heartbeat interval, for at most `keepAliveMsMax`.
+   * Returns whether the wait was long enough for `send` to be called.
    */
   async during(disk: Promise<void>, send: () => void): Promise<boolean> {
     const { clock, nodeConfig } = this.#options

@@ -20,5 +20,5 @@ export const productionLimits = {
 /** Limits that the simulator lowers, so that short runs also compact the log and transfer snapshots. */
 export type Limits = Readonly<typeof productionLimits>
 
-/** The longest time that a report may take, including its wait for other reports. */
+/** The longest time that a report (a long read-only query) may take, including its wait for other reports. */
 export const reportTimeoutMs = 20_000

@@ -3,17 +3,24 @@ import type { CommandId, MemberId, Term } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 
 const commandsMax = 10_000
-/** Long enough for a supervisor to restart a node, which then reports whether the request has ended it. */
+/**
+ * How long to wait for a crashed node to come back. That is enough for a supervisor to restart the node,
+ * which then reports the request that it crashed on.
+ */
 export const restartWaitMs = 15_000
-/** How long the primary may take to hear that report, after this node has heard from the restarted one. */
+/**
+ * After this node sees that a crashed node is back, it waits this much longer, so that the primary has also
+ * received that node's crash report.
+ */
 const reportDelayMs = 1_000
 
 type Primary = { readonly id: MemberId; readonly term: Term }
 type Attempt = Primary & { readonly atMs: number; heldUntilMs: number }
 
 /**
- * Remembers the primaries that got a command and never responded. If two of them are gone, the command may be
- * the cause, so it is not sent to a third right away. `CrashGuard` decides once they are back.
+ * Remembers the primaries that received a command and never responded. If that has happened in two terms and
+ * one of those primaries is down, the command may be crashing them, so it is not sent to a third primary
+ * right away. Once the crashed nodes are back, `CrashGuard` decides whether the command may run.
  */
 export class LostAttempts {
   readonly #clock: Clock
@@ -34,7 +41,10 @@ export class LostAttempts {
     ])
   }
 
-  /** Returns whether a command must wait instead of going to this primary. */
+  /**
+   * Returns whether a command must wait before it is sent to this primary, because it may have crashed the
+   * previous two.
+   */
   isHeld(id: CommandId, primary: Primary): boolean {
     const attempts = this.#attempts.peek(id) ?? []
     const last = attempts[1]

@@ -75,8 +75,8 @@ export function readNode(connection: Connection): NodeRow {
 }
 
 /**
- * Changes some columns. It verifies the others, so that damage never gets a valid checksum. Throws like
- * `readNode`.
+ * Changes some columns of the row. It verifies the row's checksum first, so that a damaged value is never
+ * rewritten with a valid checksum. Throws like `readNode`.
  */
 export function updateNode(connection: Connection, changes: Partial<NodeRow>): void {
   write(connection, { ...readNode(connection), ...changes })

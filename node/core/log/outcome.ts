@@ -23,16 +23,17 @@ export const commandResultSchema = z.discriminatedUnion('ok', [
 export type CommandResult = z.infer<typeof commandResultSchema>
 
 /**
- * A report from a command to the listeners on every node that applies its entry. It travels in the log, so
- * `data` is a small JSON value that refers to rows, and holds no personal data.
+ * A notification from a command to the listeners on every node that applies its log entry. It is stored in
+ * the log, so `data` must be a small JSON value that only refers to rows, and holds no personal data.
  */
 export type Effect = { readonly type: string; readonly data?: unknown }
 
 type EffectType<Data> = ((data: Data) => Effect) & { readonly type: string }
 
 /**
- * Defines a type of effect. The returned function creates one to pass to `succeeded`, and also identifies the
- * type in `collectEffects`. Another release reads the name and the data, so they only gain optional fields.
+ * Defines a type of effect. Call the returned function to create an effect for `succeeded`, and pass the
+ * function to `collectEffects` to select effects of this type. Nodes with other releases read effects too, so
+ * the name must never change, and the data may only gain optional fields.
  */
 export function effect<Data = void>(type: string): EffectType<Data> {
   return Object.assign((data: Data): Effect => ({ type, data }), { type })
@@ -68,7 +69,8 @@ export function staleRevision(revision: number): ApplyOutcome<never> {
 }
 
 /**
- * Returns the outcome of a command that threw. Only the primary's log has the error, which may quote data.
+ * Returns the outcome of a command whose `apply` threw. The exception is left out because it may quote
+ * personal data. Only the primary logs it.
  */
 export function ruleFailed(): ApplyOutcome<never> {
   return failed('internal', 'the change has failed because of an error in Souk; nothing was changed', {
@@ -76,7 +78,7 @@ export function ruleFailed(): ApplyOutcome<never> {
   })
 }
 
-/** Returns whether a proposal has ended with `ruleFailed`. */
+/** Returns whether a proposal failed because the command's `apply` threw (see `ruleFailed`). */
 export function isRuleFailure(error: unknown): boolean {
   return isSoukError(error) && error.code === 'internal' && error.data['isUnchanged'] === true
 }

@@ -6,8 +6,8 @@ import type { CommandResult } from './outcome.ts'
 import type { LogPosition } from './pending.ts'
 
 /**
- * The longest that a proposal is held back. Where a commit takes longer, as between distant zones, batches
- * overlap.
+ * The longest that a proposal is held back for batching. If a commit takes longer, as between distant zones,
+ * the next batch starts before the previous one has committed.
  */
 export const holdMaxMs = 20
 const heldMax = 20_000
@@ -42,7 +42,8 @@ export class ProposalBatcher {
   }
 
   /**
-   * Queues a request. Whoever takes it settles the promise. It rejects with `overloaded` if too many wait.
+   * Queues a request, and returns a promise that the caller of `take` will settle. Rejects with `overloaded`
+   * if too many requests are waiting.
    */
   add(request: CommandRequest): Promise<Appended> {
     if (this.#held.length >= heldMax || this.#sizeBytes >= heldSizeBytesMax)

@@ -1,4 +1,7 @@
-/** The readers of a numbered sequence, such as the log, for whom old items must be retained. */
+/**
+ * Tracks the readers of a numbered sequence, such as the log, so that old items are not deleted while a
+ * reader still needs them.
+ */
 export class Readers {
   readonly #readers: (() => number | null)[] = []
 

@@ -19,8 +19,8 @@ const queryAttemptTimeoutMs = 700
 /** The default timeout of a query, and the longest that one attempt can still succeed. */
 const queryTimeoutMs = 3_000
 /**
- * The longest that a live voter takes for a report: it waits for the read index, applies it, and runs the
- * report.
+ * The longest that a live voter takes to respond to a report (a long read-only query): it waits for the read
+ * index, applies the log up to it, and runs the report.
  */
 const reportResponseTimeoutMs = 2 * queryTimeoutMs + reportTimeoutMs
 
@@ -47,11 +47,14 @@ export type QueryOptions = {
   readonly isLinearizable?: boolean
   readonly timeoutMs?: number
   /**
-   * Whether the handler runs a report. The query then avoids the primary, and `timeoutMs` only limits when an
-   * attempt can begin.
+   * Set this if the handler runs a report (a long read-only query). The query then avoids the primary, and
+   * `timeoutMs` only limits when an attempt can begin.
    */
   readonly isReport?: boolean
-  /** Whether to ask the primary first, for example to predict a command, which its rules will decide. */
+  /**
+   * Whether to ask the primary first. Use it to predict the result of a command, because the primary is the
+   * node that will run that command.
+   */
   readonly prefersPrimary?: boolean
 }
 
@@ -138,7 +141,10 @@ export class VoterReads {
       : this.#sendHedged(message, isLinearizable, deadlineMs, options.prefersPrimary === true)
   }
 
-  /** An overdue attempt stays open beside the next, so that a slow cluster still serves reads. */
+  /**
+   * Sends a query with hedging. If an attempt is overdue, the next one starts while the first stays open, so
+   * that reads still succeed when all voters are slow.
+   */
   async #sendHedged(
     message: VoterQuery,
     isLinearizable: boolean,
@@ -158,7 +164,7 @@ export class VoterReads {
       const options = { isLinearizable, timeoutMs, isReport: false }
       return hedge.addRemote(this.#queryAt(voter, message, options), overdueMs)
     }
-    // The odd attempts go to the primary.
+    // `#pickVoter` sends odd-numbered attempts to the primary, so start at 1 to ask the primary first.
     for (let attempt = prefersPrimary ? 1 : 0; ; attempt += 1) {
       const timeoutMs = Math.min(deadlineMs - clock.monotonicMs(), queryTimeoutMs)
       if (timeoutMs <= 0) throw notServed(hedge.lastError)
@@ -169,7 +175,10 @@ export class VoterReads {
     }
   }
 
-  /** A report is too costly for hedging, so each attempt ends before the next begins. */
+  /**
+   * Sends a report (a long read-only query) with retries. A report is too costly to run twice at once, so
+   * each attempt ends before the next begins.
+   */
   async #sendReport(message: VoterQuery, isLinearizable: boolean, deadlineMs: number): Promise<unknown> {
     const { clock, selfId } = this.#options
     let lastError: SoukError | null = null
@@ -183,7 +192,8 @@ export class VoterReads {
       } catch (error) {
         if (!isRetryable(error)) throw error
         lastError = error
-        // The first attempt may have waited for a failed voter until after the deadline.
+        // Extend the deadline to allow one more attempt. The first attempt may have used up all the time by
+        // waiting for a voter that has died.
         if (attempt === 0 && error.code !== 'overloaded')
           deadlineMs = Math.max(deadlineMs, clock.monotonicMs() + queryAttemptTimeoutMs)
       }
@@ -193,15 +203,18 @@ export class VoterReads {
   }
 
   /**
-   * Returns how long this voter waits for a read index, and then to apply it, for a report or for another
-   * node. A secondary gives up early: the primary can serve the query instead, and meanwhile the wait delays
-   * a report or holds a slot of a link.
+   * Returns how long this voter waits for a read index, and again to apply the log up to it, when it serves a
+   * report or another node's query. A secondary gives up early, because the primary can serve the query
+   * instead. Waiting longer would delay the report, or occupy one of the connection's limited request slots.
    */
   #waitMs(): number {
     return this.#options.raftDriver.raft.role === 'primary' ? queryTimeoutMs : queryAttemptTimeoutMs
   }
 
-  /** Returns the voters for a first attempt. A slow one would apply the newest entries late. */
+  /**
+   * Returns the voters to which a first attempt may go. Voters that are marked as slow are left out, because
+   * they apply the newest entries late.
+   */
   #listVoters(): readonly MemberId[] {
     const { primaryTracker, failureDetector } = this.#options
     return primaryTracker.voters().filter((voter) => !failureDetector.isSlow(voter))

@@ -14,7 +14,7 @@ export type AppliedState = { index: LogIndex; term: Term; config: RaftConfig }
 /** The applied state of an empty database. */
 const nothingApplied: AppliedState = { index: 0, term: 0, config: { voters: [], learners: [] } }
 
-/** A command whose rule has thrown, and the calendar's time then. */
+/** The kind of a command whose `apply` threw an exception, and when that happened. */
 type FailedCommand = { readonly kind: string; readonly atMs: number }
 
 /** The log's own state in `shop.db`: the applied index, cluster time, stored results and catalog versions. */
@@ -81,7 +81,10 @@ export class LogRows {
     this.meta.set('log_checksum', checksum)
   }
 
-  /** Returns the generations of the applied entries, including those before a restore. */
+  /**
+   * Returns the generations of the applied entries, including those before a restore. A generation is the
+   * random id of a Raft term, by which forked logs are told apart.
+   */
   generations(): Generations {
     return this.meta.get<Generations>('generations', [])
   }
@@ -91,8 +94,8 @@ export class LogRows {
   }
 
   /**
-   * Returns the index and time of the last applied command that was not the cluster's own housekeeping, or
-   * zeros.
+   * Returns the log index and time of the last applied command that was not routine maintenance
+   * (`isHousekeeping`), or zeros.
    */
   lastChange(): { readonly index: LogIndex; readonly atMs: number } {
     return this.meta.get('last_change', { index: 0, atMs: 0 })
@@ -107,7 +110,10 @@ export class LogRows {
     return this.meta.get<ClusterLevel | null>('cluster_level', null)
   }
 
-  /** Returns whether every member can read what a feature writes, and none can go back. */
+  /**
+   * Returns whether the cluster's feature level enables a feature. If so, every member can read what the
+   * feature writes, and no member can be downgraded to a release that can't.
+   */
   supports(feature: Feature): boolean {
     return isInEffect(feature, this.clusterLevel())
   }
@@ -116,7 +122,7 @@ export class LogRows {
     this.meta.set('cluster_level', level)
   }
 
-  /** Returns the last command whose rule has thrown, or null. */
+  /** Returns the last command whose `apply` threw an exception, or null. */
   failedCommand(): FailedCommand | null {
     return this.meta.get<FailedCommand | null>('failed_command', null)
   }
@@ -126,9 +132,10 @@ export class LogRows {
   }
 
   /**
-   * Returns the index of the last entry that 1.0.0-rc.2 has applied to these rows, or 0. 1.0.0-rc.3 recorded
-   * it when it migrated the rows. No later release can apply the entries through this index, so a bucket
-   * needs a newer full backup, which 1.0.0-rc.3 may not have finished.
+   * Returns the index of the last entry that release 1.0.0-rc.2 applied to these rows, or 0. Release
+   * 1.0.0-rc.3 recorded it when it migrated the rows. No later release can replay the entries through this
+   * index. So the backup bucket needs a full backup that is newer than this index, which 1.0.0-rc.3 may not
+   * have finished.
    */
   replayBarrier(): LogIndex {
     return this.meta.get('replay_barrier', 0)

@@ -68,8 +68,8 @@ export class RaftSender {
   send(messages: RaftEffects['messages'], defersHeartbeats: boolean): void {
     const receivers = new Set<MemberId>()
     for (const outgoing of messages) {
-      // Raft takes the append as lost. The compactor then drops the entry, so that the member gets a
-      // snapshot.
+      // Never send a damaged entry. Raft treats the append as lost. Log compaction then deletes the entry, so
+      // that the member gets a snapshot instead.
       if (outgoing.message.kind === 'append' && outgoing.message.entries.some(isDamaged)) continue
       if (defersHeartbeats && outgoing.message.kind === 'heartbeat') this.#deferred.push(outgoing)
       else {

@@ -25,9 +25,9 @@ export type Identity = {
  */
 const measureAfterBytes = 256 * 1024
 /**
- * How many of its own incarnations (runs) a node remembers: one restart per minute for a week, at 60 bytes
- * each. If a peer knows only an older one, the data directory looks restored from a copy, and the node must
- * rejoin.
+ * How many of its own incarnations (process runs) a node remembers: enough for one restart per minute for a
+ * week, at 60 bytes each. If a peer only knows a run that this node has forgotten, this node's data directory
+ * looks like a restored copy, and the node must rejoin.
  */
 const incarnationsMax = 10_000
 
@@ -42,8 +42,8 @@ export function hasWrites({ hardState, truncateFrom, append }: Write): boolean {
 /** The storage for the Raft log in `log.db`. Writes are durable on return, except with `isFlushed: false`. */
 export class LogStore implements LogReader {
   /**
-   * Emitted when a read first finds the command of an entry damaged. The read returns an entry that
-   * `isDamaged`.
+   * Emitted the first time that a read finds an entry's command damaged. The read returns a placeholder, for
+   * which `isDamaged` is true.
    */
   readonly damageFound = new Emitter<[index: LogIndex]>()
   readonly #connection: Connection
@@ -54,7 +54,10 @@ export class LogStore implements LogReader {
   #snapshot: SnapshotPoint
   #lastIndex: LogIndex
   #incarnation: Incarnation
-  /** The age that was last written. `#incarnation` has the last one that is durable. */
+  /**
+   * The latest value of the `age` counter that was written, but possibly not flushed. `#incarnation` has the
+   * latest durable value.
+   */
   #writtenAge: number
   /** The last measured database size, or null after a deletion. */
   #measuredBytes: number | null = null
@@ -163,7 +166,11 @@ export class LogStore implements LogReader {
     return this.#damaged.size === 0 ? 0 : this.#damaged.values().reduce((one, other) => Math.max(one, other))
   }
 
-  /** @throws CorruptDatabaseError, after reporting it, if Raft can't do without what is damaged. */
+  /**
+   * Reads an entry from the cache or the disk. A damaged command is replaced by a placeholder.
+   *
+   * @throws CorruptDatabaseError, after reporting it, if the entry is missing or has any other damage.
+   */
   #read(index: LogIndex): LogEntry {
     const sql = 'SELECT * FROM entries WHERE "index" = ?'
     const entry = this.#tail.get(index) ?? verifyEntry(this.#connection.one<EntryRow>(sql, index))
@@ -182,7 +189,10 @@ export class LogStore implements LogReader {
     return entry
   }
 
-  /** Forgets the damage of entries that were deleted. */
+  /**
+   * Removes the entries outside `from` to `through` from the set of damaged entries. Call it when those
+   * entries have been deleted.
+   */
   #retainDamage(from: LogIndex, through: LogIndex): void {
     for (const index of this.#damaged) if (index < from || index > through) this.#damaged.delete(index)
   }

@@ -41,17 +41,20 @@ export function toRaftTiming(nodeConfig: NodeConfig): RaftTiming {
 type TickerOptions = Environment & {
   readonly isPrimary: () => boolean
   /**
-   * Called with the elapsed ticks when the scheduled one is due. A primary is called at once, because its
-   * heartbeat is due. Any other member first reads its pending messages, which may prevent a timeout.
+   * Called with the elapsed ticks when the scheduled wake-up is due. On the primary it is called at once,
+   * because a heartbeat is due. On any other member it is deferred until pending network messages have been
+   * read, because they may prevent an election timeout.
    */
   readonly wake: (ticks: readonly RaftInput[]) => void
-  /** Called after a stall that was long enough for an election. */
+  /**
+   * Called after this process has stalled for so long that the other members may have elected a new primary.
+   */
   readonly onStall: (lastedMs: number) => void
 }
 
 /**
- * Generates ticks for the Raft core from the monotonic clock. It sleeps until a tick matters, and counts the
- * rest lazily.
+ * Generates ticks for the Raft core from the monotonic clock. It sets a timer only for the next tick at which
+ * the core must act, and computes the ticks in between on demand.
  */
 export class Ticker {
   readonly #options: TickerOptions
@@ -89,7 +92,8 @@ export class Ticker {
   }
 
   /**
-   * Returns the elapsed ticks, except the one due at the wake-up, so that waiting messages precede a timeout.
+   * Returns the ticks that have elapsed, except the tick that is due at the scheduled wake-up. That tick may
+   * trigger a timeout, so it is delivered only after the waiting messages.
    */
   takeElapsed(): readonly RaftInput[] {
     return this.#countThrough(this.#expectedMs - this.#tickMs)
@@ -101,13 +105,14 @@ export class Ticker {
   }
 
   /**
-   * Skips the ticks that have elapsed but not reached the Raft core, rounded down to whole heartbeat
-   * intervals if that is safe.
+   * Drops the ticks that have elapsed but have not reached the Raft core. If no wake-up was missed, it drops
+   * only whole heartbeat intervals, which keeps the heartbeats aligned.
    */
   discardElapsed(): void {
     const { clock, nodeConfig } = this.#options
-    // After a missed wake-up, a queued heartbeat precedes ticks that are older. They would end stickiness
-    // before the lease.
+    // After a missed wake-up, drop every elapsed tick. Otherwise a queued heartbeat would be followed by
+    // ticks from before its arrival. This follower would then become willing to vote too early, while the
+    // primary's lease is still valid.
     this.#discard(clock.monotonicMs() > this.#expectedMs ? this.#tickMs : nodeConfig.heartbeatMs)
   }
 
@@ -133,13 +138,14 @@ export class Ticker {
     if (isLate) this.#reportStall(lateMs)
     if (isPrimary()) {
       const ticks = this.#takeDue()
-      // Missed heartbeats are not made up for. They would leave faster than replies can return, and the
-      // primary would conclude that it has lost its quorum.
+      // After a stall, drop the remaining ticks instead of sending the missed heartbeats in a burst. The
+      // replies could not return in time, so the primary would conclude that it has lost its quorum.
       this.#discard(nodeConfig.heartbeatMs)
       return wake(ticks)
     }
     clock.defer(() => {
-      // A follower that has stalled must not campaign against a healthy primary.
+      // If this follower has stalled, drop the ticks that it missed. Otherwise it would start an election
+      // although the primary is healthy.
       if (isLate) this.discardElapsed()
       wake(this.#takeDue())
     })

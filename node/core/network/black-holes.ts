@@ -1,7 +1,8 @@
 /**
- * Finds links that carry small packets but drop full-size ones (RFC 2923, section 2.1). A handshake succeeds
- * there, and the first large message stalls the connection for good. So after a stall, a new connection must
- * echo a full-size packet before it is used. Until one does, the link counts as cut.
+ * Finds black holes: links that carry small packets but drop full-size ones (RFC 2923, section 2.1). A
+ * handshake succeeds on such a link, and then the first large message stalls the connection permanently. So
+ * after a stall, a new connection to that peer must echo a full-size packet before it is used. Until that
+ * succeeds, the link counts as cut.
  */
 
 import type { Clock } from '#util/clock.ts'
@@ -12,9 +13,15 @@ import type { Hello } from './handshake.ts'
 import { pingAfterTicks, type PeerConnection } from './peer-connection.ts'
 
 const suspectsMax = 1_000
-/** A link is reported once hellos have arrived for this long without an echo. That takes two handshakes. */
+/**
+ * A link is reported as dropping full-size packets once the peer's small handshake messages (hellos) have
+ * kept arriving for this long while no full-size echo has. That takes two handshakes.
+ */
 const reportAfterMs = 4_000
-/** Without a hello for this long, not even small packets arrive. */
+/**
+ * If no hello has arrived for this long, the link drops small packets too. It is then simply down, and not
+ * reported as a black hole.
+ */
 const silenceMsMax = 12_000
 
 type Suspect = { hello: Hello | null; firstHelloMs: number; lastHelloMs: number }
@@ -28,7 +35,10 @@ export class BlackHoleDetector {
     this.#clock = clock
   }
 
-  /** Call it before the connection's links close. */
+  /**
+   * Marks the peer as suspect if its direct connection had stalled when it closed. Call it before the
+   * connection's links are closed.
+   */
   onClosed({ peer, relay, hello, rejection, idleTicks, ready }: PeerConnection): void {
     if (relay !== null) return
     if (rejection !== null) return this.#suspects.delete(peer)
@@ -51,14 +61,17 @@ export class BlackHoleDetector {
     this.#suspects.delete(peer)
   }
 
-  /** Returns whether the connection may be used. If not, asks the peer for an echo. */
+  /**
+   * Returns whether the connection may be used. If the peer is suspected of dropping full-size packets,
+   * returns false and sends it a full-size ping, whose echo clears the suspicion.
+   */
   verify({ peer, relay, links }: PeerConnection): boolean {
     if (relay !== null || this.#suspects.peek(peer) === undefined) return true
     links.get('main')?.send({ kind: 'ping', padding: fullPacketPadding })
     return false
   }
 
-  /** Returns the peer's latest hello if its link drops full-size packets, otherwise null. */
+  /** Returns the peer's latest handshake message if its link drops full-size packets, otherwise null. */
   find(peer: MemberId): Hello | null {
     const suspect = this.#suspects.peek(peer)
     if (suspect === undefined || this.#clock.monotonicMs() - suspect.lastHelloMs > silenceMsMax) return null

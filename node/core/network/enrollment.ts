@@ -1,4 +1,7 @@
-/** One request and one response on an encrypted connection, for a command on a host rather than a node. */
+/**
+ * Sends one request and one response over an encrypted libp2p connection. It is used by `souk` commands that
+ * run on a host which has no running node to speak for it.
+ */
 
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
@@ -11,8 +14,8 @@ import { parseRemoteAddress, toMultiaddr } from './address.ts'
 const toProtocol = (service: string): string => `/souk/${service}/1`
 const responseSizeBytesMax = 2 ** 20
 /**
- * It covers the dial, and the 5 s after which a node closes a connection that has not proved the cluster
- * secret.
+ * The timeout of a request. It covers the dial, plus the 5 seconds after which a node closes a connection
+ * that has not proved the cluster secret.
  */
 const timeoutMs = 8_000
 
@@ -23,7 +26,8 @@ export type EnrollmentHandler = (
 ) => Promise<string>
 
 async function readLine(stream: Stream, sizeBytesMax: number): Promise<string> {
-  // It doubles, so that a non-member that sends single bytes costs little copying and memory.
+  // The buffer doubles whenever it is full, so that an untrusted peer that sends one byte at a time causes
+  // little copying and memory use.
   let bytes = Buffer.alloc(0)
   let length = 0
   for await (const chunk of stream) {
@@ -37,7 +41,10 @@ async function readLine(stream: Stream, sizeBytesMax: number): Promise<string> {
   throw new Error('the connection was closed')
 }
 
-/** Serves one request on each connection. libp2p resets the stream if the request or the handler fails. */
+/**
+ * Serves one request on each connection. If reading the request or running the handler fails, libp2p resets
+ * the stream.
+ */
 export async function serveEnrollment(
   node: Libp2p,
   service: HostService,

@@ -51,7 +51,7 @@ const rawRequest = z.custom<RawRequest>(
 
 /** Makes a frame larger than a packet on the Internet, which has at most 1,500 bytes. */
 export const fullPacketPadding = '.'.repeat(1_500)
-/** Bytes that only give a message its size. */
+/** Filler text whose only purpose is to make a message larger. */
 export const paddingSchema = text().max(10_000)
 
 const frameSchemas = {
@@ -88,7 +88,7 @@ export type ParsedFrame =
 
 /** Size of each frame's length prefix. */
 export const lengthSizeBytes = 4
-/** Maximum frame size until the handshake completes. */
+/** The maximum frame size until the handshake completes. */
 const handshakeFrameSizeBytesMax = 16 * 1024
 /** Maximum length of a validation message that is logged or sent to a peer. */
 const reasonLengthMax = 300
@@ -178,7 +178,7 @@ export class FrameReader {
   #offset = 0
   #bufferedBytes = 0
 
-  /** Whether bytes are left after `next` has returned null. */
+  /** Whether an incomplete frame is buffered. Only meaningful after `next` has returned null. */
   get hasPartialFrame(): boolean {
     return this.#bufferedBytes > 0
   }

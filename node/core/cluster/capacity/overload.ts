@@ -49,7 +49,7 @@ export class OverloadDetector {
   #members: readonly LoadState[] = []
   #sampledAtMs = 0
 
-  /** Discards all samples. Called after a weight change and while this node is not the primary. */
+  /** Discards all load samples. Called after a weight change, and while this node is not the primary. */
   reset(): void {
     this.#members = []
   }
@@ -84,8 +84,8 @@ export class OverloadDetector {
   }
 
   /**
-   * Returns the weight change that is due, or null. Lowering the weight of the longest-overloaded member
-   * comes before raising any weight.
+   * Returns the weight change that is due, or null. If several are due, lowering the weight of the member
+   * that has been overloaded longest comes first.
    */
   #dueChange(nowMs: number): WeightChange | null {
     const findDue = (since: 'overloadedSinceMs' | 'calmSinceMs', afterMs: number): LoadState[] =>
@@ -100,7 +100,10 @@ export class OverloadDetector {
 /** The fields of a member that placement depends on. */
 export type PlacementMember = Pick<MemberRecord, 'id' | 'capacity' | 'weight' | 'zone'>
 
-/** Returns the capacity that placement uses: the configured capacity times the member's weight. */
+/**
+ * Returns the capacity that counts when users are assigned to members: the configured capacity times the
+ * member's weight, which is lowered after an overload.
+ */
 export function effectiveCapacity({ capacity, weight }: Omit<PlacementMember, 'id' | 'zone'>): number {
   return capacity * (weight ?? 1)
 }

@@ -18,12 +18,23 @@ const remedy =
   `hosts were booted from snapshots, run souk recover on one that runs. ${seePage('troubles/lost-disk')}`
 
 const diskFullRetryDelayMs = 10_000
-/** A peer that has missed more elections than this is judged by the other side alone. */
+/**
+ * How many of its latest generations (random ids of Raft terms) a node sends in the handshake, so that the
+ * peer can detect a forked log. A peer that has missed more elections than this can't compare the logs. Only
+ * the more up-to-date node then does the check.
+ */
 const helloGenerationsMax = 8
-/** Longer than the interval of heartbeats, and shorter than a reboot. */
+/**
+ * How long a connected member must have sent no heartbeat before another process may connect under the same
+ * member id. This is longer than the heartbeat interval, so a clone is rejected while the original runs, and
+ * shorter than a reboot.
+ */
 const originalSilenceMs = 2_500
 
-/** The current incarnation of a connected peer, and the one known before it. */
+/**
+ * The current incarnation (process run) of a connected peer, and the incarnation that this node knew before
+ * it.
+ */
 type PeerIncarnations = {
   readonly incarnation: IncarnationId
   readonly before: KnownIncarnation | null
@@ -33,20 +44,21 @@ type PeerIncarnations = {
 type IncarnationTrackerOptions = Environment & {
   stores: ClusterStores
   transport: Transport
-  /** Returns whether this node knows a primary, and so belongs to a running shop. */
+  /** Returns whether this node knows a primary, which means that it belongs to a working cluster. */
   hasPrimary: () => boolean
   /** Called when this node's data directory turns out to be stale and must not be used again. */
   onRollback: (reason: string) => void
 }
 
 /**
- * Rollback detection: keeps nodes with a stale data directory out of the cluster, because they have lost
- * votes, log entries and acknowledged writes.
+ * Detects nodes whose data directory was rolled back, such as by restoring a VM snapshot, and keeps them out
+ * of the cluster, because they have lost votes, log entries and acknowledged writes. To do so, each node
+ * remembers the latest incarnation (process run) of each peer.
  */
 export class IncarnationTracker {
   readonly #options: IncarnationTrackerOptions
   /**
-   * Each peer's last known incarnation (process run). Null if it was only ever seen with a stale data
+   * Each peer's last known incarnation (process run). Null if the peer was only ever seen with a stale data
    * directory.
    */
   readonly #known = new Map<MemberId, KnownIncarnation | null>()
@@ -74,9 +86,9 @@ export class IncarnationTracker {
   }
 
   /**
-   * Whether all other members have accepted this node's handshake, or had the minimum election timeout to
-   * reject it. Until then this node grants no vote and serves no user, because its data directory may be
-   * stale.
+   * Whether this node's data directory counts as current: every other member has accepted this node's
+   * handshake, or has had one minimum election timeout to reject it. Until then this node grants no vote and
+   * serves no user.
    */
   get isVerified(): boolean {
     return this.#isVerified
@@ -87,19 +99,28 @@ export class IncarnationTracker {
     if (!this.#isVerified) await this.#verification.promise
   }
 
-  /** Returns the peer's newest known incarnation, which is sent in the handshake. */
+  /**
+   * Returns the newest incarnation (process run) of `peer` that this node knows. The handshake sends it to
+   * the peer, which checks that its own data directory records that run.
+   */
   knows(peer: MemberId): Hello['knows'] {
     const known = this.#knownIncarnation(peer)
     return known === null ? null : { id: known.id, age: known.age }
   }
 
-  /** Returns what the handshake says of this node's history. */
+  /**
+   * Returns this node's applied log index and its latest generations (random ids of Raft terms). The
+   * handshake sends them, so that the peer can check that both nodes have applied the same entries.
+   */
   history(): Hello['history'] {
     const { shop } = this.#options.stores
     return { index: shop.applied().index, generations: shop.generations().slice(-helloGenerationsMax) }
   }
 
-  /** Returns whether a peer has applied other entries than this node, which Raft could never repair. */
+  /**
+   * Returns whether the peer and this node have applied different entries at the same log index. Raft could
+   * never repair such a fork.
+   */
   #hasForked({ history }: Hello): boolean {
     if (history === undefined) return false
     const { shop } = this.#options.stores
@@ -113,9 +134,10 @@ export class IncarnationTracker {
   }
 
   /**
-   * Checks a handshake for a rollback of the peer or of this node.
-   * @throws `forbidden` if either data directory is stale, or if they hold two histories. A stale directory
-   * is named as `staleMember` in the error's data.
+   * Checks in a handshake whether the peer's or this node's data directory was rolled back.
+   *
+   * @throws `forbidden` if either data directory is stale, or if the two logs have forked. `staleMember` in
+   * the error's data names the member with the stale directory.
    */
   admit({ id, hello }: PeerInfo): void {
     if (this.#hasForked(hello))
@@ -136,8 +158,9 @@ export class IncarnationTracker {
     // Believe that this node's data directory is stale only if a member says so: a non-member could forge the
     // claim.
     const isMember = shop.members.all().some((member) => member.id === id)
-    // A node of a running shop stops only for a peer that has a primary too. A peer without one may be a
-    // clone, or the last host with a newer disk. Neither may close a shop that is selling.
+    // Stop this node, unless it has a primary and the accusing peer has none. A peer without a primary may be
+    // a clone, or the only host that was not reset to an older disk. Neither may shut down a cluster that is
+    // serving shoppers.
     if (isMember && (hello.hasPrimary === true || !this.#options.hasPrimary())) {
       this.#isRolledBack = true
       this.#options.onRollback(reason)
@@ -147,7 +170,11 @@ export class IncarnationTracker {
     })
   }
 
-  /** A fresh clone looks like a restart, except that the original is still there, and keeps its place. */
+  /**
+   * Rejects a new process that connects as member `id` while the connected process with that id still sends
+   * heartbeats. A freshly cloned host looks like a restart, except that the original is still running. The
+   * original keeps its connection.
+   */
   #checkNoClone(id: MemberId, { incarnation, node }: Hello): void {
     const running = this.#connected.get(id)
     if (running === undefined || running.incarnation === incarnation) return
@@ -171,9 +198,9 @@ export class IncarnationTracker {
   }
 
   /**
-   * Records a peer's incarnation (process run) and its age from a heartbeat. A new incarnation is stored only
-   * here, not at the handshake, so that a node with a stale data directory that stops during the handshake is
-   * never recorded.
+   * Records a peer's incarnation (process run) and its `age` counter from a heartbeat. A new incarnation is
+   * stored only here, and not at the handshake. So a run from a stale data directory, which stops during the
+   * handshake, is never recorded.
    */
   onHeartbeat(peer: MemberId, { starts, incarnation, age, isStale }: MessageOf<typeof heartbeatTopic>): void {
     const known = this.#knownIncarnation(peer)
@@ -192,7 +219,8 @@ export class IncarnationTracker {
   }
 
   /**
-   * Records that the peer has the committed log up to `end` on disk. Its later incarnations must have it too.
+   * Records that the peer has stored the committed log up to `end`. If the peer later restarts with a shorter
+   * log, its data directory was rolled back.
    */
   acknowledged(peer: MemberId, end: LogEnd): void {
     const known = this.#knownIncarnation(peer)
@@ -200,16 +228,20 @@ export class IncarnationTracker {
     if (end.lastIndex > known.lastIndex) this.#remember(peer, { ...known, ...end })
   }
 
-  /** Persists what is known about the peer, because this node may stop before the peer returns. */
+  /**
+   * Persists what is known about a peer that has disconnected, because this node may stop before the peer
+   * returns.
+   */
   disconnected(peer: MemberId): void {
     this.#connected.delete(peer)
     if (this.#unsaved.has(peer)) this.#save(false)
   }
 
   /**
-   * Increments the counter `age` if this node has written to disk since its last heartbeat. Peers remember
-   * the counter, so a lower value later reveals an old copy of the data directory. An idle node writes
-   * nothing. Heartbeats carry the new value once it is durable.
+   * Increments this node's `age` counter if the node has written to disk since its last heartbeat. Peers
+   * remember the counter, so a lower value later reveals an old copy of the data directory. The counter of an
+   * idle node stays the same, which avoids needless writes. Heartbeats carry the new value once it is
+   * durable.
    */
   advanceAge(): void {
     if (this.#options.clock.monotonicMs() < this.#retryAtMs) return
@@ -237,7 +269,8 @@ export class IncarnationTracker {
 
   #save(isOlder: boolean): void {
     const { stores, logger } = this.#options
-    // The next `advanceAge` saves what is skipped here.
+    // Skip saving while the log database waits to restart its write-ahead log. The next `advanceAge` saves
+    // the same data.
     if (stores.log.pendingRestart() !== null) return
     const before = this.#countRows()
     const incarnations = new Map([...this.#unsaved].map((peer) => [peer, this.#knownIncarnation(peer)]))

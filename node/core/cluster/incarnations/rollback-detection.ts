@@ -1,7 +1,7 @@
 import type { KnownIncarnation, LogEnd } from '#node/core/log/incarnations.ts'
 import type { IncarnationId } from '#util/ids.ts'
 
-/** An incarnation as described in its handshake. */
+/** An incarnation (one run of a node's process), as its handshake describes it. */
 type HandshakeIncarnation = LogEnd & { readonly starts: number; readonly incarnation: IncarnationId }
 
 /** Compares log positions by term, then by index (Raft paper, section 5.4.1). */
@@ -10,8 +10,9 @@ function isEarlier(one: LogEnd, other: LogEnd): boolean {
 }
 
 /**
- * Returns true if a peer's handshake proves that its data directory is older than in `known`, its last known
- * process run. False is inconclusive: the peer must still check that its own data directory records that run.
+ * Returns true if a peer's handshake proves that its data directory was rolled back: compared with `known`,
+ * the peer's last known run, its start counter has not grown or its log is shorter. False proves nothing: the
+ * peer must still check that its own data directory records the run `known`.
  */
 export function isRolledBack(known: KnownIncarnation, hello: HandshakeIncarnation): boolean {
   if (hello.incarnation === known.id) return false

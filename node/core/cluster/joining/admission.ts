@@ -53,8 +53,8 @@ export class Admission {
    * Starts proposing updates whenever this node's addresses, zone or release differ from its member record.
    */
   start(): void {
-    // Correct this node's member record at once: its zone affects server sets, so a late correction moves
-    // more users.
+    // Check this node's member record as soon as the member list changes, and not only periodically. The
+    // record's zone decides which nodes store each user's data, so a late correction would move more users.
     this.#options.members.changed.on(() => this.#reconcile())
     every(this.#options.clock, reconcileIntervalMs, () => this.#reconcile())
   }
@@ -93,8 +93,8 @@ export class Admission {
   }
 
   /**
-   * Proposes the command that corrects this node's member record and clears `replaceable`. Returns null if
-   * none is needed.
+   * Proposes a command that updates this node's member record to its current addresses, release and zone, and
+   * clears the `replaceable` mark. Returns null if the record is up to date.
    */
   #proposeCorrection(own: MemberRecord): Promise<unknown> | null {
     const { log } = this.#options
@@ -151,8 +151,8 @@ export class Admission {
   }
 
   /**
-   * Rejects a host name that this member can't resolve: the new node would be cut off once its connection
-   * drops.
+   * Rejects a joining node whose advertised host name this member can't resolve. Otherwise the new node would
+   * be unreachable as soon as its current connection drops.
    */
   async #checkAddress({ p2p }: MemberJoin): Promise<void> {
     const { transport, nodeConfig } = this.#options
@@ -165,8 +165,8 @@ export class Admission {
   }
 
   /**
-   * Throws `conflict` unless the member whose name a joining node wants is marked replaceable and is still
-   * down.
+   * Throws `conflict` unless the member that has the joining node's name is marked as replaceable and is
+   * still down.
    */
   #assertReplaceable(nameOwner: MemberRecord): void {
     const refusal = findNameConflict(nameOwner)

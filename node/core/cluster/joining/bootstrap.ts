@@ -1,19 +1,19 @@
 /**
- * The bootstrap protocol: empty nodes create exactly one cluster, which prevents split brain. No I/O;
- * `Discovery` drives it.
+ * The bootstrap protocol, by which nodes without data ("empty" nodes) create exactly one cluster, and so
+ * avoid split brain. This file does no I/O; `Discovery` drives it.
  *
  * 1. A node that reaches a member of an existing cluster joins that cluster.
  * 2. A node may bootstrap when every `--join` address has responded, it has met N nodes (`--expect`), and all
- *    are empty.
- * One unreachable address blocks it, because the data may be there. A host name can hide a node that is down,
- * so with host names N must be a majority of all nodes.
- * 3. It then needs the consent of all the others. A node consents if it is empty and has met the same nodes.
- *    It abandons
- * its own attempt for a node with a lower id, and refuses a node with a higher id.
+ *    are empty. One unreachable address blocks it, because the cluster's data may be there. A host name can
+ *    hide a node that is down, so with host names N must be a majority of all nodes.
+ * 3. The node then needs the consent of all the others. A node consents if it is empty and has met the same
+ *    nodes. If it is making an attempt itself, it abandons that attempt for a node with a lower id, and
+ *    refuses a node with a higher id.
  *
- * Of two nodes that have met, at most one bootstraps: each needs the other's consent, which is given only
- * before the giver's own attempt, so each attempt would have to precede the other. No clock is needed.
- * Crashes are safe, because an attempt lives in memory and creating the cluster is a single disk write.
+ * Of two nodes that have met, at most one bootstraps. Each needs the other's consent, and a node can consent
+ * only before its own successful attempt, so each attempt would have to precede the other. No clock is
+ * needed. Crashes are safe, because an attempt lives in memory and creating the cluster is a single disk
+ * write.
  */
 
 import type { MemberId } from '#util/ids.ts'
@@ -126,8 +126,8 @@ export class Bootstrap {
   }
 
   /**
-   * Decides on a peer's proposal to create a cluster of `nodes`. `objection` is a module's reason against it.
-   * Returns the reason for refusing, or null to consent, which abandons this node's own attempt.
+   * Decides on a peer's proposal to create a cluster of `nodes`. `objection` is a module's reason to refuse,
+   * if any. Returns the reason for refusing, or null to consent. Consenting abandons this node's own attempt.
    */
   refusal(from: MemberId, nodes: readonly MemberId[], objection: string | null = null): string | null {
     const { self } = this.#options

@@ -18,7 +18,8 @@ export function prepareStores(stores: ClusterStores): void {
     shop.flush()
     log.resetTo(applied.index, applied.term, applied.config)
   } else if (isBehindItsLog(stores)) {
-    // Rebuild the rows by replaying the log, or from a snapshot if the log was compacted.
+    // shop.db is empty although there is a log. Rebuild its rows by replaying the log, or from a snapshot if
+    // the log was compacted.
     shop.startFromLog()
     ensureConfig(stores)
   }
@@ -34,7 +35,8 @@ function isBehindItsLog({ log, shop }: ClusterStores): boolean {
 }
 
 /**
- * Copies the initial voter list, which is in no log entry, into shop.db, from which the primary announces it.
+ * Copies the cluster's initial voter list from log.db into shop.db, where the primary reads it for its
+ * announcements. No log entry contains that first list, so applying the log would not store it.
  */
 function ensureConfig({ log, shop }: ClusterStores): void {
   const applied = shop.applied()

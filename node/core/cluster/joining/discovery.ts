@@ -133,8 +133,8 @@ export class Discovery {
   #round(): void {
     const { random, nodeConfig } = this.#options
     const isEmpty = !this.#hasData
-    // Retry even `--join` entries that led back to this node: a host name may resolve to another node
-    // next time.
+    // Dial all `--join` entries again, even those that led back to this node: a host name may resolve to
+    // another node next time.
     if (isEmpty || !this.#isConnected())
       for (const entry of this.#addresses.keys()) if (entry !== nodeConfig.p2p) this.#dialAll(entry)
     if (isEmpty) this.#proceed()

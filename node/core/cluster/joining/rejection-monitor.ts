@@ -5,13 +5,15 @@ import type { MemberId } from '#util/ids.ts'
 import { every } from '#util/timing.ts'
 
 /**
- * A node that other members reject keeps serving users for this long after its last connection to a member.
- * While the cluster secret is rotated, the only member that accepts the node may be restarting.
+ * When other members reject this node, it keeps serving users for this long after its last connection to a
+ * member. While the cluster secret is being rotated, the only member that still accepts this node may just be
+ * restarting.
  */
 const gracePeriodMs = 15_000
 const pollIntervalMs = 1_000
 /**
- * How long a connection to a member is taken for granted, so that not every request lists the connections.
+ * After finding a connection to a member, `refusal` skips its check for this long, so that not every HTTP
+ * request has to list the connections.
  */
 const recheckAfterMs = 100
 
@@ -46,8 +48,8 @@ export class RejectionMonitor {
     if (others.some(({ id }) => connected.has(id))) this.#acceptedAtMs = nowMs
     if (nowMs - this.#acceptedAtMs < gracePeriodMs) return null
     const refusals = transport.refusals()
-    // Ignore the members whose disks are old copies. Their handshakes fail through no fault of this node,
-    // which must keep serving pages during the hold.
+    // Ignore failed handshakes with members whose disks are old copies. Those failures are not this node's
+    // fault, and this node must keep serving pages while the shop is on hold (waiting for `souk recover`).
     const current = others.filter(({ id }) => !hold.staleMembers.includes(id))
     const first = current.map(({ id }) => refusals.get(id)).find((error) => error !== undefined)
     return first === undefined ? null : `no member accepts this node: ${first.message}`

@@ -18,9 +18,9 @@ type TrustedSourcesOptions = Environment & {
 }
 
 /**
- * Chooses the peers from which this node accepts a member list: known members and nodes at `--join`
- * addresses. Any other holder of the secret could send a forged list whose high version blocks every real
- * one.
+ * Chooses the peers from which this node accepts a member list: known members, and nodes at `--join`
+ * addresses. Any other node with the cluster secret could send a forged list with a very high version, after
+ * which every real list would be ignored as older.
  */
 export class TrustedSources {
   readonly #options: TrustedSourcesOptions

@@ -3,13 +3,19 @@ import type { Environment } from '#util/environment.ts'
 import { WaitMeter } from '#util/wait-meter.ts'
 import { calmProbeIntervalMs, DelaySamples } from './samples.ts'
 
-/** An fsync speaks for the disk for this long after it has ended. */
+/**
+ * The duration of an fsync counts as a current measurement of the disk for this long after the fsync has
+ * ended.
+ */
 const freshForMs = 2_000
 
 /** The part of `local.db` that a probe of the disk uses. */
 type ProbedDatabase = Parameters<typeof writeDurably>[0] & { rewritePage(): void }
 
-/** Samples how long fsyncs take. It writes only to an idle disk, so that it adds nothing to a queue. */
+/**
+ * Measures how long this node's fsyncs take. It mostly observes the fsyncs of real requests, and makes a test
+ * write only while the disk is idle, so that it never adds to a queue.
+ */
 export class DiskWaits {
   readonly #environment: Environment
   readonly #database: ProbedDatabase
@@ -17,7 +23,7 @@ export class DiskWaits {
   readonly #meters: readonly WaitMeter[]
   readonly #samples = new DelaySamples()
 
-  /** `meters` time the fsyncs that requests wait for. */
+  /** `meters` measure the duration of the fsyncs that requests wait for. */
   constructor(environment: Environment, database: ProbedDatabase, meters: readonly WaitMeter[]) {
     this.#environment = environment
     this.#database = database
@@ -40,7 +46,8 @@ export class DiskWaits {
     try {
       await writeDurably(this.#database, () => this.#database.rewritePage())
     } catch (error) {
-      // The storage layer stops a node whose disk has failed, and a real write reports a full one.
+      // Only log a failed test write. The storage layer already stops a node whose disk has failed, and a
+      // full disk is reported by the next real write.
       this.#environment.logger.debug({ reason: String(error) }, 'a probe of the disk failed')
     }
     this.#probeMeter.end()

@@ -11,11 +11,17 @@ import { every } from '#util/timing.ts'
 import type { RoundTrips } from './round-trips.ts'
 
 const checkIntervalMs = 10_000
-/** Another voter must be better in every check for this long. */
+/** The primary role moves only after every check for this long has found a better voter for it. */
 const patienceMs = 300_000
-/** A move must save this share of the wait and this much time, so that two similar zones never alternate. */
+/**
+ * The primary role moves only if that shortens the average user's wait by both this fraction and this many
+ * milliseconds. Otherwise the role could alternate between two similar zones.
+ */
 const gainMin = { share: 0.25, ms: 15 }
-/** From this load on, a round trip to a voter says more about its queue than about its distance. */
+/**
+ * If any voter's CPU load reaches this percentage, the primary role is not moved for latency. Round trips to
+ * that voter then measure its queue more than its distance.
+ */
 const saturatedPercent = 90
 
 type PrimaryPlacementOptions = Environment & {
@@ -26,12 +32,17 @@ type PrimaryPlacementOptions = Environment & {
   roundTrips: RoundTrips
 }
 
-/** Moves the primary role to the voter that the operator has chosen, or else to where users wait least. */
+/**
+ * Moves the primary role to the voter that the operator prefers, or else to the voter at which the average
+ * user waits least for a commit.
+ */
 export class PrimaryPlacement {
   readonly #options: PrimaryPlacementOptions
-  /** The monotonic time since which another voter is better, or null. */
+  /** The monotonic time since which every check has found a better voter for the primary role, or null. */
   #betterSinceMs: number | null = null
-  /** The last term in which this node has given its role to a nearer voter, or 0. */
+  /**
+   * The last term in which this node handed the primary role to a voter that is nearer to the users, or 0.
+   */
   movedTerm: Term = 0
 
   constructor(options: PrimaryPlacementOptions) {
@@ -81,8 +92,10 @@ export class PrimaryPlacement {
   }
 
   /**
-   * Returns how long the average user would wait for a commit at `primary`: the round trip to it, and its
-   * round trip to a majority. Stored users count, not active ones, so that a quiet night moves nothing.
+   * Estimates how long the average user would wait for a commit if `primary` had the primary role: the round
+   * trip from the user's node to `primary`, plus the round trip from `primary` to a majority of the voters.
+   * Nodes are weighted by the users that they store, not by their active users, so that a region's quiet
+   * night does not move the role.
    */
   #estimateWaitMs(primary: MemberRecord, voters: readonly MemberRecord[]): number {
     const { failureDetector, members, raftDriver } = this.#options

@@ -9,13 +9,21 @@ import { WaitMeter } from '#util/wait-meter.ts'
 import { calmProbeIntervalMs, DelaySamples, lowerMedian } from './samples.ts'
 
 const probeTimeoutMs = 2_000
-/** A node probes the voters, and further members up to this number. So its probes don't grow with them. */
+/**
+ * A node probes all voters, and adds other members until it probes this many peers. So the number of probes
+ * per node does not grow with the cluster.
+ */
 const probedPeersMin = 4
-/** No two data centers are farther apart. The rest of a round trip is a delay, even if it is constant. */
+/**
+ * The longest round trip that distance alone can explain, even between the farthest data centers. Any time
+ * beyond it counts as delay, even if it is constant.
+ */
 const distanceMsMax = 400
 /**
- * A link's distance is the shortest of this many round trips. Between zones, it follows a new route before
- * that could make a node slow. Within a zone, a longer round trip is a fault.
+ * How many recent round trips are stored per link. The shortest of them is the link's distance (its
+ * baseline). Between zones the window is short, so that a longer network route becomes the new baseline
+ * before the node is marked as slow. Within a zone the window is long, because there a longer round trip
+ * indicates a fault.
  */
 const roundTripsMax = { betweenZones: 8, withinZone: 1_800 }
 /** Distances are rounded down to multiples of this, so that the zones of one region are equally near. */
@@ -25,7 +33,7 @@ type ProbedLink = {
   readonly meter: WaitMeter
   readonly samples: DelaySamples
   hasFailed: boolean
-  /** The latest round trips, oldest first, and the shortest of them. */
+  /** The durations of the latest round trips, oldest first. `distanceMs` is the shortest of them. */
   roundTripsMs: number[]
   distanceMs: number
 }
@@ -36,11 +44,14 @@ type RoundTripsOptions = Environment & {
   rpc: RpcRouter
 }
 
-/** Times round trips with full-size packets, and splits each into the link's distance and its delay. */
+/**
+ * Measures round trips to peers with full-size packets. Each round trip is split into the link's distance
+ * (its shortest recent round trip) and its delay (the rest).
+ */
 export class RoundTrips {
   readonly #options: RoundTripsOptions
   #links = new Map<MemberId, ProbedLink>()
-  /** The distances to the other zones that have a probed member. */
+  /** The round-trip time to each other zone in which a member is probed. */
   readonly #zoneDistancesMs = new Map<string | undefined, number>()
 
   constructor(options: RoundTripsOptions) {
@@ -48,7 +59,10 @@ export class RoundTrips {
     options.rpc.handle(echoRpc, async (_from, { padding }) => ({ padding }))
   }
 
-  /** Takes a sample of the links to some of `peers`, and returns their delays. Call it once a second. */
+  /**
+   * Probes the links to some of `peers`, and returns each link's current delay in milliseconds. Call it once
+   * a second.
+   */
   sample(peers: readonly MemberId[]): Map<MemberId, number> {
     const { primaryTracker, selfId } = this.#options
     const voters = peers.filter((id) => primaryTracker.voters().includes(id))
@@ -57,7 +71,8 @@ export class RoundTrips {
     this.#updateZoneDistances()
     for (const { meter, samples, hasFailed, distanceMs } of this.#links.values())
       samples.add((hasFailed ? probeTimeoutMs : meter.latestMs) - Math.min(distanceMsMax, distanceMs))
-    // Only the primary's other links tell whether it is the cause of a slow one, so it probes them as often.
+    // If one of the primary's links is delayed, the primary probes all of its links every second. Only
+    // comparing them shows whether the primary itself or that one peer is the cause.
     const probesAll =
       primaryTracker.primary()?.id === selfId && this.#links.values().some(({ samples }) => !samples.isCalm)
     for (const [id, link] of this.#links) {
@@ -68,16 +83,16 @@ export class RoundTrips {
   }
 
   /**
-   * Returns the longest delay that most links have had in the last half minute. It reveals moderate packet
-   * loss at this host, which delays now one link and now another.
+   * Returns the median, over all links, of each link's longest delay in the last 30 seconds. This reveals
+   * moderate packet loss at this host, which delays different links at different times.
    */
   peakDelayMs(): number {
     return lowerMedian(Array.from(this.#links.values(), ({ samples }) => samples.peakMs))
   }
 
   /**
-   * Returns the round trip to a member's zone, which is 0 within a region. A zone that is not probed counts
-   * as the farthest.
+   * Returns the round-trip time to a member's zone, rounded down so that it is 0 within a region. For a zone
+   * that is not probed, returns the time to the farthest known zone.
    */
   distanceMs(member: MemberId): number {
     if (this.#zoneDistancesMs.size === 0 || this.#isInOwnZone(member)) return 0
@@ -85,7 +100,7 @@ export class RoundTrips {
     return known ?? Math.max(...this.#zoneDistancesMs.values())
   }
 
-  /** Returns the round trips to the zones outside this node's region. */
+  /** Returns the round-trip time to each zone outside this node's region. */
   listDistances(): { zone: string | undefined; ms: number }[] {
     return [...this.#zoneDistancesMs].flatMap(([zone, ms]) => (ms > 0 ? { zone, ms } : []))
   }

@@ -1,12 +1,18 @@
 import { slowDelayMsMin } from './verdict.ts'
 
-/** How many samples tell the current delay, and how many its peak. */
+/**
+ * How many of the latest samples are used for the current delay (their median), and for the peak delay (their
+ * maximum).
+ */
 const sampleCounts = { current: 5, peak: 30 }
 
 /** The pause between two probes of a disk or a link that has shown no delay. */
 export const calmProbeIntervalMs = 5_000
 
-/** Returns the middle value, the lower one of two, or 0 without values. */
+/**
+ * Returns the median. For an even number of values that is the lower of the middle two, and for no values it
+ * is 0.
+ */
 export function lowerMedian(values: readonly number[]): number {
   return values.toSorted((one, other) => one - other)[(values.length - 1) >> 1] ?? 0
 }
@@ -28,7 +34,7 @@ export class DelaySamples {
     return Math.max(...this.#delaysMs)
   }
 
-  /** Whether no sample gives a reason to probe more often. */
+  /** Whether all recent delays are short, so that infrequent probes are enough. */
   get isCalm(): boolean {
     return this.#delaysMs.slice(-sampleCounts.current).every((delayMs) => delayMs < slowDelayMsMin / 2)
   }

@@ -11,17 +11,27 @@ import type { RoundTrips } from './round-trips.ts'
 import { DelaySamples, lowerMedian } from './samples.ts'
 import { isFarFaster, SlownessVerdict, type SlowCause } from './verdict.ts'
 
-/** The pauses between checks. They vary, because a fixed one can always miss a periodic CPU throttle. */
+/**
+ * The pauses between checks. They vary, because checks at a fixed interval could always fall between the
+ * stalls of a periodic CPU throttle.
+ */
 const checkIntervalsMs = [600, 1_200, 800, 1_400, 1_000]
-/** A check that is this late follows a suspension of the process, in which nothing was measured. */
+/**
+ * If a check runs this late, the process must have been suspended. The check is skipped, because nothing was
+ * measured in that time.
+ */
 const suspendedMsMin = 5_000
-/** An event loop that lags although it gets this share of a core is busy, not starved. */
+/**
+ * If the process uses at least this share of a core, the lag of its event loop is attributed to its own work,
+ * and not to a host that starves it of CPU time.
+ */
 const busyShareMin = 0.25
-/** From this load on, a late response of the primary says nothing about the link to it. */
+/** At or above this CPU load of the primary, its late responses are not blamed on this node's link to it. */
 const busyPrimaryPercent = 70
 /**
- * A silent member stays a peer for this long, because a bad link loses heartbeats too. It is shorter than a
- * verdict takes, so that the loss of its peers makes no node slow.
+ * A silent member is still used for comparison for this long, because a bad link also loses heartbeats. The
+ * time is shorter than the ten seconds that it takes to mark a node as slow, so that dead peers can't make
+ * this node look slow.
  */
 const peerSilenceMsMax = 6_000
 
@@ -91,7 +101,8 @@ export class SlownessMonitor {
       metrics.add('slow_periods_total')
       logger.warn({ cause: this.#cause, delaysMs: delays, peerDelaysMs }, 'this node is slow')
     }
-    // Load balancers must keep at least half of the members.
+    // A slow node reports itself as not ready only if at least half of all members are still in service, so
+    // that load balancers always keep that many.
     this.#isDispensable =
       this.#cause !== null &&
       draining.ownReason() === 'slow' &&
@@ -112,9 +123,10 @@ export class SlownessMonitor {
   }
 
   /**
-   * Returns the delay that most links of this node have. The link to the primary counts by itself, because
-   * every order crosses it, unless the primary may be the cause. A node's only link counts in no other way,
-   * because either of its ends may be slow.
+   * Returns this node's network delay in milliseconds: the median delay of its links, or the delay of its
+   * link to the primary if that is higher. The link to the primary counts on its own because every order
+   * crosses it, but not if the primary may be the cause. With only one peer the median is not used, because
+   * either end of that link may be the slow one.
    */
   #sampleNetwork(peers: readonly MemberId[]): number {
     const { failureDetector, primaryTracker, roundTrips, selfId } = this.#options
@@ -123,7 +135,8 @@ export class SlownessMonitor {
     const primary = primaryTracker.primary()?.id ?? selfId
     const toPrimaryMs = delaysMs.get(primary) ?? 0
     const { loadPercent = 0, delayMs = 0, peakDelayMs = 0 } = failureDetector.lastHeartbeat(primary) ?? {}
-    // A slow node ignores the peak, or it would return after each packet that the primary loses.
+    // Once this node is marked as slow, ignore the primary's peak delay. Otherwise one lost packet at the
+    // primary would excuse this node, and it would flap between slow and healthy.
     const primaryMs = this.#cause === null ? Math.max(delayMs, peakDelayMs) : delayMs
     const isLinkAtFault = loadPercent < busyPrimaryPercent && isFarFaster(primaryMs, toPrimaryMs)
     return Math.max(toMostMs, isLinkAtFault ? toPrimaryMs : 0)

@@ -1,37 +1,53 @@
 /** Decides whether a node is slow. See the README for the reasons behind the rules. */
 
-/** What can make a node slow. */
+/** The resources whose delay can get a node marked as slow. */
 export const slowCauses = ['disk', 'cpu', 'network'] as const
-/** What makes a node slow. */
+/** The resource whose delay got a node marked as slow. */
 export type SlowCause = (typeof slowCauses)[number]
 
-/** What a node has typically waited for in the last seconds, in milliseconds. Distance is not included. */
+/**
+ * A node's typical delay in the last few seconds for each resource, in milliseconds. The network delay
+ * excludes the time that is due to distance.
+ */
 export type Delays = { readonly [Cause in SlowCause]: number }
 
-/** A shorter delay makes no node slow, however fast its peers are. */
+/** A node whose delay is below this is never marked as slow, however fast its peers are. */
 export const slowDelayMsMin = 150
-/** A slow node waits at least this many times as long as its peers. */
+/** A node is marked as slow only if its delay is at least this many times that of its peers. */
 const slowRatio = 5
-/** How many checks, one per second, a node must fail more than it passes before it counts as slow. */
+/**
+ * A node is marked as slow when its count of failed checks reaches this number. There is one check per
+ * second. A failed check adds 1, and a passed check normally subtracts 1.
+ */
 const failedChecksMin = 10
 /**
- * What a passed check counts for between the stalls of a disk, while no peer has a delay. So a disk is slow
- * if it alone stalls for more than a fifth of the time, as a volume does that spends each new burst credit.
+ * How much a passed check subtracts from the count of failed checks, instead of 1, if the last failure was
+ * due to the disk and all peers are fast. So a disk counts as slow if it stalls for more than a fifth of the
+ * time. A cloud volume that has run out of burst credits behaves like that.
  */
 const passBetweenStalls = 0.25
-/** An fsync or a request takes a few event loop iterations, so the loop's lag is in it several times. */
+/**
+ * How many event loop iterations an fsync or a request takes. The loop's lag times this number is subtracted
+ * from the disk and network delays, so that CPU lag is not blamed on them.
+ */
 const iterationsPerWait = 4
-/** How long a slow node must be fast before it returns. Each relapse doubles that, up to the maximum. */
+/**
+ * How long a slow node must stay fast before it returns to service. The time doubles whenever the node
+ * becomes slow again, up to the maximum.
+ */
 const recovery = { minMs: 15_000, maxMs: 480_000 }
-/** A node that has been fast for this long starts again with the shortest recovery. */
+/** If a node has been fast for this long, its next recovery time starts again at the minimum. */
 const relapseWindowMs = 3_600_000
 
 /** One second's measurements. */
 export type Check = {
   readonly delays: Delays
-  /** Whether the event loop gets its CPU time, so that its lag comes from its own work. */
+  /**
+   * Whether the process gets enough CPU time. If so, its event loop's lag comes from its own work, and does
+   * not mark it as slow.
+   */
   readonly isBusy: boolean
-  /** The longest of each peer's delays. */
+  /** For each peer, the longest of its disk, CPU and network delays. */
   readonly peerDelaysMs: readonly number[]
 }
 
@@ -40,7 +56,10 @@ export function isFarFaster(peerDelayMs: number, ownDelayMs: number): boolean {
   return peerDelayMs * slowRatio <= ownDelayMs
 }
 
-/** Returns what delays this node far more than half of its peers, or null. `factor` scales its delays. */
+/**
+ * Returns the resource (disk, CPU or network) for which this node's delay is far higher than the delays of at
+ * least half of its peers, or null. This node's delays are first multiplied by `factor`.
+ */
 function findCause({ delays, isBusy, peerDelaysMs }: Check, factor: number): SlowCause | null {
   const lagMs = iterationsPerWait * delays.cpu
   const own = { disk: delays.disk - lagMs, cpu: isBusy ? 0 : delays.cpu, network: delays.network - lagMs }
@@ -52,7 +71,10 @@ function findCause({ delays, isBusy, peerDelaysMs }: Check, factor: number): Slo
   return cause ?? null
 }
 
-/** Turns checks into a verdict that changes rarely. */
+/**
+ * Decides from the checks of each second whether this node counts as slow, with hysteresis so that the result
+ * rarely changes.
+ */
 export class SlownessVerdict {
   #cause: SlowCause | null = null
   #failedChecks = 0
@@ -63,7 +85,8 @@ export class SlownessVerdict {
   /** Records a check at a monotonic time. Returns why the node counts as slow, or null. */
   update(check: Check, nowMs: number): SlowCause | null {
     if (this.#cause !== null) {
-      // To return, a node must be twice as fast as it had to be to stay.
+      // Double the node's delays for this check. To return to service, a slow node must be twice as fast as
+      // the threshold at which it was marked as slow, which prevents flapping.
       if (findCause(check, 2) !== null) this.#slowAtMs = nowMs
       else if (nowMs - this.#slowAtMs >= this.#recoveryMs) this.#cause = null
       return this.#cause

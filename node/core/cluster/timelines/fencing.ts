@@ -10,21 +10,31 @@ import { every, withTimeout } from '#util/timing.ts'
 import { checkTimeoutMs, type Hold } from './hold.ts'
 import type { Timeline } from './timeline.ts'
 
-/** How long a check that found no fencing record permits output. */
+/**
+ * After a check of the backup storage finds no sign that this cluster was replaced, external effects such as
+ * e-mails are permitted for this long without another check.
+ */
 const checkLifetimeMs = 10_000
 /**
- * How often the primary checks although it has nothing to send. Storage providers charge per request, but a
- * takeover waits this long for a sign of life.
+ * How often the primary checks the backup storage for a fencing record, even if it has nothing to send. The
+ * interval is a compromise: storage providers charge per request, but a cluster that takes over must wait
+ * this long for the old primary to react.
  */
 export const pollIntervalMs = 10_000
 
-/** The part of the keyring that signs fencing records. */
+/**
+ * The part of the keyring that signs fencing records. With a fencing record, a restored or recovered cluster
+ * stops the clusters that it replaces.
+ */
 export type FencingSigner = {
   sign(label: 'fencing', payload: string): readonly string[]
   verify(label: 'fencing', payload: string, signatures: readonly string[]): boolean
 }
 
-/** Why a cluster may cause no effect outside itself. */
+/**
+ * Why a cluster must not cause external effects, such as e-mails or refunds: it is a copy of the live shop, a
+ * newer cluster has replaced it, or it is on hold because its data may be old or cloned.
+ */
 export type OutputRefusal = 'copy' | 'replaced' | 'on-hold'
 
 type FenceOptions = Environment & {
@@ -38,7 +48,10 @@ function toSignedText({ cluster, replaces }: Omit<FencingRecord, 'signatures'>):
   return JSON.stringify([cluster, replaces])
 }
 
-/** Returns the record by which a timeline's cluster stops those that it has replaced. */
+/**
+ * Creates the signed fencing record of a restored or recovered cluster. The record names the earlier clusters
+ * that this one replaces, which stop when they see it.
+ */
 export function signFencingRecord(
   { id, replaces = {} }: Pick<Timeline, 'id' | 'replaces'>,
   signer: FencingSigner,
@@ -48,8 +61,13 @@ export function signFencingRecord(
 }
 
 /**
- * Decides whether this cluster may act on the outside world. A copy never may. Any other cluster may until it
- * sees a fencing record that names it and is signed with its secret, unless its data is old or was moved.
+ * Decides whether this cluster may cause external effects, such as sending e-mails. It may not in three
+ * cases:
+ *
+ * - It was restored as a copy of the live shop.
+ * - It has seen a fencing record: a statement, signed with the cluster secret, that a newer cluster replaces
+ *   it.
+ * - This node's data is older than the backup, or was last used on another machine.
  */
 export class TimelineFence {
   readonly #options: FenceOptions
@@ -58,9 +76,15 @@ export class TimelineFence {
   #isReplaced = false
   #isChecked = false
   #startedAtMs = Infinity
-  /** Emitted once, with the proof for the other members. The node must stop for good. */
+  /**
+   * Emitted once, when this cluster turns out to have been replaced. The node must stop permanently, and pass
+   * `record` to the other members as proof.
+   */
   readonly replaced = new Emitter<[reason: string, record: FencingRecord]>()
-  /** Null if the cluster has no storage that it would share with a successor. */
+  /**
+   * Reads the fencing records in the backup storage. Null if the cluster has no storage that a replacing
+   * cluster would share.
+   */
   #checkStorage: (() => Promise<void>) | null = null
 
   constructor(options: FenceOptions) {
@@ -68,8 +92,8 @@ export class TimelineFence {
   }
 
   /**
-   * Makes `permit` look for fencing records in the storage that this cluster shares with its successors.
-   * `check` must read that storage, and pass each record to `observe`.
+   * Makes `permit` look for fencing records in the backup storage, where a cluster that replaces this one
+   * writes its record. `check` must read that storage, and pass each record to `observe`.
    */
   attachStorage(check: () => Promise<void>): void {
     assert(this.#checkStorage === null, 'only one module can attach a storage')
@@ -93,34 +117,48 @@ export class TimelineFence {
     void this.permit()
   }
 
-  /** Whether this process has had reason to take its cluster for the live one. */
+  /**
+   * Whether this process may have served as the live shop: a check has found no fencing record, or the
+   * process has run for over a minute. If so, it may have changes to save when it learns that it was
+   * replaced.
+   */
   get wasLive(): boolean {
     const runMs = this.#options.clock.monotonicMs() - this.#startedAtMs
     return this.#isChecked || runMs > 6 * pollIntervalMs
   }
 
-  /** Returns whether this cluster was restored or recovered as a copy. */
+  /**
+   * Returns whether this cluster was restored or recovered as a copy, which runs beside the live shop and
+   * does not replace it.
+   */
   isCopy(): boolean {
     return this.#options.stores.shop.timelines.isCopy()
   }
 
-  /** Returns the record that stops the clusters which this one has replaced, or null if there are none. */
+  /**
+   * Returns the signed record that stops the clusters which this cluster has replaced. Returns null if this
+   * cluster is a copy, or was not created by a restore or recovery.
+   */
   createRecord(): FencingRecord | null {
     const { stores, signer } = this.#options
     const timeline = stores.shop.timelines.ofCluster()
     return timeline === null || this.isCopy() ? null : signFencingRecord(timeline, signer)
   }
 
-  /** Returns whether a holder of this cluster's secret has signed a record. */
+  /** Returns whether a fencing record was signed with this cluster's secret. */
   isAuthentic(record: FencingRecord): boolean {
     return this.#options.signer.verify('fencing', toSignedText(record), record.signatures)
   }
 
-  /** Emits `replaced` if the record is authentic and names this cluster. It may come from anywhere. */
+  /**
+   * Emits `replaced` if the fencing record has a valid signature and names this cluster as replaced. The
+   * record may come from an untrusted source.
+   */
   observe(record: FencingRecord): void {
     const own = this.#options.stores.log.identity().clusterId
-    // Ignore this cluster's own record. After a forced takeover, that record names this cluster too, because
-    // the command has read the bucket again after it wrote the record.
+    // Ignore the record that this cluster wrote itself. After a forced takeover, that record can list this
+    // cluster among the replaced ones, because the restore command reads the bucket again after writing its
+    // record.
     if (own === null || record.cluster === own || this.#isReplaced) return
     if (!record.replaces.includes(own) || !this.isAuthentic(record)) return
     this.#isReplaced = true
@@ -133,9 +171,9 @@ export class TimelineFence {
   }
 
   /**
-   * Returns null if this node may cause an effect outside the cluster now, such as sending a message. First
-   * checks the storage for a fencing record, unless it has just done so. Storage that fails or hangs permits
-   * the effect, after five seconds at most. Never rejects.
+   * Returns null if this node may cause an external effect now, such as sending an e-mail, and otherwise the
+   * reason why not. First checks the backup storage for a fencing record, unless it has just done so. If the
+   * storage fails, or hangs for five seconds, the effect is permitted. Never rejects.
    */
   async permit(): Promise<OutputRefusal | null> {
     if (this.isCopy()) return 'copy'
@@ -156,11 +194,12 @@ export class TimelineFence {
       this.#checkedUntilMs = startMs + checkLifetimeMs
       this.#isChecked ||= !this.#isReplaced
     } catch (error) {
-      // A failure counts for as long as it took. So a host whose network comes up checks before its first
-      // message, and storage that hangs halves the output at worst.
+      // After a failed check, skip further checks for as long as the failed one took. If it failed at once,
+      // such as while the network is still coming up, the very next message triggers a new check. If the
+      // storage hangs, sending is blocked at most half of the time.
       const nowMs = clock.monotonicMs()
       this.#checkedUntilMs = nowMs + Math.min(nowMs - startMs, checkTimeoutMs)
-      // Whoever owns the storage reports its failures.
+      // Log at debug level only, because the backup module reports failures of its storage.
       logger.debug({ reason: String(error) }, 'could not check whether this cluster was replaced')
     }
   }

@@ -8,7 +8,7 @@ import type { LogIndex, MemberId } from '#util/ids.ts'
 import type { Hold } from './hold.ts'
 
 /**
- * Why the shop is on hold.
+ * Why the shop is on hold, which means that it elects no primary until an operator runs `souk recover`.
  *
  * - `outdated`: the backup has changes that all live voters lack.
  * - `moved`: the data of all live voters was last used on other machines.
@@ -24,7 +24,11 @@ type HoldMonitorOptions = Environment & {
   stores: ClusterStores
 }
 
-/** Exchanges the nodes' evidence for a hold by heartbeat, and derives whether the whole shop is on hold. */
+/**
+ * Shares by heartbeat whether each node's data is older than the backup or was moved from another machine.
+ * From these reports it determines whether the whole shop is on hold, that is, whether no voter may become
+ * primary.
+ */
 export class HoldMonitor {
   readonly #options: HoldMonitorOptions
 
@@ -37,8 +41,9 @@ export class HoldMonitor {
     })
     failureDetector.received.on(({ isMoved, isStale }, from) => {
       hold.setStale(from, isStale === true)
-      // A member that is still on its own machine has accepted this node's handshake. So this node is one
-      // replaced host of a running shop, and not part of a clone of all hosts.
+      // If the sender is still on its original machine, stop treating this node's data as moved. The sender
+      // has accepted this node's handshake, so this node is one replaced host of a running shop, and not part
+      // of a clone of all hosts.
       if (isMoved !== true && isStale !== true) hold.acceptMachine()
     })
     primaryTracker.changed.on((primary) => {
@@ -47,8 +52,9 @@ export class HoldMonitor {
   }
 
   /**
-   * Returns why the shop is on hold, or null. Without a live majority, the only possible cause is a voter
-   * whose disk is an old copy, because a voter that is only down may have the current data.
+   * Returns why the shop is on hold, or null if it is not. If no majority of the voters is alive, that counts
+   * as a hold only if a voter has stopped because its disk is an old copy. A voter that is merely down may
+   * still have the current data.
    */
   findCause(): HoldCause | null {
     const { failureDetector, hold, members, primaryTracker } = this.#options
@@ -64,7 +70,10 @@ export class HoldMonitor {
     return stale.length === 0 ? null : { staleNodes: stale.flatMap((id) => members.get(id)?.node ?? []) }
   }
 
-  /** A non-voter learns the voters from a primary. Until then, it takes all members for voters. */
+  /**
+   * Returns the voters. A non-voter learns them from a primary's announcement. Until then, it assumes that
+   * all members are voters.
+   */
   #listVoters(): readonly MemberId[] {
     const { members, primaryTracker } = this.#options
     const voters = primaryTracker.voters()
@@ -72,9 +81,9 @@ export class HoldMonitor {
   }
 
   /**
-   * Returns the index of a change that this node lacks, or 0. Without a primary, the indexes that other
-   * voters report count too. This node may be unable to reach the backup, or may not have restarted, and so
-   * not have compared its log with the backup.
+   * Returns the log index of a change that the backup has and this node lacks, or 0. While there is no
+   * primary, the indexes that other voters report count too. This node may not have made the comparison
+   * itself: it may be unable to reach the backup, or may not have restarted.
    */
   #findMissingIndex(): LogIndex {
     const { failureDetector, hold, primaryTracker, stores } = this.#options

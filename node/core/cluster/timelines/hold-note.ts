@@ -1,18 +1,27 @@
 import type { Generations } from '#util/generations.ts'
 import type { LogIndex, MemberId } from '#util/ids.ts'
 
-/** A history in the backup, with the index of a change that the backup has of that history. */
+/**
+ * One sequence of log entries in the backup (a history). `generations` identifies it by the random ids of its
+ * Raft terms, and `changedIndex` is the log index of a change that the backup has stored for it.
+ */
 export type StoredHistory = { readonly generations: Generations; readonly changedIndex: LogIndex }
 
-/** What a node stores in `local.db` so that a restart does not end a hold. `souk recover` resets it. */
+/**
+ * A node's evidence that its data is old or cloned, which stops it from becoming primary. It is stored in
+ * `local.db` so that it survives a restart. `souk recover` resets it.
+ */
 export type HoldNote = {
-  /** The machine on which the data directory was last in service, or null if that is unknown. */
+  /** The id of the machine on which the data directory was last in service, or null if that is unknown. */
   readonly machineId: string | null
-  /** The other machine on which the node has started since, or null. */
+  /** If the node has since started on a different machine, that machine's id. Otherwise null. */
   readonly movedTo: string | null
   /** The last index of the log at the last clean stop, or null if there has been none. */
   readonly stoppedAtIndex: LogIndex | null
-  /** The histories in the backup that went beyond this node's log when the node compared them. */
+  /**
+   * The logs in the backup that had changes which this node lacked when it last compared its own log with
+   * them.
+   */
   readonly laterHistories: readonly StoredHistory[]
   /** The members that have started from an old copy of their disk. */
   readonly staleMembers: readonly MemberId[]

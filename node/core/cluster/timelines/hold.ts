@@ -1,5 +1,6 @@
 /**
- * Keeps a node from becoming the primary while its data may be old or a copy. See "The hold" in README.md.
+ * Keeps a node from becoming the primary while its data may be an old snapshot or a clone. If that applies to
+ * all voters, the shop is "on hold". See "The hold" in README.md.
  */
 
 import type { ClusterStores } from '#node/core/cluster/members-table.ts'
@@ -12,9 +13,15 @@ import type { LogIndex, MemberId } from '#util/ids.ts'
 import { tryParseJson } from '#util/json.ts'
 import type { HoldNote, StoredHistory } from './hold-note.ts'
 
-/** How long output and elections wait for a check. A backup that is down must not keep the shop closed. */
+/**
+ * How long elections and external effects, such as e-mails, wait for a check of the backup. The wait is
+ * limited so that an unreachable backup can't keep the shop closed.
+ */
 export const checkTimeoutMs = 5_000
-/** A larger step of the wall clock means that this process may have resumed from a snapshot with memory. */
+/**
+ * If the wall clock jumps forward by more than this, the process may have been resumed from a VM snapshot
+ * that includes memory.
+ */
 export const clockStepMsMax = 30_000
 const readSizeBytes = 1024 * 1024
 
@@ -28,9 +35,9 @@ function isChange({ kind, data }: LogEntry): boolean {
 }
 
 /**
- * One node's evidence that its data is old or a copy. A node with evidence does not campaign, but it still
- * follows a primary. So the shop is on hold only if no voter can lead, and one node's evidence never stops a
- * running shop.
+ * Tracks the evidence that this node's data is old or cloned: the backup has later changes, or the machine
+ * has changed. A node with such evidence starts no election, but it still follows a primary. So the shop
+ * stops only if this applies to every voter, and one node's evidence never stops a running shop.
  */
 export class Hold {
   /** Emitted when the result of `mayLead` may have changed. */
@@ -38,7 +45,7 @@ export class Hold {
   readonly #options: HoldOptions
   #note: HoldNote
   #hasBackup = false
-  /** The comparison with the backup that is due, or null if there is none. */
+  /** Set while this node still has to compare its log with the backup. Otherwise null. */
   #check: { readonly sinceMs: number; hasSeenPrimary: boolean } | null = null
   #lastWallMs: number
 
@@ -47,10 +54,12 @@ export class Hold {
     this.#note = options.stores.local.holdNote()
     this.#lastWallMs = options.clock.wallMs()
     const { machineId, stores } = options
-    // A copy that an operator has made on purpose sends nothing, so it needs no hold.
+    // Accept this machine if it is the recorded one, or if the cluster was deliberately restored as a copy. A
+    // copy sends nothing to the outside, so running it on another machine is harmless.
     if ((this.#note.machineId ?? machineId) === machineId || stores.shop.timelines.isCopy())
       this.acceptMachine()
-    // A start without an id is no evidence either way, so it neither begins a hold nor ends one.
+    // Record the move to another machine. If the machine's id can't be read, leave the record as it is,
+    // because a missing id proves nothing either way.
     else if (machineId !== null) this.#save({ movedTo: machineId })
   }
 
@@ -61,12 +70,15 @@ export class Hold {
   }
 
   /**
-   * Returns whether a comparison with the backup has been due for less than `withinMs`. Callers pass how long
-   * they are willing to wait for a backup that does not respond.
+   * Returns whether this node still has to compare its log with the backup. Returns false once the comparison
+   * has been due for `withinMs`, which is how long the caller is willing to wait for a backup that does not
+   * respond.
    */
   isCheckDue(withinMs = Infinity): boolean {
     const { clock } = this.#options
-    // Look for a jump here, and not only in a timer. After a resume, the timer of a job may fire first.
+    // Detect a jump of the wall clock on every call, and not only in a timer. After a VM is resumed from a
+    // snapshot, a background job's timer may fire first, and the job must already see that a comparison is
+    // due.
     const stepMs = clock.wallMs() - this.#lastWallMs
     this.#lastWallMs += stepMs
     if (stepMs > clockStepMsMax && this.#hasBackup) this.#scheduleCheck()
@@ -74,15 +86,17 @@ export class Hold {
   }
 
   /**
-   * Runs the comparison with the backup, if a comparison is due. `readHistories` returns the backup's
-   * histories. After a success, later changes in the backup can't hold this process until its clock jumps.
+   * Compares this node's log with the logs in the backup, if a comparison is due. `readHistories` reads the
+   * backup. After a successful comparison, this process makes no further one unless its clock jumps.
+   *
    * @throws What `readHistories` throws. The comparison then stays due.
    */
   async check(readHistories: () => Promise<readonly StoredHistory[]>): Promise<void> {
     const check = this.isCheckDue() ? this.#check : null
     if (check === null) return
     const histories = await readHistories()
-    // Discard the response if the clock has jumped meanwhile, because it may be as old as the snapshot.
+    // Discard the backup's response if the clock has jumped meanwhile. The process may have been resumed from
+    // a VM snapshot, in which case the response is as old as that snapshot.
     if (!this.isCheckDue() || this.#check !== check || this.#options.clock.isStopped) return
     this.#check = null
     const laterHistories = histories.filter((one) => this.#isAhead(one) && !this.#hasUnappliedFork(one))
@@ -90,12 +104,18 @@ export class Hold {
     this.changed.emit()
   }
 
-  /** Stops waiting for the backup before an election, because the shop is running already. */
+  /**
+   * Records that another member is the primary. The shop is then known to be running, so elections no longer
+   * wait for the comparison with the backup.
+   */
   notePrimary(): void {
     if (this.#check !== null) this.#check.hasSeenPrimary = true
   }
 
-  /** Whether the data directory was last used on another machine, and no member has accepted it since. */
+  /**
+   * Whether the data directory was last used on another machine. It becomes false when this node hears from a
+   * member that has not moved.
+   */
   get isMoved(): boolean {
     return this.#note.movedTo !== null
   }
@@ -110,24 +130,28 @@ export class Hold {
   missingIndex(): LogIndex {
     const { laterHistories } = this.#note
     const ahead = laterHistories.filter((history) => this.#isAhead(history))
-    // A secondary that has only been down is behind too, until it has applied the primary's entries.
+    // Forget the backup's logs that this node has caught up with. A secondary that was merely down is behind
+    // the backup too, but only until it has applied the primary's entries.
     if (ahead.length < laterHistories.length) this.#save({ laterHistories: ahead })
-    // Compare with the end of the log, because a power failure can leave committed entries unapplied. If
-    // these entries differ from the history's entries, the history counts as ahead again once they are
-    // applied.
+    // Compare with the end of this node's log, not with its applied index, because a power failure can leave
+    // committed entries unapplied. If those entries turn out to differ from the backup's, the backup counts
+    // as ahead again once they are applied.
     const lastIndex = this.#options.stores.log.lastIndex()
     return ahead.find((history) => this.#isAhead(history, lastIndex))?.changedIndex ?? 0
   }
 
-  /** Returns whether this node may campaign, run commands as the primary, and send anything but an alert. */
+  /**
+   * Returns whether this node may start an election, run commands as the primary, and send anything other
+   * than an alert to the outside.
+   */
   mayLead(): boolean {
     return !this.#isWaiting() && this.missingIndex() === 0 && !this.isMoved
   }
 
   /**
-   * Returns whether this node may vote for a candidate whose log ends at `lastIndex`. The backup has only
-   * committed entries, so a rightful candidate has them all. This check keeps the shop on hold when the
-   * candidate itself can't reach the backup.
+   * Returns whether this node may vote for a candidate whose log ends at `lastIndex`. It refuses a candidate
+   * that lacks a change which is known to be in the backup. The backup has only committed entries, so a
+   * legitimate candidate has them all. This check matters when the candidate can't reach the backup itself.
    */
   mayVoteFor(lastIndex: LogIndex): boolean {
     return !this.#isWaiting() && lastIndex >= this.missingIndex()
@@ -137,7 +161,10 @@ export class Hold {
     return this.isCheckDue(checkTimeoutMs) && !this.#check!.hasSeenPrimary
   }
 
-  /** The members that have started from an old copy of their disk, and have not come back since. */
+  /**
+   * The members that have started from an old copy of their disk, and have not returned with current data
+   * since.
+   */
   get staleMembers(): readonly MemberId[] {
     return this.#note.staleMembers
   }
@@ -149,20 +176,25 @@ export class Hold {
     this.#save({ staleMembers: isStale ? [...others, member] : others })
   }
 
-  /** Records where the log ends at a clean stop. `souk recover` offers to confirm a move only after one. */
+  /**
+   * Records where the log ends at a clean shutdown. `souk recover` offers to confirm a move to another
+   * machine only if the node was shut down cleanly before the move.
+   */
   recordCleanStop(): void {
-    // A stop on the new machine says nothing about how the node ended on the old one.
+    // Record nothing after a move: a clean shutdown on the new machine does not show that the node was shut
+    // down cleanly on the old machine.
     if (!this.isMoved) this.#save({ stoppedAtIndex: this.#options.stores.log.lastIndex() })
   }
 
   /**
-   * Returns whether a history has all of this node's changes, and also a change that this node lacks. This
-   * node is taken to have the entries through `endIndex`, which defaults to the applied index. If each side
-   * has changes of its own, neither side is ahead, and the backup's writer reports two histories.
+   * Returns whether a log in the backup is ahead of this node: it has all of this node's changes, and also a
+   * change that this node lacks. This node is assumed to have the entries through `endIndex`, which defaults
+   * to the applied index. If each side has changes that the other lacks, the logs have forked. That returns
+   * false, and the backup module reports the fork.
    */
   #isAhead({ generations, changedIndex }: StoredHistory, endIndex?: LogIndex): boolean {
     const { shop } = this.#options.stores
-    // A non-voter has no log that could be behind.
+    // Only nodes that follow the Raft log can be behind the backup. A non-voter has no log to compare.
     if (shop.replicationMode() !== 'log') return false
     const forkIndex = findForkIndex(shop.generations(), generations)
     const appliedIndex = shop.applied().index
@@ -171,8 +203,9 @@ export class Hold {
   }
 
   /**
-   * Returns whether the entries that are not applied yet have a change that a history lacks. A power failure
-   * can undo the applying of committed entries, and must not make a shop with two histories look outdated.
+   * Returns whether this node's unapplied log entries contain a change that the backup's log lacks. A power
+   * failure can leave committed entries unapplied. Ignoring them would make a forked log look merely
+   * outdated.
    */
   #hasUnappliedFork(history: StoredHistory): boolean {
     const { log, shop } = this.#options.stores

@@ -12,8 +12,8 @@ import type { TimelineFence } from './fencing.ts'
 const siblingPollIntervalMs = 5_000
 const dialTimeoutMs = 2_000
 /**
- * The maximum number of former members' addresses dialed in one search for a duplicate cluster. They take
- * turns.
+ * The maximum number of former members' addresses that are dialed in one search for a duplicate cluster. The
+ * next search continues with the following addresses.
  */
 const dialsMax = 8
 /**
@@ -39,8 +39,8 @@ type SiblingDetectorOptions = Environment & {
 }
 
 /**
- * Detects split brain between siblings: live clusters that descend from the same origin by restore or
- * recovery. Dials the members of ancestor clusters and shares sightings by heartbeat.
+ * Detects split brain between siblings: live clusters that were restored or recovered from the same original
+ * data. It dials the addresses of the members from before the restore, and shares what it finds by heartbeat.
  */
 export class SiblingDetector {
   readonly #options: SiblingDetectorOptions
@@ -116,7 +116,10 @@ export class SiblingDetector {
     return [...new Set(known)].filter((address) => !taken.has(address))
   }
 
-  /** Dials the next few addresses of former members. The handshake carries the fencing record. */
+  /**
+   * Dials the next few addresses of members from before the restore or recovery. If an old member still runs
+   * there, the handshake delivers the fencing record, which tells that member to stop.
+   */
   #poll(): void {
     const { transport, logger } = this.#options
     const addresses = this.#addresses()
@@ -131,8 +134,9 @@ export class SiblingDetector {
   }
 
   /**
-   * Records a former member that is still running at `address` with another cluster secret. It sends no
-   * handshake, but the refused connection has authenticated its id.
+   * Records a former member that is still running at `address`, but with another cluster secret. Such a
+   * member sends no handshake. It is recognized by its peer id, which libp2p authenticated before the
+   * connection was refused.
    */
   #observeRefusal(address: string): void {
     const { clock, stores, transport, members } = this.#options

@@ -1,31 +1,45 @@
 import { replacedClustersMax } from '#node/core/network/handshake.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
 
-/** A log index for each of some clusters. */
+/** A map from cluster ids to log indexes. */
 export type ClusterIndexes = { readonly [cluster: ClusterId]: LogIndex }
 
 /**
- * A fork of the cluster's history, created by a restore or recovery, as in PostgreSQL. The application may
- * store more fields.
+ * A timeline is the life of one cluster id. Each restore or recovery begins a new timeline from the data of
+ * its `parent` cluster, as in PostgreSQL. This record describes such a beginning. The application may store
+ * more fields in it.
  */
 export type Timeline = {
   /** The cluster that the restore or recovery created. */
   readonly id: ClusterId
   readonly parent: ClusterId
-  /** 1.0.0-rc.3 set this if `parent` itself ran on after it had found a fork. `id` is then no cluster's. */
+  /**
+   * Only written by release 1.0.0-rc.3, when the `parent` cluster found that its log had forked and kept
+   * running under its own id. `id` then belongs to no cluster.
+   */
   readonly isInPlace?: boolean
-  /** A copy replaces no cluster, and has no effect on the outside world. */
+  /**
+   * True if the cluster was restored as a copy. A copy replaces no cluster, and causes no external effects
+   * such as e-mails.
+   */
   readonly isCopy?: boolean
-  /** Whether it continues a member's own files, and so has everything that the member had. */
+  /**
+   * True if the cluster was recovered from a member's own data directory, and not restored from a backup. It
+   * then has all the data that this member had.
+   */
   readonly isRecovery?: boolean
   /**
-   * The earlier clusters, the parent last. Through its index, a cluster's log is part of this timeline, or an
-   * operator has given it up. Later entries may be the only copy of something. 1.0.0-rc.1 did not store it.
+   * The earlier clusters that this one replaces, with the parent last. Each maps to a log index: that
+   * cluster's entries up to the index are either part of this timeline, or an operator has agreed to lose
+   * them. Its later entries may exist nowhere else. Release 1.0.0-rc.1 did not store this field.
    */
   readonly replaces?: ClusterIndexes
 }
 
-/** Merges lists of clusters, keeping the highest index of each, and the clusters that were named last. */
+/**
+ * Merges maps from cluster ids to log indexes, keeping the highest index of each cluster. If there are more
+ * than `replacedClustersMax` clusters, those that appear last are retained.
+ */
 export function mergeIndexes(...lists: readonly (ClusterIndexes | undefined)[]): ClusterIndexes {
   const merged = new Map<string, LogIndex>()
   for (const [cluster, index] of lists.flatMap((list) => Object.entries(list ?? {}))) {
@@ -43,10 +57,11 @@ export function mergeIndexes(...lists: readonly (ClusterIndexes | undefined)[]):
 const skippedShareMax = 0.01
 
 /**
- * Returns the value from which a counter continues after the restore or recovery that created cluster `id`.
- * Clusters restored from the same data can't coordinate, so each skips a pseudorandom distance, derived from
- * `id`. The distance is at least a tenth of its maximum, so the original cluster never reaches the new range.
- * The default `ceiling` keeps values within the 15 digits that ETags and cursors accept.
+ * Returns the value from which a counter, such as the order number, continues after the restore or recovery
+ * that created cluster `id`. Clusters restored from the same data can't coordinate, so each skips ahead by a
+ * pseudorandom distance derived from its id. The distance is at least a tenth of its maximum, so the original
+ * cluster never reaches the new range. The default `ceiling` keeps values within the 15 digits that ETags and
+ * cursors accept.
  */
 export function skipAhead(newest: number, id: ClusterId, ceiling = 1e15): number {
   const fraction = Number.parseInt(id.slice(0, 13), 16) / 16 ** 13

@@ -15,7 +15,10 @@ export const formerMemberSchema = z.object({ id: memberIdSchema, node: nodeNameS
 /** A member of the cluster as it was before a restore or recovery, and the address at which it listened. */
 export type FormerMember = z.infer<typeof formerMemberSchema>
 
-/** Stores the timelines in table `meta`. Non-voters get them only by snapshot. */
+/**
+ * Stores the shop's timelines (one record for each restore or recovery) in the table `meta`. Non-voters get
+ * them only through a snapshot.
+ */
 export class TimelineTable {
   readonly #meta: Meta
 
@@ -33,12 +36,18 @@ export class TimelineTable {
     return this.all<Stored>().at(-1) ?? null
   }
 
-  /** Returns whether this cluster was restored or recovered as a copy. */
+  /**
+   * Returns whether this cluster was restored or recovered as a copy, which runs beside the live shop and
+   * does not replace it.
+   */
   isCopy(): boolean {
     return this.current()?.isCopy === true
   }
 
-  /** Returns the timeline with which this cluster began, or null. Non-voters may not know of later ones. */
+  /**
+   * Returns the record of the restore or recovery that created this cluster, or null if there was none. It
+   * skips later `isInPlace` records, which non-voters may not have.
+   */
   ofCluster<Stored extends Timeline = Timeline>(): Stored | null {
     return this.all<Stored>().findLast(({ isInPlace }) => isInPlace !== true) ?? null
   }

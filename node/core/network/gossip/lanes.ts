@@ -9,9 +9,10 @@ import type { MemberId } from '#util/ids.ts'
 const laneGossipSizeBytesMax = 4 * 1024
 
 /**
- * Sends a small gossip message directly on the open main lanes, to `to` or to all peers. This avoids
- * gossipsub's signing, verification and duplicates. Returns false and sends nothing if gossipsub is needed:
- * for `isGossipsubOnly` topics, large messages, or recipients without an open lane (`unconnected`).
+ * Sends a small gossip message directly over each peer's `main` stream (lane), to `to` or to all peers. This
+ * avoids gossipsub's signing, verification and duplicates. Returns false and sends nothing if gossipsub is
+ * needed: for `isGossipsubOnly` topics, for large messages, or if a recipient has no open stream (such as
+ * those in `unconnected`).
  */
 export function publishOnLanes(
   table: PeerTable,

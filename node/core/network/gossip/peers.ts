@@ -47,8 +47,8 @@ export class GossipPeerFilter {
 
   #registrar(registrar: Registrar): Registrar {
     const own: Partial<Registrar> = {
-      // Wrap each handler by hand. libp2p's stream middleware (up to 3.3.11) re-registers it for every
-      // stream.
+      // Wrap each handler here instead of using libp2p's stream middleware, which (up to version 3.3.11)
+      // registers the handler again for every stream.
       handle: (protocol, handler, options) => registrar.handle(protocol, this.#gated(handler), options),
       register: (_protocol, topology) => {
         this.#topology = topology

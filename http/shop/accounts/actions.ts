@@ -121,7 +121,8 @@ export async function changePassword(request: UserRequest, passwords: z.output<t
  */
 export async function changeEmail(request: UserRequest, change: z.output<typeof emailBody>) {
   const { shop, context, user } = request
-  // Like a registration, a change reveals whether an address has an account.
+  // Count the change toward the rate limit on registrations. Like a registration, a change of email reveals
+  // whether an address already has an account.
   shop.attempts.count('registrationsPerHour', shop.clientIps.of(context))
   const since = await limitingGuesses(request, () => shop.node.users.changeEmail(user, change))
   return shop.tokens.issue(user, since)

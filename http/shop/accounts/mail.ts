@@ -1,6 +1,6 @@
 /**
- * The e-mails about an account. They leave out its name, which whoever registered the address may have
- * chosen.
+ * The emails about an account. They omit the account's name, because anybody can register somebody else's
+ * address and choose the name that the email would show.
  */
 
 import type { AppContext } from '#http/core/context.ts'
@@ -31,7 +31,10 @@ function describeReset({ i18n, branding, passwordLinks }: AppContext, event: Sho
   }
 }
 
-/** Returns the notice to an account's previous address, or null if that was erased. */
+/**
+ * Returns the email that notifies an account's previous address of a change of address, or null if the
+ * previous address has been erased.
+ */
 function describeEmailChange({ i18n, branding }: AppContext, event: ShopEvent): MailDraft | null {
   const { at, previousEmail } = event
   if (previousEmail === undefined) return null

@@ -78,7 +78,10 @@ function startSession({ shop, context }: AppRequest, authenticated: Authenticate
   return new JsonResult(serializeSession(shop, issued.token, authenticated), headers)
 }
 
-/** Responds with the session that replaces the revoked ones after `change`. */
+/**
+ * Responds with the new session `fresh`, after a change of password or email has revoked all other sessions.
+ * If building the response fails, the error says that `change` has happened nonetheless.
+ */
 async function renewSession(request: ShopperRequest, fresh: Shopper, change: string): Promise<JsonResult> {
   const { shop, context, session } = request
   const described = await shop.node.users

@@ -11,10 +11,10 @@ const otherFields = '.address > .field:not(.field-country)'
 let request = null
 
 /**
- * Shows the fields of `fresh`. What the shopper or the browser has entered since the values were `sent`
- * stays.
+ * Replaces the address fields with those of `fresh`, the form that the server has just rendered. Keeps any
+ * value that the shopper or the browser's autofill has changed since the request was sent.
  * @param {AddressForm} fresh
- * @param {FormData} sent
+ * @param {FormData} sent The form's values at the time of the request.
  */
 function show(fresh, sent) {
   const now = new FormData(form)
@@ -42,8 +42,8 @@ async function update() {
     const fresh = page.querySelector('.address')?.closest('form')
     if (fresh) show(/** @type {AddressForm} */ (fresh), sent)
   } catch {
-    // The form still works: saving it checks the address by the chosen country, and shows that country's
-    // fields.
+    // Ignore a failed or aborted request. The form still works: on saving, the server validates the address
+    // for the chosen country, and shows that country's fields.
   }
 }
 

@@ -41,14 +41,20 @@ type FieldName = keyof typeof inputs
 /** The hidden field that names the country for which the other fields were rendered. */
 const renderedFor = 'fieldsCountry'
 
-/** The last choice of a list of regions. The field `otherRegion` then has the region. */
+/**
+ * The value of the "not listed" option at the end of a list of regions. If it is chosen, the shopper types
+ * the region into the field `otherRegion`.
+ */
 const unlisted = '+'
 
 /** The options of an address form. */
 export type AddressFormOptions = {
   /** The countries to choose from. By default, all. */
   readonly countries?: readonly string[] | undefined
-  /** Returns whether the shop needs a field that a country's post does not require. */
+  /**
+   * Returns whether the shop needs a field, such as for tax, even if the country's postal service doesn't
+   * require it.
+   */
   readonly isNeeded?: (country: string, name: PlaceField) => boolean
   /** Rendered after the country, such as a button that shows its fields without JavaScript. */
   readonly afterCountry?: Html | ''
@@ -61,7 +67,7 @@ export type AddressFormOptions = {
 
 const billingPrefix = 'billing.'
 
-/** Returns the values of the billing address under the names of a plain address. */
+/** Returns the form values whose names start with `billing.`, without that prefix. */
 function pickBilling(typed: FormValues): FormValues {
   const entries = Object.entries(typed).filter(([name]) => name.startsWith(billingPrefix))
   return Object.fromEntries(entries.map(([name, value]) => [name.slice(billingPrefix.length), value]))
@@ -76,15 +82,18 @@ function orderFields(i18n: I18n, rules: AddressRules): readonly PlaceField[] {
   return isLocalLanguage(i18n, rules) ? listFields(rules.localFormat) : rules.fields
 }
 
-/** Returns the street's two inputs. A stored address has all its lines in the first. */
+/**
+ * Returns the values for the two street inputs. A stored address has all of its lines in `address`, so they
+ * are split here: the first line, and the remaining lines joined by commas.
+ */
 function readStreet({ address = '', address2 = '' }: FormValues): [first: string, second: string] {
   const [first = '', ...rest] = `${address}\n${address2}`.split(/\r\n?|\n/).map((line) => line.trim())
   return [first, rest.filter(Boolean).join(', ')]
 }
 
 /**
- * Returns the typed region, unless it was chosen from another country's list: `WA` is Washington or Western
- * Australia.
+ * Returns the submitted region. Returns '' if the shopper picked the region from a list and then changed the
+ * country, because codes differ by country: `WA` is Washington in the US, but Western Australia in Australia.
  */
 function readRegion(typed: FormValues, country: string): string {
   const { region = '', [renderedFor]: shown = typed['country'] ?? country } = typed
@@ -92,7 +101,10 @@ function readRegion(typed: FormValues, country: string): string {
   return shown !== country && isChosen ? '' : region
 }
 
-/** Returns the value of the box that confirms a postal code. It confirms no code that is typed later. */
+/**
+ * Returns the value of the checkbox with which a shopper confirms an unrecognized postal code. The value
+ * contains the country and the code, so the confirmation lapses if either is changed.
+ */
 function toConfirmation(country: string, postalCode = ''): string {
   return `${country} ${keepDoubted('postalCode', postalCode) ?? ''}`
 }
@@ -165,7 +177,10 @@ export function validateAddress(
   return { address, errors }
 }
 
-/** Converts a stored address to form field values. What was confirmed stays so. */
+/**
+ * Converts a stored address to form field values. An unrecognized region or postal code is marked as
+ * confirmed, so that the shopper needn't confirm it again.
+ */
 export function addressToFormValues(address: Address, isBilling = false): FormValues {
   const { country = '', region, postalCode } = address
   const values = {
@@ -184,7 +199,8 @@ const regionsByLocale = new WeakMap<I18n, Map<AddressRules, RenderedOptions>>()
 function renderRegions(i18n: I18n, rules: AddressRules): RenderedOptions {
   const key = isLocalLanguage(i18n, rules) ? 'localName' : 'name'
   const { compare } = new Intl.Collator(i18n.locales)
-  // The data has the local names in the country's own order, such as from north to south in Japan.
+  // Sort the regions by their Latin names, but leave local names in the order of the address data. That is
+  // the country's customary order, such as from north to south in Japan.
   const regions =
     key === 'name' ? rules.regions.toSorted((one, other) => compare(one.name, other.name)) : rules.regions
   const listed = regions.map((region) => [region.code, region[key]] as const)
@@ -239,7 +255,8 @@ export function addressFields(i18n: I18n, filled: FormState, options: AddressFor
     autocomplete: `${isBilling ? 'billing ' : ''}address-line2`,
     isOptional: true,
   })
-  // The browser must not require it, because a region may still be chosen from the list.
+  // If the shopper chose "not listed", show a text input for the region. The input is not marked as required,
+  // because the shopper may still go back and pick a region from the list.
   const otherRegion =
     region === unlisted &&
     input('region', {

@@ -14,29 +14,40 @@ import { getAddressRules } from './rules.ts'
 import { checkAddress, normalizePhone } from './validation.ts'
 import { normalizeVatId } from './vat-id.ts'
 
-/** With `isConfirmed`, an address may have a region or a postal code that the data does not know. */
+/**
+ * With `isConfirmed`, an address is accepted even if its region or postal code is not in Souk's address data.
+ */
 export type Confirmable = { readonly isConfirmed?: boolean | undefined }
 
 /** How to read an address. */
 export type ReadOptions = {
-  /** The start of each error's path. */
+  /** A prefix for the field path of each error, such as `contact.`. */
   readonly prefix?: string
-  /** Whether the address is only for a quote, which may leave out what the tax depends on. */
+  /**
+   * Whether the address is only used for a price quote. It may then omit fields that are needed only to
+   * determine tax and shipping.
+   */
   readonly isForQuote?: boolean
-  /** Whether an address in free text needs all fields that its country requires, too. */
+  /**
+   * Whether to refuse an address that is written entirely into `address` as free text, and so lacks fields
+   * that its country requires.
+   */
   readonly refusesFreeText?: boolean
 }
 
 /**
- * Returns whether the address has neither street nor city, or has everything in `address`, in several lines
- * or parts.
+ * Returns whether an address is not split into its usual fields: either it has neither street nor city, or it
+ * is all in `address`, separated by commas or line breaks.
  */
 function isPartial({ address, city, region, postalCode }: Address): boolean {
   if (address === undefined) return city === undefined
   return (city ?? region ?? postalCode) === undefined && /[,\n]/.test(address)
 }
 
-/** Returns whether leaving a field out of the address could avoid one of the shop's tax rates. */
+/**
+ * Returns whether the tax rate for this address depends on the field `name`. The field is then required,
+ * because a shopper could avoid tax by omitting it.
+ */
 export function decidesTax({ node }: AppContext, { country = '', region }: Address, name: string): boolean {
   const settings = node.quotes.settings().value
   const rates = listCountryRates(settings, country)
@@ -52,8 +63,9 @@ export function decidesTax({ node }: AppContext, { country = '', region }: Addre
 }
 
 /**
- * Returns whether leaving a field out of the address could avoid a shipping rate for a part of its country,
- * or a place that is left out.
+ * Returns whether any shipping rate for the address's country is limited to, or excludes, places that are
+ * defined by the field `name`. The field is then required, because a shopper could evade the restriction by
+ * omitting it.
  */
 function decidesShipping({ node }: AppContext, { country }: Address, name: string): boolean {
   const { shippingRates } = node.quotes.settings().value
@@ -67,13 +79,17 @@ function decidesShipping({ node }: AppContext, { country }: Address, name: strin
 }
 
 /**
- * Returns whether an address needs a field for its tax or its shipping, even if the country's post does not.
+ * Returns whether the field `name` is needed to determine the tax or shipping for an address, even if the
+ * country's postal service doesn't require it.
  */
 export function decidesPrice(shop: AppContext, address: Address, name: string): boolean {
   return decidesTax(shop, address, name) || decidesShipping(shop, address, name)
 }
 
-/** The API accepts any text as a telephone number or an email, so only real ones are normalized. */
+/**
+ * Normalizes a contact's phone number and email address if they are valid, and otherwise leaves them
+ * unchanged. The API accepts any text in these fields.
+ */
 function normalizeContact<Given extends Contact>(given: Given): Given {
   const phone = normalizePhone(given.phone ?? '')
   const email = toStoredEmail(given.email ?? '')
@@ -130,7 +146,8 @@ export function readAddress<Given extends Contact>(
 }
 
 /**
- * Like `readAddress`, for a contact with its company, VAT ID and billing address. Empty ones are left out.
+ * Like `readAddress`, but also validates the contact's company, VAT ID and billing address. Each of these is
+ * omitted from the result if it is empty.
  */
 export function readContactFields(
   shop: AppContext,
@@ -140,7 +157,8 @@ export function readContactFields(
   const { prefix = '' } = options
   const { company = '', vatId: typedVatId = '', billingAddress = {}, ...rest } = given
   const { address, errors } = readAddress(shop, rest, options)
-  // The tax does not depend on the billing address.
+  // Validate the billing address with `isForQuote`, which doesn't require the fields that determine tax. The
+  // tax does not depend on the billing address.
   const billing = Object.values(billingAddress).some((value) => typeof value === 'string' && value !== '')
     ? readAddress(shop, billingAddress, { prefix: `${prefix}billingAddress.`, isForQuote: true })
     : undefined

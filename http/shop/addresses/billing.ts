@@ -61,8 +61,8 @@ export function companyFields(i18n: I18n, form: FormState): Html {
 }
 
 /**
- * Returns the input of a form that always has the fields of the billing address. They count only if their box
- * is checked.
+ * Returns the form input for the company, VAT ID and billing address. The fields of the billing address are
+ * always rendered, but are ignored unless the checkbox `hasBilling` is checked.
  */
 export function billingInput(i18n: I18n): Input<Billing> {
   return new Input<Billing>({
@@ -77,7 +77,10 @@ export function billingInput(i18n: I18n): Input<Billing> {
   })
 }
 
-/** Returns the lines of a parcel's label. The company is the buyer's, so a gift goes without it. */
+/**
+ * Returns the lines of a parcel's address label. The company is omitted if there is a separate billing
+ * address, because the company belongs to the buyer, and the parcel may go to somebody else.
+ */
 export function recipientLines(i18n: I18n, contact: Contact): string[] {
   const { company, billingAddress } = contact
   const lines = addressLines(i18n, pickAddress(contact))
@@ -94,12 +97,15 @@ export function buyerLines(i18n: I18n, contact: Contact, vatIdLabel = i18n.t('bi
   ].flat()
 }
 
-/** Returns whether a contact says more about its buyer than the parcel's label does. */
+/**
+ * Returns whether a contact has a VAT ID or a billing address, neither of which appears on the parcel's
+ * label.
+ */
 export function hasBuyerDetails({ vatId, billingAddress }: Contact): boolean {
   return vatId !== undefined || billingAddress !== undefined
 }
 
-/** Renders the warning that a VAT ID may have a typing error, if it may. */
+/** Renders a warning if a VAT ID looks mistyped, and otherwise nothing. */
 export async function vatIdWarning(i18n: I18n, vatId: string | undefined) {
   return (await isVatIdSuspect(vatId)) ? await warningNotice(i18n.t('billing.vatIdSuspect')) : ''
 }

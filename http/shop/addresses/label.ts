@@ -1,4 +1,4 @@
-/** Lays out an address as its country's post expects it. */
+/** Formats an address as its country's postal service expects it. */
 
 import type { Address } from '#util/postal-address.ts'
 import { normalizePostalCode } from './postal-codes.ts'
@@ -6,8 +6,8 @@ import { findRegion } from './regions.ts'
 import { getAddressRules, placeholders } from './rules.ts'
 
 /**
- * Countries whose post wants the region's code. The others' codes, such as `13` for Tokyo, mean nothing to a
- * carrier.
+ * The countries whose labels show the region's code instead of its name. The codes of other countries, such
+ * as `13` for Tokyo, mean nothing to a carrier.
  */
 const withRegionCodes = new Set(['AU', 'BR', 'CA', 'IT', 'US'])
 const otherScript = /(?![\p{sc=Latin}\p{sc=Common}])\p{L}/u
@@ -20,8 +20,8 @@ function formatRegion(country: string, text: string, isLatin: boolean): string {
 }
 
 /**
- * Fills one line of a format. The text before a field, such as a comma or `CH-`, is left out with an empty
- * field.
+ * Replaces the placeholders (such as `%C` for the city) in one line of an address format. If a field is
+ * empty, the text before its placeholder, such as a comma or `CH-`, is omitted too.
  */
 function fillLine(line: string, values: Address, gap: string): string {
   if (!line.includes('%')) return line
@@ -51,7 +51,8 @@ export function formatLabel(given: Address): string[] {
     postalCode: normalizePostalCode(country, postalCode) ?? postalCode,
   }
   const format = isLatin ? latinFormat : localFormat
-  // The format for an address without a country has no postal code, but the API accepts one.
+  // If the country's format has no place for a postal code, append a line for it. The API accepts any fields
+  // for an address without a country, so a stored address may still have a postal code.
   const lines = `${format}${fields.includes('postalCode') ? '' : '%n%Z'}`.split('%n')
   return lines
     .flatMap((line) => fillLine(line, values, isLatin ? ' ' : '').split('\n'))

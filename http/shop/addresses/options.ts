@@ -1,6 +1,6 @@
 /**
- * The `<option>` elements of long lists. They are rendered once, because that takes longer than the rest of
- * the checkout page.
+ * Renders the `<option>` elements of long lists, such as countries. Callers cache the result, because
+ * rendering these lists takes longer than the rest of the checkout page.
  */
 
 import { html, raw } from 'hono/html'

@@ -1,4 +1,4 @@
-/** Checks postal codes, and writes them as the country's post does. */
+/** Validates postal codes, and normalizes them to the spelling of the country's postal service. */
 
 import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
 import { getAddressRules, type PostalCodeRules } from './rules.ts'
@@ -13,8 +13,8 @@ const patterns = new WeakMap<PostalCodeRules, RegExp>()
 const compact = (text: string): string => text.replace(/[\s.〒-]/g, '')
 
 /**
- * Yields the ways to write `characters` with at most one separator. Those that look like an example come
- * first.
+ * Yields the candidate spellings of a postal code: `characters` with one space or hyphen inserted, or with
+ * none. Spellings with the separator in the same position as in one of the `examples` come first.
  */
 function* spell(characters: string, examples: readonly string[]): Generator<string> {
   const insert = (separator: string, at: number): string =>
@@ -30,12 +30,14 @@ function* spell(characters: string, examples: readonly string[]): Generator<stri
 }
 
 /**
- * Returns what `text` may mean: itself, itself without a country's prefix, and itself with letters that all
- * codes share.
+ * Returns the candidate postal codes for a typed `text`, all without separators: the text itself, the text
+ * without a country prefix such as `CH-`, and the text preceded by the two letters with which all of the
+ * country's codes begin, if there are any.
  */
 function listReadings(country: string, text: string, { pattern, prefix }: PostalCodeRules): string[] {
   const characters = compact(text)
-  // Single letters, as in `D-10115`, were the European prefixes until the 1990s.
+  // Also strip a single-letter prefix, as in `D-10115`. European countries used such prefixes until the
+  // 1990s.
   const prefixes = [compact(prefix), country, /^[A-Z](?=-)/.exec(text)?.[0] ?? '']
   const bare = prefixes
     .filter((letters) => letters !== '' && characters.startsWith(letters))

@@ -3,7 +3,7 @@
 import { normalizeUnicode } from '#util/unicode.ts'
 import { getAddressRules, type Region } from './rules.ts'
 
-/** Words that say what kind of region a name is, which people leave out. */
+/** Matches words such as "county" or "province" in a region's name, which people often omit. */
 const kindWords = new RegExp(
   [
     /^(?:co\.?|county) /.source,
@@ -30,8 +30,8 @@ function foldWithoutKind(text: string): string {
 const indexes = new WeakMap<readonly Region[], ReadonlyMap<string, Region | null>>()
 
 /**
- * Maps each spelling to its region, or to null if two regions share it. Codes win over names, and those over
- * short names.
+ * Maps each normalized spelling to its region, or to null if two regions share the spelling. A region's code
+ * takes precedence over full names, and a full name over names with words such as "province" removed.
  */
 function indexRegions(regions: readonly Region[]): Map<string, Region | null> {
   const index = (spell: (region: Region) => string[]): Map<string, Region | null> => {

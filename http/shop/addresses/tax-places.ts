@@ -1,6 +1,6 @@
 /**
- * Checks the places in the checkout settings against the address rules, because a rate that no address
- * matches is never charged.
+ * Validates the countries, regions and postal codes in the checkout settings against the address rules. A tax
+ * or shipping rate for a place that no address can match would silently never be charged.
  */
 
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
@@ -16,7 +16,10 @@ import { getAddressRules } from './rules.ts'
 
 type Place = Pick<CheckoutSettings, 'country' | 'region'>
 
-/** Returns a place with its region as a code, if the country lists it. */
+/**
+ * Returns `place` with its region's name replaced by the region's code, such as `NY` for "New York". An
+ * unknown region is left unchanged.
+ */
 export function withRegionCode<Located extends Place>(place: Located): Located {
   const { country, region } = place
   if (country === null || region === null) return place
@@ -36,7 +39,10 @@ function* checkRegion(prefix: string, { country, region }: Place): Generator<Fie
 /** A British area, district or whole postcode. */
 const postcodePattern = /^[A-Z]{1,2}(?:\d[A-Z\d]?(?:\d[A-Z]{2})?)?$/
 
-/** Returns why no address of a country has these postal codes, or null. */
+/**
+ * Returns an error message if no address in `country` could match `codes`, which is a postal code, a prefix
+ * or a range. Otherwise returns null.
+ */
 function findPostalProblem(country: string, codes: string): Message | null {
   const rules = getAddressRules(country).postalCode
   if (rules === null) return withValues('addresses in {country} have no postal code', { country })
@@ -58,8 +64,9 @@ function findPostalProblem(country: string, codes: string): Message | null {
 }
 
 /**
- * Returns a code with the zeros that a spreadsheet has dropped, if the region has only that. Any short code
- * is valid as the start of others, so only its region can tell.
+ * Returns `code` with the leading zeros that a spreadsheet has probably dropped, such as `02134` for `2134`
+ * in Massachusetts. Returns null unless the code fits the region only with those zeros. The check needs a
+ * region, because any short code is also a valid prefix of other codes.
  */
 function restoreZeros({ country, region }: Place, code: string): string | null {
   if (!/^[1-9]\d{0,3}$/.test(code) || country === null || normalizePostalCode(country, code) !== null)
@@ -73,15 +80,19 @@ function restoreZeros({ country, region }: Place, code: string): string | null {
 }
 
 /**
- * Returns whether four digits may be a postal code without its zero as well as the start of ten others,
- * because no region tells.
+ * Returns whether a four-digit code is ambiguous in a country with five-digit postal codes: `2134` could be
+ * `02134` without its leading zero, or the prefix of `21340` to `21349`. It is ambiguous only if the place
+ * has no region with known prefixes.
  */
 export function mayLackZero({ country, region }: Place, code: string): boolean {
   if (country === null || !fiveDigitCountries.has(country) || !/^[1-9]\d{3}$/.test(code)) return false
   return (findRegion(country, region ?? '')?.postalPrefixPattern ?? null) === null
 }
 
-/** Returns why a code seems to have lost its zeros in a spreadsheet, or null. */
+/**
+ * Returns an error message if a postal code seems to have lost its leading zeros in a spreadsheet, and
+ * otherwise null.
+ */
 function findZeroProblem(place: Place, code: string): Message | null {
   if (mayLackZero(place, code))
     return withValues('{code} may have lost its first zero; enter all five digits', { code })
@@ -104,7 +115,10 @@ function* checkPostalCodes(
   if (message !== null) yield { path, message }
 }
 
-/** Yields the errors of a tax rate's place. `prefix` begins their paths. */
+/**
+ * Yields the validation errors for a tax rate's region and postal codes. Each error's field path starts with
+ * `prefix`.
+ */
 export function* checkTaxPlace(prefix: string, rate: TaxRate): Generator<FieldError> {
   yield* checkRegion(prefix, rate)
   yield* checkPostalCodes(`${prefix}postalPrefix`, rate, rate.postalPrefix)
@@ -131,7 +145,8 @@ function* checkHome(settings: CheckoutSettings): Generator<FieldError> {
 }
 
 /**
- * Returns typed settings as they are stored, with each region as its code.
+ * Validates and normalizes the checkout settings that a merchant has entered. Region names are replaced by
+ * their codes.
  * @throws `invalid-request` with `errors` by field
  */
 export function prepareSettings(typed: CheckoutSettings): CheckoutSettings {

@@ -1,4 +1,7 @@
-/** Checks an address by the rules of its country. Forms and the API put the problems into their own words. */
+/**
+ * Validates an address by the rules of its country. It returns only problem codes, which forms and the API
+ * turn into their own messages.
+ */
 
 import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
 import { isCountry } from '#util/countries.ts'
@@ -16,9 +19,9 @@ export const phoneLengthMax = 40
 const phoneDigitsMin = 4
 
 /**
- * Returns a telephone number in plain characters, or null if the text is none. It only counts digits, because
- * a carrier's employee reads the number, and a stricter rule would refuse extensions, vanity numbers and new
- * area codes.
+ * Returns a telephone number in plain characters, or null if the text is not a telephone number. The check is
+ * lenient (at least four digits, and no `@`), because only a carrier's employee reads the number, and a
+ * stricter rule would refuse extensions, vanity numbers and new area codes.
  */
 export function normalizePhone(typed: string): string | null {
   const text = toPlainText(typed)
@@ -31,7 +34,10 @@ function normalizeField(country: string, name: PlaceField, text: string): string
   return name === 'postalCode' ? normalizePostalCode(country, text) : text
 }
 
-/** Returns a value that the data doubts as it is stored, or null if it can't be a region or postal code. */
+/**
+ * Normalizes a region or postal code that is not in the address data, so that it can be stored once a person
+ * has confirmed it. Returns null if the text can't possibly be a region or postal code.
+ */
 export function keepDoubted(name: PlaceField, typed: string): string | null {
   const text = toPlainText(typed)
   if (!/[\p{L}\p{N}]/u.test(text)) return null
@@ -42,7 +48,10 @@ export function keepDoubted(name: PlaceField, typed: string): string | null {
 type CheckOptions = {
   /** Whether the shop needs a field that the country does not require. */
   readonly isNeeded?: (name: PlaceField) => boolean
-  /** Whether a person has confirmed a field. It is then kept although the data lacks it, which ages. */
+  /**
+   * Whether a person has confirmed a field's value. A confirmed value is accepted even if it is not in the
+   * address data, which may be out of date.
+   */
   readonly isConfirmed?: (name: PlaceField) => boolean
 }
 
@@ -72,7 +81,9 @@ export function checkAddress(
   return { address, problems }
 }
 
-/** Returns whether a stored address has a region or a postal code that the data does not know. */
+/**
+ * Returns whether the region or postal code of a stored address is not valid according to the address data.
+ */
 export function isDoubted(address: Address, name: 'region' | 'postalCode'): boolean {
   return isCountry(address.country ?? '') && checkAddress(address).problems[name] === 'invalid'
 }

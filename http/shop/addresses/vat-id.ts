@@ -11,16 +11,19 @@ export function normalizeVatId(typed: string, country = ''): string | null {
   const text = toPlainText(typed)
     .toUpperCase()
     .replaceAll(/[\s./-]/g, '')
-  // Greece and Northern Ireland have prefixes of their own.
+  // Add the country as a prefix unless the ID already has one. The VAT prefixes of Greece (`EL`) and Northern
+  // Ireland (`XI`) are not country codes.
   const hasPrefix = isCountry(text.slice(0, 2)) || /^(EL|XI)/.test(text)
   const vatId = (hasPrefix ? text : country + text).replace(/^GR/, 'EL')
   return /^[A-Z]{2}(?=.*\d)[A-Z\d+*&Ñ]{2,28}$/.test(vatId) ? vatId : null
 }
 
 /**
- * Returns whether a VAT ID breaks its country's format or check digit. Countries open new ranges of numbers,
- * which jsvat's patterns refuse (findings/jsvat-new-ranges.sh). So one that differs from a pattern only by a
- * digit or letter in the place of another is not suspect.
+ * Returns whether a VAT ID looks mistyped, because it breaks its country's format or has a wrong check digit.
+ *
+ * Countries issue new ranges of numbers, which the patterns of the jsvat library reject
+ * (findings/jsvat-new-ranges.sh). So an ID is not suspect if it fails the patterns, but would match one after
+ * replacing a single digit or letter.
  */
 export async function isVatIdSuspect(vatId: string | undefined): Promise<boolean> {
   if (vatId === undefined) return false

@@ -48,7 +48,10 @@ function changeHtml({ branding, i18n, node }: AppContext, { field, before, after
     ${before === null && after === null ? t('(value not recorded)') : values}`
 }
 
-/** Renders the changes of an entry. Many or long ones are folded away, but none is left out. */
+/**
+ * Renders the field changes of an audit entry. A long list is collapsed behind a disclosure, but never
+ * truncated.
+ */
 function changesHtml(shop: AppContext, changes: readonly FieldChange[]): Html | '' {
   if (changes.length === 0) return ''
   const list = itemList(changes.map((change) => changeHtml(shop, change)))

@@ -1,4 +1,7 @@
-/** The merchant's words for the names in the audit log. A name without one is shown as it is recorded. */
+/**
+ * Maps the internal names in the audit log to the labels that staff see. A name without a label is shown as
+ * it was recorded.
+ */
 
 import { html } from 'hono/html'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
@@ -7,7 +10,7 @@ import { statusLabels } from '#http/shop/orders/admin/components.ts'
 
 type Labels = { readonly [name: string]: string }
 
-/** What an action is about. */
+/** The labels for the first part of an action's name, such as `order` in `order.refunded`. */
 export const nouns: Labels = {
   order: msg('Order'),
   product: msg('Product'),
@@ -34,7 +37,7 @@ export const nouns: Labels = {
   cluster: msg('Cluster'),
   review: msg('Review after a restore'),
 }
-/** What an action did. */
+/** The labels for the second part of an action's name, such as `refunded` in `order.refunded`. */
 export const verbs: Labels = {
   created: msg('created'),
   updated: msg('changed'),
@@ -104,7 +107,7 @@ export const subjects: Labels = {
   synonyms: msg('Synonyms'),
   backorders: msg('Backorders'),
 }
-/** The actors that are no person. */
+/** The labels for the kinds of actor that are not people. */
 export const actorKinds: Labels = {
   key: msg('API key'),
   'admin-token': msg('Admin token'),
@@ -160,8 +163,8 @@ export function label(labels: Labels, name: string): string {
 }
 
 /**
- * Renders the path of a field, such as "Items › Mug › Price" for `items.Mug.unitPrice`. Other names are data
- * or the API's.
+ * Renders the path of a field, such as "Items › Mug › Price" for `items.Mug.unitPrice`. A segment without a
+ * label, such as a product's name or an API field name, is shown as code.
  */
 export function fieldHtml(field: string): Html {
   const names = field.replace(/^tracking\.(?=\d)/, 'shipment.').split('.')
@@ -170,7 +173,10 @@ export function fieldHtml(field: string): Html {
   return html`${names.map((name, index) => html`${index === 0 ? '' : ' › '}${nameHtml(name)}`)}`
 }
 
-/** Returns a recorded value as the admin names it elsewhere. */
+/**
+ * Returns the label under which the admin shows a recorded value. Only an order's `status` has labels; other
+ * values are returned unchanged.
+ */
 export function nameValue(field: string, value: string): string {
   return field === 'status' ? label(statuses, value) : value
 }

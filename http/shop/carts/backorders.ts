@@ -1,11 +1,16 @@
-/** What a cart says about variants that sell although too few are in stock. */
+/**
+ * Determines which cart items are on backorder, which means that they can be ordered although too few are in
+ * stock.
+ */
 
 import type { AppContext } from '#http/core/context.ts'
 import type { CartQuote } from '#http/shop/quotes/serializers.ts'
 import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
 import type { ShippingOption } from '#node/shop/quotes/shipping.ts'
 
-/** Returns whether all of a cart item is on backorder, or a part, or else null. */
+/**
+ * Returns `all` if a cart item's whole quantity is on backorder, `part` if some of it is, and otherwise null.
+ */
 export function findBackorder({ node }: AppContext, item: CartItemView): 'all' | 'part' | null {
   const units = node.stock.countBackordered(item.variant, (item.unitsBefore ?? 0) + item.quantity)
   if (units === 0 || !item.forSale || !node.quotes.requiresShipping({ items: [item] })) return null
@@ -13,7 +18,8 @@ export function findBackorder({ node }: AppContext, item: CartItemView): 'all' |
 }
 
 /**
- * Returns a cart's quote without its delivery times if an item is on backorder, because they could not hold.
+ * Removes the delivery time estimates from a cart's quote if any item is on backorder, because the shop could
+ * not meet them.
  */
 export function omitDelayedDelivery(shop: AppContext, cart: CartView, quoted: CartQuote): CartQuote {
   if (cart.items.every((item) => findBackorder(shop, item) === null)) return quoted

@@ -1,4 +1,8 @@
-/** Declared fields: keys of the metadata of a line or an order that have a label, a type and a control. */
+/**
+ * Declared fields are custom inputs, such as a gift message, that a feature or extension adds to a cart line
+ * or to the checkout. Each is stored under a key in the line's or order's metadata, and has a label, a
+ * validation and a form control.
+ */
 
 import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { defineSlot } from '#http/core/slots.ts'
@@ -11,14 +15,17 @@ import { invalidRequest } from '#util/field-errors.ts'
 import type { Sku, VariantId } from '#util/ids.ts'
 import type { Metadata, MetadataPatch } from '#util/metadata.ts'
 
-/** As many as the home server considers. */
+/** The most variants that are looked up for one SKU. The node that stores the cart uses the same limit. */
 const variantsPerSkuMax = 50
 
-/** A declared field. `key` is that of the metadata, such as `gift.message`. */
+/**
+ * A custom input on a cart line or the checkout. Its value is stored in the metadata under `key`, such as
+ * `gift.message`.
+ */
 export type DeclaredField = {
   readonly key: string
   readonly isRequired: boolean
-  /** Whether a shopper can write words of their own into it. */
+  /** Whether the shopper can type arbitrary text into the field, as opposed to choosing a value. */
   readonly isFreeText: boolean
   readonly label: (i18n: I18n) => string
   /** Returns a stored value as people read it. */
@@ -32,24 +39,33 @@ type Group<Subject> = {
   readonly appliesTo: (shop: AppContext, subject: Subject) => boolean
 }
 
-/** The declared fields of lines and of orders. */
+/** The slots through which features declare custom fields, for cart lines and for the checkout. */
 export const declaredFields = { line: defineSlot<Group<Product>>(), checkout: defineSlot<Group<CartView>>() }
 type Place = keyof typeof declaredFields
 
-/** What it takes to show a field. */
+/** The parts of the application context that are needed to display a custom field. */
 export type FieldContext = Pick<SharedContext, 'fills' | 'i18n'>
-/** An invalid field. `text` stands beside its control, and `message` anywhere else. */
+/**
+ * A validation error of a custom field. `text` is shown beside the field's control. `message` adds the
+ * field's label, for display anywhere else.
+ */
 export type FieldProblem = { readonly key: string; readonly text: string; readonly message: string }
 
-/** Returns the name of a key's control in a form. */
+/** Returns the `name` attribute of the form control for a metadata key. */
 export const toControlName = (key: string): string => `metadata[${key}]`
 
-/** Returns all fields of a place, whatever they apply to. */
+/**
+ * Returns all custom fields that are declared for cart lines or for the checkout, regardless of which
+ * products or carts they apply to.
+ */
 export function listFields(shop: FieldContext, place: Place): DeclaredField[] {
   return declaredFields[place].list(shop).flatMap(({ fields }) => fields)
 }
 
-/** Returns the keys of an order's metadata that are declared fields with a value, or undefined if none is. */
+/**
+ * Returns the keys of the checkout's custom fields that have a value in `metadata`, or undefined if there are
+ * none.
+ */
 export function listDeclaredKeys(
   shop: FieldContext,
   metadata: MetadataPatch | undefined,
@@ -58,7 +74,10 @@ export function listDeclaredKeys(
   return keys.length === 0 ? undefined : keys
 }
 
-/** Keeps only the checkout's fields that hold no words of the shopper, such as a checked box or a day. */
+/**
+ * Returns only those metadata entries that are valid values of the checkout's custom fields and are not free
+ * text, such as a checkbox or a date.
+ */
 export function omitFreeText(shop: FieldContext, metadata: Metadata = {}): Metadata {
   const kept = listFields(shop, 'checkout').filter(
     ({ key, isFreeText, check }) =>
@@ -67,9 +86,11 @@ export function omitFreeText(shop: FieldContext, metadata: Metadata = {}): Metad
   return Object.fromEntries(kept.map(({ key }) => [key, metadata[key]!]))
 }
 
-/** Returns the fields that the checkout of a cart has. */
+/** Returns the custom fields to show when checking out this cart. */
 export function listCheckoutFields(shop: AppContext, cart: CartView): DeclaredField[] {
-  // The form that repeats an order, which has emptied the cart, must send the same values.
+  // For an empty cart, return all fields. If a shopper submits the checkout form twice, the first order has
+  // already emptied the cart, and the second submission must carry the same values to be recognized as a
+  // repeat.
   const applies = (group: Group<CartView>): boolean => cart.items.length === 0 || group.appliesTo(shop, cart)
   return declaredFields.checkout
     .list(shop)
@@ -83,7 +104,10 @@ export function describeField(shop: FieldContext, place: Place, key: string, val
   return { label: field?.label(shop.i18n) ?? key, value: field?.format(shop.i18n, value) ?? value }
 }
 
-/** Returns the valid values of the keys `OWNER.NAME`, by name. */
+/**
+ * Returns the valid values of the custom fields whose keys start with `owner`, without that prefix. For the
+ * owner `gift`, `gift.message` is returned as `message`.
+ */
 export function readFields(
   shop: FieldContext,
   place: Place,
@@ -98,8 +122,9 @@ export function readFields(
 }
 
 /**
- * Checks metadata. A shopper must fill in the required ones of the `offered` fields, and no others. Staff
- * have no such list, so only their values are checked.
+ * Validates the custom fields in `metadata`. For a shopper, pass the fields that were `offered`: the required
+ * ones must be filled in, and any other declared field must be empty. For staff, omit `offered`: only the
+ * values that are present are validated.
  */
 export function checkFields(
   shop: FieldContext,
@@ -119,7 +144,10 @@ export function checkFields(
   })
 }
 
-/** Checks a shopper's line. One whose product is not for sale is refused for that. */
+/**
+ * Validates the custom fields of a shopper's cart line. Reports nothing if the product is not for sale,
+ * because the line is refused for that reason anyway.
+ */
 export function checkLine(shop: AppContext, variant: VariantId, metadata?: Metadata): FieldProblem[] {
   const groups = declaredFields.line.list(shop)
   const info = groups.length === 0 ? null : shop.node.catalog.variant(variant)
@@ -129,18 +157,26 @@ export function checkLine(shop: AppContext, variant: VariantId, metadata?: Metad
   return checkFields(shop, 'line', metadata, offered)
 }
 
-/** Checks the line that a change may create. The checkout checks all lines again. */
+/**
+ * Validates the custom fields of the line that a cart change may create. The checkout validates all lines
+ * again.
+ */
 export function checkChange(shop: AppContext, change: CartChange): FieldProblem[] {
   if (declaredFields.line.list(shop).length === 0 || !('quantity' in change)) return []
   if ('variant' in change) return checkLine(shop, change.variant, change.metadata)
-  // The id of a line with metadata names no variant, and creates no line.
+  // Resolve the SKU or item id to a variant. The id of an existing line with metadata matches no variant, so
+  // `checkLine` reports nothing for it. That is safe, because such a change can't create a line.
   const name = 'sku' in change ? change.sku : change.item
   const named = shop.node.catalog.variantsBySku(name as Sku, variantsPerSkuMax)
   const variant = named.find(({ status }) => status === 'active')?.id ?? (name as VariantId)
   return checkLine(shop, variant, 'sku' in change ? change.metadata : undefined)
 }
 
-/** @throws `invalid-request` if there is a problem. `prefix` is the path of the object with the metadata. */
+/**
+ * Throws if there are any `problems`. `prefix` is the path, in the request, of the object that has the
+ * metadata.
+ * @throws `invalid-request`
+ */
 export function requireFields(problems: readonly FieldProblem[], prefix = ''): void {
   if (problems.length === 0) return
   const errors = problems.map(({ key, text }) => ({ path: `${prefix}metadata.${key}`, message: text }))

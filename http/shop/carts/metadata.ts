@@ -39,7 +39,10 @@ export function readMetadataFields(fields: FormValues): unknown {
   )
 }
 
-/** This much metadata counts as one more cart change. It is a few times the size of an entry without any. */
+/**
+ * For rate limiting, each 256 bytes of metadata count as one more cart change. That is a few times the size
+ * of a cart entry without metadata.
+ */
 const changeSizeBytes = 256
 
 /** Charges the rate limit for the metadata that a cart change stores. */

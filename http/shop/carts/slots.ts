@@ -1,12 +1,15 @@
-/** What other features can add to the cart's pages. */
+/** The slots through which other features add content to the cart's pages. */
 
 import { defineVisitorSlot } from '#http/core/ui/html-slots.ts'
 import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
 
-/** The cart's page, above its items. A form surrounds the parts, so that their buttons can post. */
+/**
+ * A slot on the cart page, above the items. Its content is rendered inside a form, so it can contain submit
+ * buttons.
+ */
 export const cartNotices = defineVisitorSlot<CartView>()
 
-/** The notice that follows "Add to cart". */
+/** A slot in the notice that appears after "Add to cart". */
 export const additionNotices = defineVisitorSlot<{
   readonly cart: CartView
   readonly item: CartItemView | undefined

@@ -101,7 +101,8 @@ export async function placeOrder(
       throw new SoukError(error.code, refusalMessages['out-of-stock'], { shortages: readShortages(error) })
     })
   const { status, number } = result.order
-  // A canceled order that has a number was placed successfully first, so it is not a refusal.
+  // An order that was canceled before it got a number was never placed, so report it as refused. A canceled
+  // order with a number was placed successfully first, and is returned as it is.
   const isRefused = status === 'refused' || (status === 'cancelled' && number === null)
   if (isRefused) throw await toRefusalError(attempt, body, result)
   return result.order

@@ -8,13 +8,22 @@
  * @typedef {Record<string, string | boolean>} Draft
  */
 
-/** A page without the form runs nothing but the last statement. */
+/**
+ * The checkout form, or null if the page has none. In that case, the `if` at the end of this file starts
+ * nothing.
+ */
 const form = /** @type {FormWith<never> & WithData<'live'>} */ (document.querySelector('form.checkout'))
-/** The names of the controls on which the page depends. */
+/**
+ * The names of the "live" controls, such as the country. A change to one of them makes the script ask the
+ * server to render the form again.
+ */
 const liveNames = form?.dataset.live.split(' ').filter(Boolean) ?? []
 const typingPauseMs = 400
 const pressMsMax = 1000
-/** The sessionStorage key that keeps the input. cart.js removes it. */
+/**
+ * The sessionStorage key for the draft of the shopper's input. cart.js removes the draft after an order or a
+ * logout.
+ */
 const draftKey = 'souk.checkout'
 
 /** @param {HTMLFormElement} from */
@@ -61,8 +70,8 @@ function copyAttributes(from, to) {
 }
 
 /**
- * Replaces `old` with `fresh`. The focused control and its ancestors stay, which keeps the caret and a
- * phone's keyboard.
+ * Replaces the element `old` with `fresh`. The focused control and its ancestors are updated in place
+ * instead, so that the caret stays where it is and a phone's keyboard stays open.
  * @param {Element} old
  * @param {Element} fresh
  * @returns {void}
@@ -90,11 +99,11 @@ function patch(old, fresh) {
 }
 
 /**
- * Shows the parts of `fresh` that depend on the input. What the shopper has typed since the values were
- * `sent` stays.
- * @param {HTMLFormElement} fresh
- * @param {Values} sent
- * @param {string} step
+ * Copies the parts that depend on the input, such as shipping methods and totals, from `fresh` into the page.
+ * Keeps any value that the shopper has changed since the request was sent.
+ * @param {HTMLFormElement} fresh The form that the server has just rendered.
+ * @param {Values} sent The form's values at the time of the request.
+ * @param {string} step The `step` that the request was sent with.
  */
 function show(fresh, sent, step) {
   const now = readValues()
@@ -145,19 +154,24 @@ function show(fresh, sent, step) {
 let request = null
 let timer = 0
 /**
- * What the next request does besides updating. It stays until a response is shown, so an abort can't lose it.
+ * The `step` to send with the next request: `update`, or `apply` or `remove` for a discount code. It is reset
+ * only when a request finishes, so that an aborted request passes its step on to the next.
  */
 let pendingStep = 'update'
 /**
- * Values from the draft that the form can't hold until the server has rendered it for them.
+ * Values from the saved draft whose controls don't exist yet, such as the region of another country. They are
+ * added to the next request, so that the server renders those controls.
  * @type {Draft}
  */
 let restored = {}
-/** The live values of the last request. */
+/**
+ * The values of the live controls at the last request, as JSON. Input that leaves them unchanged needs no new
+ * request.
+ */
 let requested = ''
 /**
- * Resolves when no pointer is down. Changing the page during a click would move its target, or the total that
- * it agrees to.
+ * Resolves when no mouse button or finger is down. Updates wait for it, because changing the page during a
+ * click could move the button, or change the total that the shopper is agreeing to.
  */
 let released = Promise.resolve()
 
@@ -189,7 +203,7 @@ async function update() {
     const page = new DOMParser().parseFromString(await response.text(), 'text/html')
     await released
     if (signal.aborted) return
-    // The cart is empty, or was ordered.
+    // The server redirects if the cart is empty or has been ordered in the meantime. Follow the redirect.
     if (response.redirected) return location.assign(response.url)
     show(/** @type {HTMLFormElement} */ (page.querySelector('form.checkout')), sent, step)
     requested = describeLive(readValues())
@@ -230,7 +244,8 @@ function handleSubmit(event) {
 
 function holdUpdates() {
   released = new Promise((resolve) => {
-    // The timeout lets the click happen first.
+    // Resolve in a timeout, so that the `click` event that follows `pointerup` is handled before the page
+    // changes.
     addEventListener('pointerup', () => setTimeout(resolve), { once: true })
     setTimeout(resolve, pressMsMax)
   })
@@ -268,7 +283,8 @@ function restoreDraft() {
 }
 
 if (form !== null) {
-  // Enter presses this button, wherever the focus is. Without its name, it orders.
+  // Pressing Enter in any field triggers this hidden default button. Remove its name, so that it places the
+  // order like the order button. `handleSubmit` makes an exception for Enter in the discount code field.
   form.querySelector('button[value=enter]')?.removeAttribute('name')
   restoreDraft()
   form.addEventListener('input', handleInput)

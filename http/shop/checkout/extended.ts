@@ -1,4 +1,7 @@
-/** What extensions decide about a new order: its declared fields, and its offer. */
+/**
+ * Applies the operator's extensions to a new order. They can declare custom fields, and their quote hooks can
+ * return an offer (such as shipping rates) or refuse the order.
+ */
 
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import {
@@ -18,14 +21,21 @@ import { SoukError } from '#util/errors.ts'
 
 const slots = [quoteHooks, declaredFields.line, declaredFields.checkout]
 
-/** Returns whether any extension takes part in an order. Only then is its cart read first. */
+/**
+ * Returns whether any extension has a quote hook or declares custom fields. Only then must the cart be read
+ * before the order is placed.
+ */
 export function isCheckoutExtended(shop: AppContext): boolean {
   return slots.some((slot) => shop.fills.has(slot))
 }
 
 /**
- * Checks an order's fields, and asks the quote hooks. Returns what to add to its request, which then holds
- * only for the lines of `cart`. The retry of an order passes, whatever has changed since.
+ * Validates an order's custom fields, and calls the extensions' quote hooks. Returns the fields to add to the
+ * order request: the hooks' `offer`, and `checkedLines`, a hash that restricts the request to the cart lines
+ * that were checked here.
+ *
+ * If an order already exists for the idempotency key, the request is a retry, and passes even if a check
+ * fails now.
  * @throws `invalid-request`, `not-shippable`, `no-primary`
  */
 export async function consultExtensions(

@@ -22,7 +22,7 @@ import { sumMetadataSizeBytes } from '#util/metadata.ts'
 const rememberedOrdersMax = 10_000
 /** Every ten order lines are charged as one more order, because they take as much storage. */
 const linesPerOrder = 10
-/** This much metadata counts as one more order. */
+/** For rate limiting, each 8 KiB of metadata count as one more order. */
 const metadataSizeBytesPerOrder = 8_192
 
 type Shopper = Client & { readonly user: UserId }
@@ -65,7 +65,8 @@ class OrderLimiter {
       this.#admitted.get(id) ??
       this.#admit(shopper, id, budgets) ??
       (await this.#admitRetry(shopper, id, budgets))
-    // A code counts as wrong while it is checked, or concurrent guesses would all be admitted.
+    // Charge for a wrong discount code in advance, and refund the charge in `finally`. Otherwise an attacker
+    // could send many guesses at once, and all would be admitted before the first was charged.
     const hasCode = request.discountCode !== undefined
     if (hasCode) this.#limiter.charge('discountCodes', shopper, 1)
     let result: PlaceOrderResult
@@ -93,8 +94,9 @@ class OrderLimiter {
   }
 
   /**
-   * Charges a refusal that has no log entry. It is not an order, so the losers of a flash sale don't use up
-   * the budget of their IP address. Its key has no outcome, so sending it again is a new attempt.
+   * Charges for an order that was refused as sold out before it reached the Raft log. It counts as a refusal
+   * but not as an order, so the losers of a flash sale don't use up their IP address's budget for orders. No
+   * outcome is stored for its idempotency key, so sending the key again is a new attempt.
    */
   #chargeSoldOut(shopper: Shopper, id: OrderId): void {
     if (this.#admitted.get(id) !== undefined) this.#limiter.charge('orders', shopper, -1)

@@ -52,7 +52,10 @@ import { checkoutView, type Feedback } from './view.ts'
 const controlFields = z.object({
   key: keyField,
   hash: z.string(),
-  /** The button that was pressed. The order button has no value, and `enter` stands for the Enter key. */
+  /**
+   * The button that was pressed: `update` recomputes the total, `apply` and `remove` are for a discount code,
+   * and `enter` is the Enter key. It is absent for the order button.
+   */
   step: z.enum(['update', 'apply', 'remove', 'enter']).optional(),
   adjust: z.string().optional(),
 })
@@ -89,8 +92,9 @@ async function pricedView(checkout: Checkout, feedback?: Feedback): Promise<View
 }
 
 /**
- * Prices the form, without its code if the log has found that used under the e-mail address, which no quote
- * tells.
+ * Prices the checkout form after its order was refused. If the reason is that the discount code was already
+ * used with this email address, the form is priced without the code, and shows that error. A quote can't
+ * detect that case; only placing the order does.
  */
 async function priceAfterRefusal(checkout: Checkout, error: SoukError): Promise<PricedCheckout> {
   if (error.data['reason'] !== 'already-used') return await priceCheckout(checkout)
@@ -107,7 +111,9 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
   const checkout = { ...before, cart: await shop.node.carts.view(user), key: isFinal ? randomUUID() : key }
   const priced = await priceAfterRefusal(checkout, error)
   const limit = unpaidLimitSchema.safeParse(error.data).data
-  // A form that was changed after its order was refused reuses the key too, but has ordered nothing.
+  // On `key-reused`, look up the earlier order with this idempotency key. It may have been refused, and the
+  // shopper may have changed the form since. Then nothing was ordered, so ask for a review instead of saying
+  // "already ordered".
   const earlier = error.code === 'key-reused' ? await bestEffort(findOrderByKey({ shop, user, key })) : null
   const order = earlier?.id ?? error.data['order']
   const href = typeof order === 'string' ? `/orders/${order}` : '/orders'
@@ -128,17 +134,21 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
 }
 
 /**
- * Shows the form again if its order would be refused for its code, its shipping or its total. That needs no
- * log entry.
+ * Predicts from a quote whether the order would be refused because of its discount code, its shipping or a
+ * changed total. If so, returns the form with that error, which saves a Raft log entry. Returns null if the
+ * order should be submitted.
  */
 async function findObjection(checkout: Checkout, hash: string): Promise<View | null> {
   const { shop, cart, key } = checkout
-  // Only the log can tell a changed cart from the retry of an order that has emptied it.
+  // If the cart no longer matches the form's hash, submit the order without a prediction. Either the cart has
+  // changed, or this is a retry of an order that has emptied the cart, and only placing the order can tell
+  // which.
   if (hash !== cart.hash && !hash.startsWith(`${cart.hash}.`)) return null
   const priced = await priceCheckout(checkout)
   const { quoted, codeError } = priced
   if ((codeError ?? quoted.refusal ?? quoted.shippingProblem) === null && quoted.hash === hash) return null
-  // If this lookup fails, the form keeps its key, and so can't order twice.
+  // If an order already exists for this idempotency key, the submission is a retry, so let it through. If the
+  // lookup fails, the form is shown again with the same key, so the shopper still can't order twice.
   if ((await bestEffort(findOrderByKey({ shop, user: cart.user, key }))) !== null) return null
   const reason =
     codeError !== null ? 'discountInvalid' : quoted.shippingProblem === null ? 'totalChanged' : 'notShippable'
@@ -160,7 +170,10 @@ async function saveAddress({ shop, cart, key }: Checkout, contact: Contact): Pro
   }
 }
 
-/** Names the line that no longer fits its declared fields. Throws `error` if there is none. */
+/**
+ * Shows the form again, with an error for the first cart line whose custom fields (such as an engraving) are
+ * no longer valid. Rethrows `error` if all lines are valid.
+ */
 async function invalidLineView(checkout: Checkout, error: SoukError): Promise<View> {
   const { shop, cart } = checkout
   for (const { variant, metadata, title } of cart.items) {
@@ -222,7 +235,8 @@ async function update(checkout: Checkout): Promise<View | Response> {
   }
   const priced = await priceCheckout(checkout)
   const { codeError } = priced
-  // The shopper may have pressed the order button, or Enter, with a code that was not applied yet.
+  // The shopper pressed the order button or Enter, but nothing was ordered, such as when a typed discount
+  // code had yet to be applied. Show a message that asks the shopper to review the form.
   const isHeldUp = typed['step'] === undefined || typed['step'] === 'enter'
   const message = shop.i18n.t(codeError === null ? 'checkout.review' : 'checkout.discountInvalid')
   const kept = readKeptCode(checkout)
@@ -266,7 +280,9 @@ async function submit({ shop, context, shopper }: Visit): Promise<View | Respons
   ])
   const checkout = { shop, context, cart, saved, typed, key }
   if (adjust !== undefined) return await adjustCart(checkout, adjust)
-  // Without a script, Enter in the code field looks like Enter in any other field, and must not order.
+  // Decide whether this submission is meant to place the order. Without JavaScript, the server can't tell
+  // Enter in the discount code field from Enter in any other field. So if the form has a code field, Enter
+  // only updates the form.
   const wantsOrder = step === undefined || (step === 'enter' && typed['code'] === undefined)
   return wantsOrder && readNewCode(typed) === null
     ? await submitOrder(openInvalidAddress(checkout), hash)

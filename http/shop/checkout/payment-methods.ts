@@ -1,4 +1,4 @@
-/** Which payment methods can take an order. */
+/** Determines which payment methods are available for an order. */
 
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
@@ -14,8 +14,8 @@ import { type FieldError, invalidField } from '#util/field-errors.ts'
 import { quoteCart } from './quote.ts'
 
 /**
- * Describes a cart, with its total and its delivery, for choosing a payment method. A pickup is paid in the
- * shop's country.
+ * Returns the facts about a cart that determine its payment methods: the total, whether it needs shipping,
+ * and the country. For a pickup, that is the shop's own country.
  */
 export function toPurchase(
   { node }: AppContext,
@@ -33,8 +33,8 @@ export function toPurchase(
 }
 
 /**
- * Returns the total at which an order would be placed. It is unknown if the order will be refused for another
- * reason.
+ * Returns the total at which an order would be placed, or undefined if the order will be refused for another
+ * reason anyway, such as a changed cart.
  */
 async function findTotal({ shop, context }: AppRequest, cart: CartView, body: OrderBody) {
   const { hash } = body
@@ -44,7 +44,10 @@ async function findTotal({ shop, context }: AppRequest, cart: CartView, body: Or
   return quoted.unpayableTotal ?? quoted.quote.total
 }
 
-/** Returns what decides an order's methods. It reads the cart only if the wanted method may depend on it. */
+/**
+ * Returns the facts that determine an order's payment methods: total, need for shipping, and country. To save
+ * reading the cart, returns an empty object if the requested method doesn't depend on them.
+ */
 async function readPurchase(
   attempt: Attempt & AppRequest,
   body: OrderBody,
@@ -58,7 +61,8 @@ async function readPurchase(
     gateways.list().length > 0 && (total === null || payments.listMethods({ total })[0] !== 'online')
   if (wanted !== 'on-delivery' && !(wanted === 'online' && mayExceedLimits)) return {}
   const cart = known ?? (await carts.view(user))
-  // An empty cart gets its own error later.
+  // Don't restrict the payment methods for an empty cart. Placing the order reports `empty-cart`, which is
+  // the more useful error.
   if (cart.items.length === 0) return {}
   const { offer } = await askHooks(attempt, cart, body)
   const choices = { destination: body.contact, shippingMethod: body.shippingMethod, offer }
@@ -75,8 +79,9 @@ function explainRefusal({ node }: AppContext, method: PaymentMethod | undefined,
 }
 
 /**
- * Checks that the order's method, or else any, can take the user's cart, and returns the default method. The
- * retry of an order passes, whatever has changed since.
+ * Checks that the order's payment method is available for the user's cart or, if the order names none, that
+ * some method is. Returns the default method. If an order already exists for the idempotency key, the request
+ * is a retry, and passes even if the method is no longer available.
  * @param cart The user's cart, if the caller has read it.
  * @throws `invalid-request`, `no-primary`
  */
@@ -84,7 +89,7 @@ export async function requireOfferedMethod(attempt: Attempt & AppRequest, body: 
   const { shop } = attempt
   const { paymentMethod: method } = body
   const purchase = await readPurchase(attempt, body, cart)
-  // A free order is placed without its method.
+  // Skip the check for a free order, which is placed without a payment method.
   if (purchase.total === 0) return undefined
   const methods = shop.node.payments.listMethods(purchase)
   const isOffered = method === undefined ? shop.node.payments.isPayable(purchase) : methods.includes(method)

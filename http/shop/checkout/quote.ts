@@ -26,8 +26,9 @@ function toQuoteRequest({ contact, shippingMethod, discountCode }: QuoteBody) {
 }
 
 /**
- * Quotes a cart as an order with these fields would be priced.
- * @throws with a code: `too-many-requests` after too many wrong ones, `no-primary`
+ * Prices a cart in the same way as an order with these fields.
+ * @throws `too-many-requests` after too many wrong discount codes, and `no-primary` if a discount code can't
+ * be checked
  */
 export async function quoteCart(
   shop: AppContext,
@@ -43,7 +44,9 @@ export async function quoteCart(
   return omitDelayedDelivery(shop, cart, { ...quoted, ...answer })
 }
 
-/** Returns why a quote for a country, by default the shop's, can't be ordered, or null if it can. */
+/**
+ * Returns why the quoted cart can't be shipped to `country` (by default the shop's own), or null if it can.
+ */
 export function findShippingRefusal(
   { node }: AppContext,
   { shippingProblem, refusal }: CartQuote,
@@ -57,12 +60,16 @@ export function findShippingRefusal(
   return { reason: isServed ? 'no-rate' : 'country-not-served' }
 }
 
-/** Returns the data of `not-shippable` for an order that the log has refused. */
+/**
+ * Returns the details for a `not-shippable` error after an order was refused: the reason, and the shipping
+ * options that are available.
+ */
 export async function explainNotShippable(request: AppRequest, cart: CartView, body: QuoteBody) {
   const { shop } = request
   const { offer } = await askHooks(request, cart, body)
   const currency = shop.node.catalog.currency()
-  // This needs no rate limit, because the log has accepted the code.
+  // Quote directly, without the rate limit on guessing discount codes. The order was refused for its
+  // shipping, so its code has already been accepted.
   const quoted = await shop.node.quotes.quote(cart, { ...toQuoteRequest(body), offer })
   return {
     reason: findShippingRefusal(shop, quoted, body.contact?.country)?.reason ?? 'no-rate',

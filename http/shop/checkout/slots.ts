@@ -1,4 +1,4 @@
-/** What other features can add to the checkout. */
+/** The slots through which other features extend the checkout. */
 
 import type { Contact } from '#crdt/order-details.ts'
 import type { AppRequest } from '#http/core/context.ts'
@@ -6,12 +6,12 @@ import { defineSlot } from '#http/core/slots.ts'
 import type { FormState, FormValues } from '#http/core/ui/forms/fields.ts'
 import { defineVisitorSlot } from '#http/core/ui/html-slots.ts'
 
-/** The checkout's form, below the e-mail address. */
+/** A slot in the checkout form, below the email address. */
 export const checkoutContactFields = defineVisitorSlot<FormState>()
 
 /**
- * The functions that are called when the form has become an order, which may still be pending, and again if
- * it is resubmitted. They must neither throw nor wait.
+ * A slot for callbacks that run after the checkout form has placed an order, which may still be pending. They
+ * run again if the form is resubmitted. They must not throw or block.
  */
 export const checkoutOrders = defineSlot<{
   readonly report: (

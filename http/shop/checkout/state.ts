@@ -1,4 +1,4 @@
-/** Reads the checkout form, and prices the cart for what it holds. */
+/** Reads and validates the checkout form, and prices the cart for the form's values. */
 
 import { noteLengthMax, type Contact } from '#crdt/order-details.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
@@ -45,8 +45,8 @@ export type Checkout = AppRequest & {
 }
 
 /**
- * Why a code was not applied. `cause` is set if it could not be checked, and `order` if an unpaid order holds
- * it.
+ * Why a discount code was not applied. `cause` is set if the code could not be checked. `order` is set if one
+ * of the shopper's unpaid orders has already used the code.
  */
 type CodeError = {
   readonly code: string
@@ -61,7 +61,10 @@ export type PricedCheckout = Checkout & {
   readonly quoted: CartQuote
   readonly destination: Contact
   readonly purchase: Purchase
-  /** The valid code that the shopper has entered. The quote has an automatic discount if that is better. */
+  /**
+   * The valid discount code that the shopper has entered. The quote may use an automatic discount instead, if
+   * that saves more.
+   */
   readonly enteredCode: string | undefined
   readonly codeError: CodeError | null
 }
@@ -101,7 +104,7 @@ export function validateContact(checkout: Checkout): { contact: Contact; errors:
   }
 }
 
-/** Returns the values of the form's declared fields, and their errors. */
+/** Returns the values of the checkout form's custom fields as order metadata, and their validation errors. */
 export function validateFields({ shop, cart, typed }: Checkout): {
   metadata: Metadata | undefined
   errors: Errors
@@ -118,8 +121,9 @@ function fromSavedAddress({ id: _id, ...address }: SavedAddress): { address: Con
 }
 
 /**
- * Returns the code that the form asks to apply, or null. A code whose refusal the page has shown does not
- * hold up the order.
+ * Returns the new discount code that the form asks to apply, or null if there is none. A code that the page
+ * has already shown as refused (`refusedCode`) is ignored unless the shopper explicitly applies it again, so
+ * that it doesn't block the order.
  */
 export function readNewCode({ code = '', refusedCode, step }: FormValues): string | null {
   const wanted = normalizeCode(code)
@@ -134,7 +138,8 @@ function toUncheckedError({ i18n }: AppContext, code: string, error: unknown): C
 }
 
 /**
- * Explains a refusal. A shopper who has left a payment page must learn that this order still holds the code.
+ * Explains why a discount code was refused. If one of the shopper's own unpaid orders has used up the code,
+ * such as after leaving a payment page, the message names that order.
  */
 async function toRefusalError(
   { shop, cart }: Checkout,
@@ -188,7 +193,8 @@ export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout>
 export function openInvalidAddress(checkout: Checkout): Checkout {
   const { shop, saved, typed } = checkout
   const chosen = saved.find(({ id }) => id === typed['to'])
-  // What the address data doubts was confirmed when the address was saved.
+  // Validate the saved address with `isConfirmed`. If it has an unrecognized region or postal code, the
+  // shopper already confirmed that when saving the address.
   if (chosen === undefined || readShopperContact(shop, { ...chosen, isConfirmed: true }).errors.length === 0)
     return checkout
   const { id: _id, ...address } = chosen

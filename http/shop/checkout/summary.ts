@@ -35,7 +35,8 @@ function shippingRefusalText({ shop, quoted, destination, typed }: PricedCheckou
   const refusal = findShippingRefusal(shop, quoted, destination.country)
   if (refusal === null) return ''
   if (refusal.reason === 'declined') return refusal.message ?? ''
-  // The merchant's rate only stood in until the address was known, so its replacement is no error.
+  // Don't report an error if the selected shipping method disappeared because an extension's rates replaced
+  // the merchant's own. The merchant's rate was only a placeholder until the shopper had entered an address.
   const isReplaced =
     quoted.offer?.replacesRates === true &&
     typed['step'] === 'update' &&
@@ -77,7 +78,7 @@ function isOnlineOnly({ shop }: Checkout): boolean {
   return shop.node.payments.listMethods().join() === 'online' && shop.node.gateways.listOffered().length === 1
 }
 
-/** Returns why no payment method can take the order, or an empty text. */
+/** Returns the message that explains why no payment method is available for the order, or '' if one is. */
 export function paymentRefusalText({ shop, cart, purchase }: PricedCheckout): string {
   const { i18n, node } = shop
   if (node.payments.isPayable(purchase)) return ''
@@ -211,7 +212,10 @@ function isTaxOpen({ shop, destination }: PricedCheckout): boolean {
   return lacking.some((name) => decidesTax(shop, destination, name))
 }
 
-/** Renders the totals with the hash that agrees to them, so that the two are never replaced separately. */
+/**
+ * Renders the totals together with the hidden `hash`, by which the order agrees to those totals. They share
+ * one element, so that the script can never update one without the other.
+ */
 export function summaryTotals(checkout: PricedCheckout): Html {
   const { shop, cart } = checkout
   const { i18n } = shop

@@ -40,16 +40,16 @@ import {
 /** The script of the checkout form. */
 export const checkoutScript = defineAsset('checkout.js', new URL('./checkout.js', import.meta.url))
 
-/** What the page says about the last submission. */
+/** The errors and messages that the checkout page shows after a submission. */
 export type Feedback = {
   readonly errors?: Errors
   readonly message?: Html | string
   readonly shortages?: readonly Shortage[]
-  /** Whether the limits on unpaid orders refused it. */
+  /** Whether the order was refused because of the limits on unpaid orders. */
   readonly isLimited?: boolean
   /**
-   * The hash of a submission that may still become an order. A retry must send the same, or it would reuse
-   * the key.
+   * The cart hash of a submission whose outcome is still open. A retry must send the same hash, or it would
+   * be refused as a different request with the same idempotency key (`key-reused`).
    */
   readonly attemptedHash?: string
 }
@@ -75,8 +75,8 @@ function updateButton(text: string, anchor: string): Html {
 }
 
 /**
- * Renders what only an invoice needs. Few shoppers want it, so it is folded, and its address is rendered on
- * request.
+ * Renders the fields for the company, VAT ID and billing address. Few shoppers need them, so they are
+ * collapsed, and the billing address is rendered only once its checkbox is checked.
  */
 function billingFields(
   { shop, typed, destination }: PricedCheckout,
@@ -133,8 +133,8 @@ function contactFields(checkout: PricedCheckout, filled: FormState): Html {
 }
 
 /**
- * Renders what is left of the items that can't be ordered in full, with a button that lowers their
- * quantities.
+ * Renders a notice that lists the cart items with too little stock and how many of each are left, with a
+ * button that lowers the quantities to match.
  */
 function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]): Html | '' {
   const { i18n } = shop
@@ -160,8 +160,9 @@ function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]
 }
 
 /**
- * Returns the button's label. In the EEA, it must name the obligation to pay (Directive 2011/83/EU, article
- * 8(2)). A merchant's own label applies everywhere, because it may be the only one in the shop's language.
+ * Returns the order button's label. In the EEA, the label must state the obligation to pay (Directive
+ * 2011/83/EU, article 8(2)). If the merchant has customized only the general label, it is used in the EEA
+ * too, because it may be the only one in the shop's language.
  */
 function orderButtonLabel({ i18n, node, branding }: AppContext): string {
   const { texts } = branding.brand
@@ -190,7 +191,10 @@ function guaranteeNotice({ node }: AppContext): Html | '' {
   </section>`
 }
 
-/** Enter presses a form's first button, which must not be one that applies a code or changes the cart. */
+/**
+ * Renders a hidden first submit button, which the browser triggers when the shopper presses Enter. Without
+ * it, Enter would trigger a button that applies a code or changes the cart.
+ */
 function defaultButton({ shop }: Checkout): Html {
   return html`<button class="visually-hidden" name="step" value="enter" tabindex="-1" aria-hidden="true">
     ${orderButtonLabel(shop)}
@@ -207,8 +211,9 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
     attemptedHash: hash = checkout.quoted.hash,
   } = feedback
   const filled: FormState = { typed, errors, optional: i18n.t('address.optional') }
-  // The attempt may have emptied the cart or used up the code. The form then only repeats it, and shows no
-  // other total.
+  // The form is a repeat if an earlier submission has an unknown outcome, and the quote has changed since,
+  // perhaps because that order emptied the cart or used up the discount code. A repeat resends the earlier
+  // hash and choices, and shows no new total.
   const isRepeat = hash !== checkout.quoted.hash
   const isPriced = !isRepeat && isPricedByAddress(shop)
   const city = hasRatesByCity(node.quotes.settings().value) ? ' city' : ''

@@ -69,7 +69,10 @@ function changeText(now: number, before: number): string {
   return t('{change}% vs. previous week', { change })
 }
 
-/** Renders a link to each list of orders that wait, with their number. */
+/**
+ * Renders the number of orders that are to be shipped, on hold or awaiting payment, each as a link to its
+ * list.
+ */
 function tasksHtml({ toShip, awaitingPayment, onHold }: OrderSummary): Html {
   const task = (open: OpenOrders, count: number, text: string): Html | '' =>
     count === 0

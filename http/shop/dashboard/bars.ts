@@ -9,7 +9,10 @@ const gap = 2
 const heightMin = 1.5
 
 type Bar = { readonly date: string; readonly value: number; readonly text: string }
-/** What one bar stands for, how its date is written, and what the last one is called. */
+/**
+ * The time axis of a chart: the period that one bar covers, how a bar's date is formatted, and the label of
+ * the last bar.
+ */
 type Scale = {
   readonly unit: 'day' | 'month'
   readonly format: (date: string) => string
@@ -31,13 +34,19 @@ export function figureHtml(name: string, value: string, more: string | Html): Ht
   </div>`
 }
 
-/** Returns the round number at the top of an axis. Its half is a whole number too. */
+/**
+ * Rounds `value` up to a round number for the top of an axis, such as 40 for 37. The result is even, so that
+ * the middle tick is a whole number too.
+ */
 function roundUp(value: number): number {
   const unit = 10 ** Math.floor(Math.log10(Math.max(1, value)))
   return unit * [1, 2, 3, 4, 6, 8, 10].find((one) => one * unit >= value && (one * unit) % 2 === 0)!
 }
 
-/** Renders an SVG bar chart of days through today, or of another scale. A negative value has no bar. */
+/**
+ * Renders an SVG bar chart. By default, each bar is one day, and the last is today. A negative value has no
+ * bar.
+ */
 export function barChart(
   title: string,
   bars: readonly Bar[],

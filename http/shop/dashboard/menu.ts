@@ -13,7 +13,7 @@ import { dayMs } from '#util/durations.ts'
 const languageMaxAgeSeconds = (365 * dayMs) / 1_000
 const languageSchema = z.object({
   language: z.enum(Object.keys(adminLanguages)),
-  // Only a page of the admin, to prevent an open redirect.
+  // Accept only a path within the admin, to prevent an open redirect.
   next: z
     .string()
     .regex(/^\/admin(\/\w[\w%.~-]*)*(\?[!-~]*)?$/)

@@ -26,7 +26,10 @@ async function findOrderByNumber(shop: AppContext, q: string): Promise<OrderReco
   return number === null ? undefined : (await shop.node.orders.list({ number, limit: 1 })).items[0]
 }
 
-/** Returns the address of a list. If the search has ended early, the list continues it. */
+/**
+ * Returns the URL of the full list of results. If the search stopped before it had filled the section, the
+ * URL includes the cursor, so that the list continues from there.
+ */
 export function resultsHref(
   path: string,
   q: string,
@@ -61,7 +64,10 @@ async function ordersSection({ shop }: AdminVisit, q: string): Promise<Html> {
   return html`${indexingNotice(orders)}${section}`
 }
 
-/** Does not wait for a search index that is being built, so that the orders appear at once. */
+/**
+ * Renders the products that match a search. While the search index is being built, it renders a link instead
+ * of waiting, so that the page's other results appear at once.
+ */
 async function productsSection({ shop }: AdminVisit, q: string): Promise<Html> {
   const { search } = shop.node
   const href = `/admin/products${toQueryString({ q })}`
@@ -78,7 +84,7 @@ async function productsSection({ shop }: AdminVisit, q: string): Promise<Html> {
   return resultsSection(t('Products'), rows, href, next === null ? null : t('View all products'))
 }
 
-/** The orders and the products among the results. */
+/** The sections for orders and products on the admin's search page. */
 export const ownSearchResults = [
   searchResults.fill({ position: 10, permission: 'orders:read', render: ordersSection }),
   searchResults.fill({ position: 30, permission: 'catalog:read', render: productsSection }),

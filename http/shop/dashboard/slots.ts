@@ -1,4 +1,4 @@
-/** What other features can add to the dashboard and to the admin's search. */
+/** The slots through which other features add content to the dashboard and to the admin's search. */
 
 import { html } from 'hono/html'
 import { textLink } from '#http/core/ui/components.ts'
@@ -9,13 +9,16 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 /** How long a part of the dashboard waits for other nodes before it renders nothing. */
 export const dashboardTimeoutMs = 400
 
-/** Below the dashboard's heading. */
+/** A slot for notices below the dashboard's heading. */
 export const dashboardNotices = defineAdminSlot()
-/** The list "Needs attention". A part returns a list of `<li>` elements, such as `problemItem` renders. */
+/**
+ * A slot in the dashboard's "Needs attention" list. Each contribution returns a list of `<li>` elements, such
+ * as those of `problemItem`.
+ */
 export const dashboardProblems = defineAdminSlot()
-/** Between what is to do and the sales. */
+/** A slot for sections between the dashboard's "To do" box and its sales figures. */
 export const dashboardSections = defineAdminSlot()
-/** The results of the admin's search. A part gets the typed text. */
+/** A slot for sections on the admin's search page. Each contribution receives the search text. */
 export const searchResults = defineAdminSlot<string>()
 
 /** Renders a problem as a link to its page, followed by `rest`. */

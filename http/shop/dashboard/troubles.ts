@@ -1,4 +1,4 @@
-/** The troubles of `souk status`, on the dashboard. */
+/** Shows on the dashboard the same problems ("troubles") that `souk status` reports. */
 
 import type { AppContext } from '#http/core/context.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
@@ -8,7 +8,10 @@ import { pagePath } from '#util/pages.ts'
 import { troubleKinds } from '#util/trouble-kinds.ts'
 import { problemItem } from './slots.ts'
 
-/** The admin page with the details, by the operator's page of a trouble. The default is the console. */
+/**
+ * Maps the name of a trouble's documentation page to the admin page with its details. Any other trouble links
+ * to the cluster console.
+ */
 const adminPaths: { readonly [page: string]: string } = {
   'payments-failing': '/admin/payments#gateways',
   'email-failing': '/admin/mail',
@@ -17,7 +20,10 @@ const adminPaths: { readonly [page: string]: string } = {
   'extension-failing': '/admin/extensions',
 }
 
-/** Returns a list item for each trouble that needs somebody. */
+/**
+ * Returns a list item for each cluster problem that needs somebody to act. Those with the severity `info` are
+ * skipped.
+ */
 export function listTroubles({ node }: AppContext): Html[] {
   return node.cluster.listTroubles().flatMap(({ kind, subject, sentence, remedy }) => {
     const { severity, page } = troubleKinds[kind]

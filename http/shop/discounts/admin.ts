@@ -133,7 +133,10 @@ async function listView(visit: AdminVisit): Promise<View> {
   return { title: t('Discounts'), body }
 }
 
-/** Returns a checkbox for each shipping method, and for each that the code names although it is gone. */
+/**
+ * Returns the checkboxes for the shipping methods that a free-shipping code pays for. They include methods
+ * that the stored code names but that no longer exist.
+ */
 function methodsInput(
   { node }: AppContext,
   stored: Discount['value'] | undefined,
@@ -157,7 +160,10 @@ function methodsInput(
   })
 }
 
-/** Returns a checkbox for each collection, and for each that the code names although it was deleted. */
+/**
+ * Returns the checkboxes for the collections that a discount covers. They include collections in `named` that
+ * have since been deleted.
+ */
 function collectionsInput(shop: AppContext, named: readonly string[] = []): Input<string[] | undefined> {
   const handles = new Set([...named, ...shop.node.collections.all.map(({ handle }) => handle)])
   const prefix = 'collection.'
@@ -227,8 +233,8 @@ function valueInput(input: InputTypes, shop: AppContext, stored: Discount['value
 }
 
 /**
- * Returns the input of the first or last day. A time of day, which the API can set, stays unless the day
- * changes.
+ * Returns the input for a discount's first or last day. If the API has set a time of day, that time is
+ * preserved unless the day is changed.
  */
 function dayInput(input: InputTypes, shop: AppContext, end: 'first' | 'last', stored: string | null = null) {
   const { timeZone } = shop.node.quotes.settings().value
@@ -296,7 +302,8 @@ const formPages = editPages({
       hint: t('Shoppers are told that a disabled code has expired.'),
     }),
   }),
-  // The revision 0 requires a new code.
+  // A new discount is saved with revision 0, which fails if the code already exists. An edit must never send
+  // 0, so a missing revision becomes one that matches nothing.
   save: (discount, { shop, stored, revision }) =>
     shop.node.discounts.put(discount, stored ? revision || unmatchedRevision : 0),
   remove: ({ shop, context }, revision) =>
@@ -330,7 +337,7 @@ const formPages = editPages({
 })
 
 /**
- * The admin pages that list, add, edit and delete discount codes. No code is `new`, because codes are in
- * capitals.
+ * The admin pages that list, add, edit and delete discount codes. The path `/new` can't clash with a code,
+ * because codes are upper case.
  */
 export const discountPages = [adminPage('discounts:read').get(path, listView), ...formPages]

@@ -124,7 +124,10 @@ function toResult(shop: AppContext, discount: Discount, headers: HeaderList = {}
   return new JsonResult(serializeNow(shop, discount), { ...headers, ...toEtagHeader(discount.revision) })
 }
 
-/** @throws `invalid-request` for a shipping method or a collection that the shop does not have */
+/**
+ * Converts a request body to the fields of a discount.
+ * @throws `invalid-request` for a shipping method or a collection that the shop does not have
+ */
 function toFields({ node }: AppContext, code: string, body: z.output<typeof discountBody>): DiscountFields {
   const { enabled, oncePerCustomer, uses: _uses, status: _status, ...rest } = body
   const { collections, excludesReduced, automatic, ...fields } = rest
@@ -147,7 +150,8 @@ function serializeNow({ node, now }: AppContext, discount: Discount): object {
 }
 
 /**
- * Returns the revision that If-Match requires. `"0"` must not match, because to the node it means a new code.
+ * Returns the revision from the If-Match header. `"0"` is replaced by a revision that never matches, because
+ * `discounts.put` would take 0 to mean "create a new code".
  */
 function readRevision(context: Context): number | undefined {
   const revision = readIfMatch(context)

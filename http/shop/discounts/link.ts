@@ -1,4 +1,7 @@
-/** The link that keeps a code in a cookie, and tells the shopper whether it is valid. */
+/**
+ * The discount link `/discount/CODE`. It saves the code in a cookie, from which the cart and the checkout
+ * apply it, and tells the shopper whether the code is valid.
+ */
 
 import { html } from 'hono/html'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
@@ -14,7 +17,10 @@ import { pathCode } from './actions.ts'
 const cookieName = 'souk_code'
 const keptSeconds = 14 * 86_400
 const localOrigin = 'http://shop.invalid'
-/** Stands for a visitor without a session, who has used no code. */
+/**
+ * A placeholder user id for checking a code on behalf of a visitor without a session. This user has never
+ * used a code.
+ */
 const newGuest = createGuestId(0, new Uint8Array(12))
 
 function createCookie({ shop, context }: AppRequest, code: string): string {
@@ -22,22 +28,31 @@ function createCookie({ shop, context }: AppRequest, code: string): string {
   return shop.cookies.create(context, cookieName, code, { sameSite: 'Lax', maxAge })
 }
 
-/** Returns the code of the last link that the browser has opened. It may not exist. */
+/**
+ * Returns the discount code that the last discount link saved in the browser's cookie, if any. The code has
+ * not been checked, and may not exist.
+ */
 export function readKeptCode({ shop, context }: AppRequest): string | undefined {
   return discountCodeSchema.safeParse(normalizeCode(shop.cookies.read(context, cookieName) ?? '')).data
 }
 
-/** Returns the Set-Cookie values that delete the kept code, if there is one. */
+/** Returns the Set-Cookie values that delete the cookie with the saved discount code, if there is one. */
 export function forgetKeptCode(request: AppRequest): string[] {
   return readKeptCode(request) === undefined ? [] : [createCookie(request, '')]
 }
 
-/** Returns whether a code is refused for a reason that neither time nor another cart removes. */
+/**
+ * Returns whether a discount code's refusal is permanent, so that neither waiting nor changing the cart would
+ * make the code apply.
+ */
 export function isFinalRefusal(refusal: DiscountRefusal | null | undefined): boolean {
   return ['unknown', 'expired', 'used-up', 'already-used'].includes(refusal?.reason ?? '')
 }
 
-/** Returns the path in `redirect` if it is one of the shop, or else `/`, with the link's other parameters. */
+/**
+ * Returns where a discount link leads: the path in its `redirect` parameter if that is a local path, or else
+ * `/`. The link's other query parameters are passed on.
+ */
 function toTarget(link: URL): string {
   const wanted = link.searchParams.get('redirect') ?? ''
   const parsed = wanted.startsWith('/') ? URL.parse(localOrigin + wanted) : null
@@ -73,8 +88,9 @@ function codeView(
 }
 
 /**
- * The route `/discount/CODE`. It shows a page of its own, because shared pages are the same for everybody.
- * It opens the page in `redirect` at once, unless the code can't be used now.
+ * The route `/discount/CODE`, which saves the code in a cookie. If the link has a `redirect` parameter and
+ * the code is usable, it redirects at once. Otherwise it shows a page with the code's status, which the
+ * catalog pages can't show, because they are identical for all shoppers.
  */
 export const discountLink = visitors.get('/discount/:code', { cost: costs.remote }, async (visit) => {
   const { shop, context } = visit
@@ -83,11 +99,13 @@ export const discountLink = visitors.get('/discount/:code', { cost: costs.remote
   const target = toTarget(link)
   const checked = await bestEffort(checkCode(visit, code))
   const refusal = checked?.discountRefusal ?? null
-  // A refused code leaves that of an earlier link in place.
+  // Save the code in the cookie unless it is permanently refused. In that case, a code from an earlier link
+  // stays in the cookie.
   const isKept = !isFinalRefusal(refusal) && discountCodeSchema.safeParse(code).success
   const cookies = isKept ? [createCookie(visit, code)] : []
   const isUsable = refusal === null || refusal.reason === 'below-minimum'
-  // The cart checks the code again, so a check that fails only loses the confirmation.
+  // Redirect at once if the code is usable and the link names a target, or if the check failed. The cart
+  // checks the code again, so a failed check only means that the shopper sees no confirmation page.
   if (checked === null || (isUsable && link.searchParams.has('redirect')))
     return seeOther(shop, target, ...cookies)
   return { ...codeView(shop, code, refusal, target), cookies }

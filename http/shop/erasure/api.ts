@@ -26,7 +26,10 @@ const erasureReportSchema = responseObject('Erasure', {
     .describe('The last day on which one of them keeps the name and address. Null if none does'),
 })
 
-/** The fields of the optional modules are part of the API, so a shop without those modules returns them too. */
+/**
+ * Serializes an erasure report. `withdrawals` and `isSubscriber` come from optional modules, but are part of
+ * the API, so a shop without those modules returns 0 and false.
+ */
 function serializeReport({ rowsByModule, ...report }: ErasureReport) {
   const { withdrawals = 0, subscribers = 0 } = rowsByModule
   return { ...report, withdrawals, isSubscriber: subscribers > 0 }

@@ -93,7 +93,8 @@ function streamFeed<Item extends { id: string; type: string }>(
     isSending = true
     try {
       while (hasMore && (await stream.waitForCapacity())) {
-        // On a voter with a fast client, nothing else in this loop waits for I/O.
+        // Yield to the event loop. On a node that reads the feed from its own database, and with a fast
+        // client, nothing else in this loop waits for I/O, so it would block other requests.
         await setImmediate()
         // Clear `hasMore` before reading, so that an event that arrives during the read sets it again and is
         // not missed.

@@ -1,4 +1,7 @@
-/** The state and the recent attempts of a reader of the feed, for the webhook and email pages. */
+/**
+ * Renders the delivery status and the recent attempts of a consumer of the event feed (a webhook, or the
+ * sending of emails), for their admin pages.
+ */
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
@@ -20,7 +23,7 @@ const pendingTexts = {
   },
 }
 
-/** Renders a reader's health and backlog. `noun` is what it delivers. */
+/** Renders the health and backlog of a consumer of the event feed. `noun` says what it delivers. */
 export function readerStateHtml(shop: AppContext, state: ReaderState | null, noun: 'email' | 'event'): Html {
   if (state === null) return badge(t('unknown'))
   const { waiting, hasMore, oldestAt, failingSince } = state

@@ -3,7 +3,7 @@ import type { AppContext } from '#http/core/context.ts'
 import type { EventFormat } from '#http/core/events.ts'
 import { check } from '#http/core/routes/input.ts'
 
-/** Serializes an attempt to deliver an event. The API has event numbers as text. */
+/** Serializes an attempt to deliver an event. The API returns event ids as strings. */
 export function serializeDelivery({ event, ...delivery }: { readonly event: number | null }): object {
   return { event: event === null ? null : String(event), ...delivery }
 }

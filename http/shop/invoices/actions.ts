@@ -10,7 +10,7 @@ function noSuchInvoice(): SoukError {
 }
 
 /**
- * Returns the document with this number.
+ * Returns the invoice or credit note with this number.
  * @throws `not-found`, `no-primary`
  */
 export async function requireInvoice({ node }: AppContext, number = ''): Promise<Invoice> {
@@ -20,7 +20,8 @@ export async function requireInvoice({ node }: AppContext, number = ''): Promise
 }
 
 /**
- * Returns a document as the shopper of `order` sees it. The caller checks that the order is the shopper's.
+ * Returns an invoice or credit note as the shopper of `order` sees it. The caller checks that the order is
+ * the shopper's.
  * @throws `not-found`, also for a document of another order, because numbers can be guessed
  */
 export async function requireOwnInvoice(shop: AppContext, order: OrderId, number = ''): Promise<Invoice> {
@@ -30,7 +31,8 @@ export async function requireOwnInvoice(shop: AppContext, order: OrderId, number
 }
 
 /**
- * Withdraws an invoice and issues it anew, once. Returns the number of its order's current invoice.
+ * Cancels an invoice with a credit note and issues a new one. Repeating the call for the same number does
+ * nothing more. Returns the number of the order's current invoice.
  * @throws `not-found`, `conflict`
  */
 export async function reissueInvoice(shop: AppContext, number = ''): Promise<string> {

@@ -16,7 +16,11 @@ import { toQrPath, toSheet, type Party, type Sheet, type SheetRow } from './shee
 /** The styles of the document. */
 export const invoiceStyles = defineAsset('invoice.css', new URL('./document.css', import.meta.url))
 
-/** Returns a page with documents. Browsers print its title, which must not have the shop's current name. */
+/**
+ * Returns a printable page with invoices or credit notes. `seoTitle` keeps the shop's current name out of the
+ * page title, because browsers print the title, and the name may have changed since the documents were
+ * issued.
+ */
 export function printView(title: string, actions: Content, documents: Content): View {
   const body = html`<div class="invoice-actions no-print row spread">${actions}</div>
     ${documents}`
@@ -38,7 +42,10 @@ function partyHtml({ label, lines }: Party): Html {
     <address>${lines.map((line) => html`${line}<br />`)}</address>`
 }
 
-/** On a phone, the `detail` columns give way to the `brief` line. */
+/**
+ * Renders the table of a document's goods. On a phone, CSS hides the `detail` columns, and shows the `brief`
+ * line below each title instead.
+ */
 function goodsHtml({ heads, rows }: Sheet['goods']): Html | '' {
   if (rows.length === 0) return ''
   const classOf = (column: number): string => (column > 0 && column < heads.length - 1 ? 'detail' : '')

@@ -53,9 +53,10 @@ export function findEInvoiceProblem(
 }
 
 /**
- * Returns the lines at one rate: the goods, the share of the shipping, and whatever else a credit note gives
- * or deducts. Their net amounts must sum to the rate's (BR-S-08), so they are allocated instead of rounded
- * one by one.
+ * Returns the e-invoice lines for one tax rate: the goods, that rate's share of the shipping, and any further
+ * amount that a credit note adds or deducts. The lines' net amounts must add up to the rate's net amount
+ * (rule BR-S-08 of EN 16931), so that amount is distributed among them, instead of rounding each line
+ * separately.
  */
 function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
   const { i18n, lines, shipping, fee, adjustment, pricesIncludeTax } = source
@@ -77,21 +78,26 @@ function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
   const nets = allocate(isItemized ? net : toNet(sum(amounts)), amounts)
   const items: Item[] = named.map((item, index) => ({ ...item, net: nets[index]! }))
   const rest = net - sum(nets)
-  // A cent of tax without a net amount still needs a line (BR-S-01).
+  // If the lines account for the whole net amount, no extra line is needed. The exception is a rate with some
+  // tax (a rounded cent) but no lines, because every rate needs at least one line (rule BR-S-01 of EN 16931).
   if (rest === 0 && (items.length > 0 || tax === 0)) return items
   const labels = [
     ...(fee === undefined ? [] : [i18n.t('sheet.fee')]),
     ...(fee !== undefined && adjustment === 0 ? [] : [formatAdjustmentLabel(i18n, source, rest)]),
   ]
-  // A price can't be negative (BR-27), but a quantity can.
+  // Put the remainder on an extra line. A negative remainder gets the quantity -1, because a price can't be
+  // negative (rule BR-27 of EN 16931).
   return [...items, { ...single, name: labels.join(', '), quantity: rest < 0 ? -1 : 1, net: rest }]
 }
 
 /**
- * Returns a rate's category from UNTDID 5305. `O` is never used, because it forbids the VAT IDs (BR-O-02).
+ * Returns a tax rate's category from the code list UNTDID 5305: `S` (standard), `Z` (zero-rated), `G`
+ * (export) or `E` (exempt). `O` (outside the scope of VAT) is never used, because it forbids stating VAT IDs
+ * (rule BR-O-02).
  */
 function toCategory({ exemption, seller }: Source, rate: string) {
-  // An export needs the seller's VAT ID (BR-G-02).
+  // The category for exports requires the seller's VAT ID (rule BR-G-02 of EN 16931). Without one, an export
+  // counts as exempt.
   const isExport = exemption?.reason === 'export' && getTaxIds(seller).vatId !== ''
   const id = rate !== '0' ? 'S' : exemption === undefined ? 'Z' : isExport ? 'G' : 'E'
   return { 'cbc:ID': id, 'cbc:Percent': rate, 'cac:TaxScheme': { 'cbc:ID': 'VAT' } }
@@ -102,7 +108,8 @@ function toAmount({ digits, currency }: Source, name: string, amount: number): o
 }
 
 function toLine(source: Source, { name, sku, quantity, rate, net, discount }: Item, index: number) {
-  // Two more decimals, so that the quantity times the price is the amount.
+  // Compute the unit price with two more decimals than the currency has, so that quantity times price still
+  // rounds to the line's amount. For example, 10.00 for 3 units is 3.3333 each.
   const price = scale(Math.abs(net + discount), 100, Math.abs(quantity))
   const allowance = {
     'cbc:ChargeIndicator': 'false',
@@ -160,7 +167,7 @@ function toSeller(source: Source) {
   const { seller, sellerCountry } = source
   const { vatId, taxId } = getTaxIds(seller)
   return {
-    // Without a VAT ID, the seller needs another identifier (BR-CO-26).
+    // A seller without a VAT ID needs another identifier (rule BR-CO-26 of EN 16931), so use the tax number.
     'cac:PartyIdentification': vatId === '' ? [{ 'cbc:ID': taxId }] : [],
     'cac:PostalAddress': toAddress({ ...seller, country: sellerCountry! }),
     'cac:PartyTaxScheme': [
@@ -185,16 +192,20 @@ function toBuyer(source: Source) {
 }
 
 /**
- * Returns when the order was delivered, if it was. One that needs no shipping is delivered by its payment.
+ * Returns the time of delivery, or null if the order has not been delivered. That is the time of shipping, or
+ * the time of payment for an order that needs no shipping.
  */
 function findDeliveredAt({ formatVersion, shippedAt, requiresShipping, paidAt }: Source): string | null {
   return shippedAt ?? (formatVersion !== undefined && requiresShipping === false ? paidAt : null)
 }
 
 /**
- * Returns the type from UNTDID 1001. A German document without a date of delivery must be a prepayment
- * invoice or have a period (BR-FX-EN-04). A credit note can't be the former, so it covers the time from the
- * order to its own date.
+ * Returns the document's type code from UNTDID 1001: 380 for an invoice, 386 for a prepayment invoice, and
+ * 381 for a credit note.
+ *
+ * A German document without a delivery date must be a prepayment invoice or state a period (rule
+ * BR-FX-EN-04). A credit note can't be a prepayment invoice, so it states the period from the order's date to
+ * its own.
  */
 function toType(source: Source) {
   const { formatVersion, kind, sellerCountry, orderedAt, issuedAt, timeZone } = source
@@ -205,8 +216,8 @@ function toType(source: Source) {
 }
 
 /**
- * Returns the notes and the due date, and in France the billing mode. There, a paid invoice was due when it
- * was paid (BR-FR-CO-09).
+ * Returns the e-invoice's notes and due date, and in France its billing mode. In France, the due date of a
+ * paid invoice is the day of payment (rule BR-FR-CO-09).
  */
 function toTerms(source: Source, sheet: Sheet) {
   const terms = listFrenchTerms(source.i18n, source).filter(({ text }) => prune(text) !== undefined)
@@ -215,7 +226,8 @@ function toTerms(source: Source, sheet: Sheet) {
   return {
     'cbc:ProfileID': mode,
     'cbc:DueDate': dueAt && toDay(dueAt, source.timeZone),
-    // The library pairs notes and subjects by position.
+    // The library pairs each note with the subject code at the same index, so the notes that have a subject
+    // must come first.
     'cbc:Note': [...terms.map(({ text }) => text), sheet.intro, sheet.finePrint],
     'x-cii:SubjectCode': terms.map(({ subject }) => subject),
   }
@@ -240,8 +252,8 @@ function toDelivery(source: Source) {
 }
 
 /**
- * The codes are from UNTDID 4461: a credit transfer, and one that is not defined. A transfer needs an account
- * (BR-61).
+ * Returns the means of payment, with its code from UNTDID 4461: 30 (credit transfer) if the invoice names a
+ * bank account, and otherwise 1 (not defined). A credit transfer requires an account (rule BR-61).
  */
 function toPaymentMeans({ payment, orderNumber }: Source) {
   if (payment?.account === undefined) return { 'cbc:PaymentMeansCode': '1' }
@@ -275,7 +287,10 @@ function toTotals(source: Source, taxes: readonly TaxLine[]) {
   }
 }
 
-/** Removes what is empty, because the library would write an empty element, and the control characters. */
+/**
+ * Recursively removes empty strings, arrays and objects, for which the library would write empty XML
+ * elements. Replaces control characters by spaces.
+ */
 function prune(value: unknown): unknown {
   if (typeof value === 'string')
     return value.replaceAll(/(?![\t\n])[\p{Cc}\uFFFE\uFFFF]/gu, ' ').trim() || undefined
@@ -295,7 +310,8 @@ export function toEInvoice(i18n: I18n, invoice: Invoice, sheet: Sheet, digits: n
   if (!buyer?.vatId || findEInvoiceProblem(invoice, digits) !== null) return null
   const source = { ...invoice, i18n, digits }
   const found = invoice.taxes.flatMap((line) => listItems(source, line))
-  // Even a credit note for nothing needs a line (BR-16).
+  // Every e-invoice needs at least one line (rule BR-16 of EN 16931), so a document with a total of zero and
+  // no items gets this placeholder.
   const empty = {
     name: sheet.title,
     sku: null,

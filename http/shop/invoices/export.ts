@@ -60,7 +60,8 @@ function toRows(invoice: Invoice, digits: number): Row[] {
   const sign = invoice.kind === 'invoice' ? 1 : -1
   const money = (amount: number) => toMoneyCell(sign * amount, digits)
   const used = invoice.taxes.filter(({ net, tax }) => net !== 0 || tax !== 0)
-  // An invoice for nothing keeps a row, or its number would seem to be missing.
+  // Keep one row even for an invoice whose amounts are all zero. Otherwise the export would seem to have a
+  // gap in the invoice numbers.
   const shown = used.length > 0 ? used : invoice.taxes.slice(0, 1)
   return shown.map((taxLine) => ({ ...invoice, ...taxLine, money }))
 }

@@ -40,7 +40,7 @@ export const invoicesFeature = defineFeature({
     lookupWithInvoices,
     orderSideCards.fill({ permission: 'finances:read', render: invoicesCard }),
 
-    // Printing issues the invoices that are missing.
+    // Printing needs the permission to write, because it first issues any missing invoices.
     orderSheets.fill({ name: 'invoice', permission: 'payments:write', print: printInvoices }),
   ],
 })

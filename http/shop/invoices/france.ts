@@ -1,5 +1,5 @@
 /**
- * What France asks of an invoice between companies. Sources: Code de commerce, L441-9 and L441-10; XP
+ * The French requirements for invoices between companies. Sources: Code de commerce, L441-9 and L441-10; XP
  * Z12-012.
  */
 
@@ -22,14 +22,18 @@ export function listFrenchTerms(i18n: I18n, invoice: Invoice): { subject: string
 }
 
 /**
- * Returns the billing mode (BR-FR-08): `B` for goods or `S` for services, and 2 for an invoice that is paid.
+ * Returns the French billing mode (rule BR-FR-08), such as `B1`: `B` for goods or `S` for services, followed
+ * by 2 for a paid invoice or else 1.
  */
 export function toBillingMode({ kind, requiresShipping, paidAt, amountDue }: Invoice): string {
   const isPaid = kind === 'invoice' && paidAt !== null && amountDue === 0
   return `${requiresShipping === false ? 'S' : 'B'}${isPaid ? 2 : 1}`
 }
 
-/** Returns a company's SIREN, which ends a French VAT ID and begins a SIRET, or undefined. */
+/**
+ * Returns a French company's nine-digit SIREN number, or undefined. It is the end of a French VAT ID, or the
+ * start of a SIRET number in `taxId`.
+ */
 export function findSiren(vatId: string, taxId = ''): string | undefined {
   const match =
     /^FR\w{2}(\d{9})$/.exec(vatId) ??

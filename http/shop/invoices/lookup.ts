@@ -1,4 +1,7 @@
-/** The documents of an order that a visitor has found by its number and e-mail address. */
+/**
+ * Shows the invoices and credit notes of an order that a visitor has looked up by order number and email
+ * address, without logging in.
+ */
 
 import { html } from 'hono/html'
 import { hidden } from '#http/core/ui/components.ts'
@@ -13,7 +16,10 @@ import { requireOwnInvoice } from './actions.ts'
 import { downloadPdf } from './pdf/file.ts'
 import { invoiceListHtml, invoiceView, loadInvoiceHeads } from './storefront.ts'
 
-/** Renders a form that repeats the lookup. */
+/**
+ * Renders a form that submits the order number and email address again, together with the fields in
+ * `content`.
+ */
 function repeatForm({ number, email }: FormValues, content: Html): Html {
   return html`<form method="post" action="/find-order">${hidden({ number, email })} ${content}</form>`
 }
@@ -23,7 +29,8 @@ const foundForm = shopperForm({
     const options = { hint: i18n.t('find.proof'), lengthMax: proofLengthMax }
     return { proof: unchecked(input.text(i18n.t(`address.${challenge.field}`), options)) }
   },
-  // A document has the address, so the visitor must also know a part of that.
+  // An invoice shows the customer's postal address. So before showing one, require the visitor to enter a
+  // part of that address (`proof`), in addition to the order number and email.
   run: ({ proof }, { shop, context, found: { order }, challenge, typed }) =>
     shop.attempts.withOrderNumber(shop.clientIps.of(context), async () => {
       if (!challenge.accepts(proof)) throw new SoukError('not-found', 'there is no such recipient')

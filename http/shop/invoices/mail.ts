@@ -4,12 +4,16 @@ import { noPrimary } from '#util/timing.ts'
 import { formatPdfName, renderInvoicePdf } from './pdf/file.ts'
 import { formatInvoiceTitle } from './sheet.ts'
 
-/** Every document has an e-mail of its own, whatever caused it. It goes to the order's current address. */
+/**
+ * Drafts the email for a newly issued invoice or credit note. Each document gets a separate email, whichever
+ * action issued it. The email goes to the order's current address.
+ */
 const describeDocument: MailRule['draft'] = async (shop, { invoice }) => {
   if (invoice === undefined) return null
   const { i18n, node } = shop
   const { order, stale } = await node.orders.get(invoice.order)
-  // A voter that lags may still have an address that was erased or corrected.
+  // Fail if the order was read without a quorum, so that the email is retried later. A lagging node may still
+  // have an email address that has since been erased or corrected.
   if (stale) throw noPrimary('no quorum confirmed the order’s address')
   const { number, corrects, replaces, isReversal, orderNumber } = invoice
   const title = formatInvoiceTitle(i18n, invoice)

@@ -12,7 +12,10 @@ import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { firstNumberMax, prefixLengthMax, prefixSchema } from '#node/shop/invoices/numbering.ts'
 
-/** Returns a typed prefix in capitals, and without the hyphen that each number has after it. */
+/**
+ * Normalizes a typed prefix of invoice numbers: converts it to upper case, and removes a trailing hyphen,
+ * because one is added when a number is formatted.
+ */
 function normalizePrefix(typed: string): string {
   return typed
     .trim()
@@ -70,8 +73,8 @@ function seriesInput(input: InputTypes, kind: string) {
 }
 
 /**
- * The admin page that edits the numbering. It shows the next numbers, so that a slip is seen while it can be
- * undone.
+ * The admin page that edits the numbering. It shows the next numbers, so that the merchant notices a mistake
+ * before an invoice is issued with it.
  */
 export const numberingPages = editPages({
   route: {

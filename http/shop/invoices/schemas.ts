@@ -136,7 +136,10 @@ export const pdfResponse = { 'application/pdf': z.string().openapi({ format: 'bi
 /** The response schema of a page of documents. */
 export const invoiceListResponse = createListSchema(invoiceResponse)
 
-/** Returns a line's amount before the discount. A price reduction has no units, and no discount. */
+/**
+ * Returns an invoice line's amount before the discount. A line with quantity 0 is a price reduction, which
+ * has no discount, so its amount is returned as it is.
+ */
 export function getListAmount({ quantity, unitPrice, amount }: Invoice['lines'][number]): number {
   return quantity === 0 ? amount : unitPrice * quantity
 }
@@ -152,7 +155,10 @@ export function findDueAt({ due, timeZone }: Invoice): string | undefined {
   return due && toStartOfDay(toDay(due.from, timeZone), timeZone, due.days)
 }
 
-/** Serializes a document with whatever buyer it has. */
+/**
+ * Serializes an invoice or credit note, including its buyer. For shoppers, the caller must first remove an
+ * erased buyer with `omitRetainedBuyer`.
+ */
 export function serializeInvoice(invoice: Invoice, currency: Currency) {
   const tax = sumBy(invoice.taxes, (line) => line.tax)
   const dueAt = findDueAt(invoice)
@@ -160,12 +166,18 @@ export function serializeInvoice(invoice: Invoice, currency: Currency) {
   return encode(invoiceResponse, { ...invoice, ...sumLines(invoice), ...due, tax }, currency)
 }
 
-/** Returns the last day on which a document keeps its erased buyer, or null if the buyer was not erased. */
+/**
+ * If the buyer's personal data was erased, returns the last day of the retention period during which the
+ * invoice still keeps the name and address. Otherwise returns null.
+ */
 export function findBuyerRetainedUntil({ node }: AppContext, { erasure, issuedAt }: Invoice): string | null {
   return erasure === undefined ? null : getRetainedUntil(issuedAt, node.quotes.settings().value)
 }
 
-/** Serializes a document for staff, who also see a retained buyer. */
+/**
+ * Serializes an invoice or credit note for staff. Unlike shoppers, staff still see an erased buyer until the
+ * retention period ends.
+ */
 export function serializeInvoiceForStaff(shop: AppContext, invoice: Invoice): object {
   const body = serializeInvoice(invoice, shop.node.catalog.currency())
   const buyerRetainedUntil = findBuyerRetainedUntil(shop, invoice)

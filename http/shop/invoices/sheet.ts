@@ -1,6 +1,6 @@
 /**
- * What an invoice or credit note says, as plain texts. Its HTML and its PDF are both rendered from this, so
- * they can't disagree.
+ * Builds the "sheet" of an invoice or credit note: all of its content as plain text. The HTML and the PDF are
+ * both rendered from the sheet, so they can't disagree.
  */
 
 import { formatSignedMoney } from '#http/core/ui/format.ts'
@@ -27,16 +27,22 @@ export type Sheet = {
   readonly facts: readonly SheetRow[]
   readonly title: string
   readonly intro: string
-  /** `brief` says in one line what the columns between the first and the last do. */
+  /**
+   * The table of goods. A row's `brief` summarizes its middle columns (quantity, price and tax rate) in one
+   * line, for narrow screens.
+   */
   readonly goods: {
     readonly heads: readonly string[]
     readonly rows: readonly { title: string; sku: string; brief: string; cells: readonly string[] }[]
   }
-  /** The last one is the total. */
+  /** The rows that sum up the amounts, such as subtotal and shipping. The last row is the total. */
   readonly sums: readonly SheetRow[]
   readonly taxes: { caption: string; heads: readonly string[]; rows: readonly (readonly string[])[] }
   readonly remarks: readonly string[]
-  /** The account to pay into, and the modules of its EPC QR code. */
+  /**
+   * The bank account to pay into. `qrCode` has the same details as an EPC QR code for banking apps, in which
+   * `modules` are the dark and light squares.
+   */
   readonly account: readonly SheetRow[]
   readonly qrCode: { readonly label: string; readonly modules: boolean[][] } | null
   readonly finePrint: string
@@ -45,7 +51,10 @@ export type Sheet = {
 type Source = Invoice & {
   readonly i18n: I18n
   readonly money: (amount: number) => string
-  /** A seller who charges no tax must not state any. */
+  /**
+   * Whether any tax rate is above 0. If not, the tax columns are omitted, because a seller who charges no tax
+   * must not state any.
+   */
   readonly isTaxed: boolean
 }
 
@@ -98,7 +107,7 @@ function formatIntro({ i18n, corrects, isReversal, replaces, invoicedAt }: Sourc
   return i18n.t(isReversal ? 'sheet.withdraws' : 'sheet.corrects', values)
 }
 
-/** Returns the title of a line. One without units is a price reduction. */
+/** Returns the title of an invoice line. A line with quantity 0 is labeled as a price reduction. */
 export function formatLineTitle(i18n: I18n, { title, quantity }: Invoice['lines'][number]): string {
   return quantity === 0 ? i18n.labeled(i18n.t('sheet.reduction'), title) : title
 }
@@ -123,7 +132,10 @@ function listTaxes({ taxes }: Source) {
   return listNamedTaxes(taxes).filter(({ net, tax }) => net !== 0 || tax !== 0)
 }
 
-/** Returns the label of what a document has beyond its lines and shipping, or deducts from them. */
+/**
+ * Returns the label for an adjustment: an `amount` that is part of a document's total, but of neither its
+ * lines nor its shipping. It may be negative.
+ */
 export function formatAdjustmentLabel(
   i18n: I18n,
   { kind, isReversal, adjustment }: Invoice,
@@ -174,7 +186,8 @@ function listSums(source: Source): SheetRow[] {
 
 function toTaxes(source: Source): Sheet['taxes'] {
   const { i18n, money, taxes, isTaxed, pricesIncludeTax } = source
-  // Two taxes on the same net amount have no gross amount each.
+  // Omit the gross column if a rate consists of several taxes, such as a federal and a provincial tax. They
+  // share one net amount, so a gross amount for each would be meaningless.
   const hasGross = taxes.every(({ parts = [] }) => parts.length < 2)
   const heads = compact(['rate', 'net', 'tax', hasGross && 'gross'] as const)
   return {

@@ -25,7 +25,8 @@ export const invoiceRoutes = [
     handler: async ({ shop, context, user, query }) => {
       const { invoices, catalog } = shop.node
       const { order } = await requireOrder(shop, user, pathOrder(context))
-      // Another order's number as the cursor would reveal whether it exists, and when it was issued.
+      // Accept only one of this order's own invoice numbers as the cursor. With another order's number, the
+      // response would reveal whether that invoice exists, and when it was issued.
       if (query.cursor !== undefined) await requireOwnInvoice(shop, order.id, query.cursor)
       const page = await invoices.list({ ...omitUndefined(query), order: order.id, oldest: true })
       const items = page.items.map((item) => serializeInvoice(omitRetainedBuyer(item), catalog.currency()))

@@ -26,7 +26,10 @@ import { invoiceHtml, formatInvoiceTotal, printView } from './document.ts'
 import { downloadPdf } from './pdf/file.ts'
 import { formatInvoiceTitle } from './sheet.ts'
 
-/** Returns an order's documents, or null if no voter responds, so that the order is still shown. */
+/**
+ * Returns the summaries of an order's invoices and credit notes. Returns null if they can't be read from the
+ * cluster, so that the order's page can still be shown.
+ */
 export async function loadInvoiceHeads(
   { node }: AppContext,
   { order, stale }: OrderReadResult,
@@ -65,7 +68,7 @@ export function invoiceListHtml(
     ${wrap(lineList(lines))}`
 }
 
-/** The documents on the shopper's order. */
+/** Adds the list of invoices and credit notes to the shopper's order page. */
 export const orderInvoices = shopperOrderDocuments.fill({
   async render(shop, shown) {
     const { found, wantsConfirmation } = shown
@@ -83,7 +86,10 @@ export function invoiceView(shop: AppContext, invoice: Invoice, controls: Html):
   return printView(title, [controls, print], invoiceHtml(shop, invoice))
 }
 
-/** Defines a page for the order's shopper and the holder of the link in their email. */
+/**
+ * Defines a page for one invoice or credit note. It is accessible to the order's shopper, and to anybody with
+ * the order link from the shopper's email.
+ */
 function documentPage(
   end: string,
   respond: (visit: Visit, invoice: Invoice, access: OrderAccess) => PageResult,
@@ -94,7 +100,8 @@ function documentPage(
     const id = pathOrder(context)
     const access = await openOrder(visit)
     if (access === null || access.link?.scope === 'payment') {
-      // The order's page offers the login and the order lookup.
+      // Redirect a visitor without a session to the order's page, which offers to log in or to look up the
+      // order.
       if (shopper === null) return seeOther(shop, `/orders/${id}`)
       throw new SoukError('not-found', 'there is no such order')
     }

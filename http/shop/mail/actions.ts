@@ -8,7 +8,7 @@ import type { ShopEvent } from '#node/api.ts'
 import { audiences, type Audience, type Mail } from '#node/shop/mail/mail.ts'
 import { SoukError } from '#util/errors.ts'
 
-/** Whom an e-mail is for. */
+/** Whether an email goes to the customer or to the merchant. */
 export const audienceField = z.enum(audiences)
 /** An event id in a path or a query. */
 export const eventIdField = z.string().regex(/^[1-9]\d{0,14}$/, 'the `id` of an event')
@@ -28,8 +28,9 @@ export function pathMail(context: Context): [event: number, audience: Audience] 
 }
 
 /**
- * Returns whether staff may read an e-mail's body. One about an account may have a link that gives access to
- * it, and one to a subscriber has the link that proves consent.
+ * Returns whether a staff member may read an email's body. Emails about accounts and subscribers need the
+ * `system` permission: the former may contain a password reset link, and the latter the link that confirms a
+ * subscription.
  */
 export function mayReadMail(staff: Staff, { type }: Pick<ShopEvent, 'type'>): boolean {
   return !/^(account|subscriber)\./.test(type) || hasPermission(staff, 'system')
@@ -43,7 +44,9 @@ export async function requireMail(shop: AppContext, context: Context, staff: Sta
   const preview = await shop.node.mail.previews.get(...pathMail(context))
   if (!mayReadMail(staff, preview.event))
     throw new SoukError('forbidden', 'only an owner may read an email about an account')
-  // A link would outlast the key. Staff who may change orders can have it sent to any address anyway.
+  // Redact the order links for staff who can't change orders. Such a link grants access to the order, and
+  // would still work after the reader's API key was revoked. Staff who can change orders could have the link
+  // sent to any address anyway.
   if (hasPermission(staff, 'orders:write')) return preview
   const { text, html } = preview.mail
   return { ...preview, mail: { ...preview.mail, text: redactOrderLinks(text), html: redactOrderLinks(html) } }

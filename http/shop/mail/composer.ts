@@ -32,8 +32,8 @@ function attachImages(block: Block): Attachment[] {
 const logos = new WeakMap<ResolvedBrand, Promise<AttachedLogo | null>>()
 
 /**
- * Returns the renderer of e-mails, which uses the shop's current language and branding. Each audience's
- * replies go to the other.
+ * Returns the function that renders emails, in the shop's current language and branding. An email to the
+ * customer has the merchant as its Reply-To, and the other way around.
  */
 export function createMailComposer(shop: AppContext, rules: readonly MailRule[]): ComposeMail {
   return async (event, audience) => {
@@ -72,7 +72,10 @@ export function createMailComposer(shop: AppContext, rules: readonly MailRule[])
   }
 }
 
-/** Returns null if the header must show the shop's name instead. */
+/**
+ * Converts the shop's logo to a PNG attachment for the email's header. Returns null if there is no usable
+ * logo, and the header then shows the shop's name.
+ */
 async function attachLogo({ logger }: AppContext, brand: ResolvedBrand): Promise<AttachedLogo | null> {
   const { accent, paper } = brand
   const logo = (isDark(paper) ? brand.darkLogo : undefined) ?? brand.logo

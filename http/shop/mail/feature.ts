@@ -18,7 +18,7 @@ export const mailFeature = defineFeature({
   menu: [{ section: 'settings', position: 90, href: '/admin/mail', label: msg('Email') }],
   assets: [appendTo('admin.css', new URL('./admin/mail.css', import.meta.url))],
   mails: [queuedMails],
-  // An e-mail is personal data, so its event shows nothing of it.
+  // The `mail.*` events have no data fields, because an email's recipient and content are personal data.
   events: { subject: 'mail', fields: {}, serialize: () => ({}) },
   fills: [mailProblems],
 })

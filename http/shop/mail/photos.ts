@@ -1,6 +1,6 @@
 /**
- * The product photos of an e-mail. They are attached, so they show without a request that would tell when it
- * is read.
+ * Attaches product photos to an email. Unlike linked images, attached ones need no request to the shop, which
+ * would reveal when the email is read.
  */
 
 import type { AppContext } from '#http/core/context.ts'
@@ -14,10 +14,16 @@ import { LruMap } from '#util/lru.ts'
 
 /** The most photos in an e-mail. Each has about 3 kB. */
 const photosMax = 20
-/** By image name, so that a product's photo is converted once, and not for each order. */
+/**
+ * A cache of converted photos by image name, so that a product's photo is converted once, and not for each
+ * order.
+ */
 const converted = new LruMap<string, Attachment>(500)
 
-/** Returns null if the photo can't be had now. The e-mail is then sent without it. */
+/**
+ * Converts a product photo to a small JPEG attachment. Returns null if the photo is unavailable, and the
+ * email is then sent without it.
+ */
 async function convert(
   { node, logger }: AppContext,
   { name, width }: ImageUrlParts,
@@ -38,7 +44,10 @@ async function convert(
   }
 }
 
-/** Returns the blocks with a photo for each item whose variant has an uploaded one, and those photos. */
+/**
+ * Adds a photo to each item row whose variant has an uploaded image. Returns the new blocks, and the photos
+ * to attach.
+ */
 export async function attachPhotos(shop: AppContext, given: readonly Block[]) {
   const photos = new Map<string, Attachment | null>()
   const addPhoto = async (row: Row): Promise<Row> => {

@@ -1,6 +1,9 @@
 import { paragraph, type MailRule } from '#http/core/ui/mail/content.ts'
 
-/** The e-mails that extensions queue. Any node renders them, with or without the extension. */
+/**
+ * Renders the emails that extensions have queued. The event contains the whole message, so any node can
+ * render it, even without the extension.
+ */
 export const queuedMails: MailRule = {
   on: 'mail.queued',
   to: 'customer',

@@ -40,7 +40,8 @@ export function addressList(i18n: I18n, saved: readonly SavedAddress[]): Html {
 
 const form = shopperForm({
   inputs(_input, i18n, _visit: CustomerVisit) {
-    // Enter presses a form's first button, which must save.
+    // Pressing Enter triggers a form's first submit button. Put a hidden "Save" button before the "Show
+    // fields" button, so that Enter saves the address.
     const afterCountry = html`<noscript>
       <button class="visually-hidden" tabindex="-1" aria-hidden="true">${i18n.t('address.save')}</button>
       <p>

@@ -1,4 +1,4 @@
-/** What the storefront's pages for accounts share. */
+/** Helpers and form inputs that the storefront's account pages share. */
 
 import { html } from 'hono/html'
 import type { Shopper } from '#http/core/auth/auth.ts'
@@ -45,7 +45,7 @@ export function ownEmail(i18n: I18n, hint = '', error = i18n.t('entry.emailWrong
 
 const secret = { type: 'password', lengthMax: passwordLengthMax, isVerbatim: true } as const
 
-/** Returns the input for the password that an account has. */
+/** Returns the input in which a customer types the account's current password. */
 export function currentPassword(input: InputTypes, i18n: I18n, label: MessageKey): Input<string> {
   const errors = { missing: i18n.t('account.passwordMissing'), invalid: i18n.t('entry.passwordLong') }
   return input.text(i18n.t(label), { ...secret, ...errors, autocomplete: 'current-password' })
@@ -67,8 +67,8 @@ export function usernameField(email: string): Html {
 }
 
 /**
- * Redirects to `path` with the cookies of a new session, and of the merged cart's item count if it loads in
- * time.
+ * Redirects to `path` after a login. Sets the cookies for the new session and the account's name, and the
+ * cookie with the cart's item count if the cart loads in time.
  */
 export async function loggedInResponse({ shop, context }: Visit, account: AuthenticatedUser, path: string) {
   const { user, sessionsSince } = account

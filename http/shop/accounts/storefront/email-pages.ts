@@ -50,7 +50,10 @@ const form = shopperForm({
 const withProfile = (handler: (visit: EmailVisit) => PageResult) => async (visit: CustomerVisit) =>
   await handler({ ...visit, profile: await loadProfile(visit.shop, visit.shopper) })
 
-/** The form that changes the email address. The change ends the session, so a resubmitted form has none. */
+/**
+ * The form that changes the email address. The change revokes the session, so a form that is submitted a
+ * second time arrives logged out. It is redirected to the login page, where `ended=email` explains why.
+ */
 export const emailPages = [
   customers(`next=${path}`).get(path, { cost: costs.remote }, withProfile(form.show)),
   customers('next=/account&ended=email').post(path, { cost: costs.password }, withProfile(form.submit)),

@@ -77,7 +77,9 @@ function authPages(kind: 'login' | 'register'): Page[] {
       const next = safeRedirectPath(typed['next'])
       const other = isNew ? 'login' : 'register'
       const link = textLink(`/${other}${toQueryString({ next })}`, titles[other])
-      // An imported customer has no password. Everybody who fails gets this offer, so it reveals no account.
+      // After a failed attempt, offer to email a link that sets a password, because customers imported from
+      // another shop have no password yet. The offer follows every failure, so it doesn't reveal whether the
+      // account exists.
       const offer = html`<form method="post" action="/forgot">
         ${hidden({ email: typed['email'], key: randomUUID() })}
         <hr />
@@ -147,7 +149,10 @@ function retentionText({ node, i18n }: AppContext): string {
 
 type AccountAction = (visit: CustomerVisit & { readonly typed: FormValues }) => Promise<Response>
 
-/** Defines a form of the account's page. Each ends the session, so a resubmitted form has none. */
+/**
+ * Defines the POST handler for a form on the account page. Each of these forms revokes the session, so a
+ * second submission arrives logged out. It is redirected to the login page, where `ended=true` explains why.
+ */
 function accountForm(path: string, cost: Cost, run: AccountAction): Page {
   const { submit } = shopperForm<Inputs, CustomerVisit>({
     inputs: () => ({}),

@@ -24,7 +24,8 @@ import { prefillIdentity } from './prefill.ts'
  */
 function emailSentView({ i18n, node }: AppContext, email: string): View {
   const values = { email: html`<strong>${email}</strong>` }
-  // Without SMTP, staff or an integration may still pass the link on.
+  // Without an SMTP server, say only that the link was requested, not that it was sent. Staff or an
+  // integration may still pass the link on to the customer.
   if (!node.mail.isConfigured())
     return narrowView(i18n.t('forgot.requested'), html`<p>${i18n.write('forgot.requestedText', values)}</p>`)
   const again = textLink('/forgot', i18n.t('forgot.sentAgain'))

@@ -15,8 +15,8 @@ export async function savedAddresses({ node }: AppContext, { claims }: Shopper):
 }
 
 /**
- * Returns the contact of the shopper's latest order. Asks no other node if `cart` shows that a guest has no
- * order.
+ * Returns the contact details of the shopper's latest order, or an empty object. Skips the remote lookup if
+ * `cart` shows that the shopper is a guest who has never ordered.
  */
 export async function lastContact({ node }: AppContext, user: UserId, cart: CartView | null) {
   if (isGuest(user) && cart?.complete === true && cart.neverOrdered) return {}

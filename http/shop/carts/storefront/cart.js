@@ -50,7 +50,8 @@
     const text = await response.text()
     const fragment = parseHtml(text).querySelector('.added')
     if (!response.ok) showProblem(text)
-    // No variant matches the chosen options, so show the product page.
+    // The response is not the "added" notice. The server redirects to the product page if no variant matches
+    // the chosen options, so go there.
     else if (fragment === null) location.href = response.url
     else added.replaceChildren(fragment)
     showItemCount()
@@ -82,7 +83,7 @@
     })
   })
 
-  // The second click of a double click adds nothing.
+  // Ignore the second click of a double click on "Add to cart", so that the item is added only once.
   document.addEventListener(
     'click',
     (event) => {
@@ -114,7 +115,11 @@
     beginWrite()
   })
 
-  /** @param {HtmxContext} ctx */
+  /**
+   * Finishes a cart change request: reports a refusal that would go unseen, and restores the last good cart
+   * if the request failed.
+   * @param {HtmxContext} ctx
+   */
   const endChange = async (ctx) => {
     const response = parseHtml(ctx.text ?? '')
     const hasCart = response.getElementById('cart') !== null

@@ -22,7 +22,10 @@ import { sumBy } from '#util/lists.ts'
 
 type LineSelector = VariantSelector & Pick<CartItemView, 'metadata'>
 
-/** Returns the cart item that a form has named. */
+/**
+ * Returns the cart item with the variant (or SKU) and the metadata in `selector`. If several items share the
+ * SKU, one that is for sale is preferred.
+ */
 export function findItem(cart: CartView, selector: LineSelector): CartItemView | undefined {
   const wanted = JSON.stringify(selector.metadata)
   const items = cart.items.filter(({ metadata }) => JSON.stringify(metadata) === wanted)
@@ -38,7 +41,7 @@ export function itemTitle(i18n: I18n, item: { readonly title: string } | undefin
   return item?.title || i18n.t('cart.unknownItem')
 }
 
-/** Renders an item's unit price, if it has one. */
+/** Renders an item's price per unit of measure, such as per kilogram, if its variant has a measurement. */
 export function itemUnitPrice({ i18n, node }: AppContext, item: CartItemView, currency: string): Html | '' {
   return unitPriceNote(i18n, { amount: item.unitPrice, currency }, node.quotes.measurement(item.variant))
 }
@@ -59,7 +62,7 @@ export function itemRemark(shop: AppContext, item: CartItemView, currency: strin
   return html`${backorder}${remark(i18n.t('cart.priceWas', { price }))}`
 }
 
-/** Renders how much is missing for free shipping, if that can be reached. */
+/** Renders how much more the shopper must spend to get free shipping, or nothing if that doesn't apply. */
 export function freeShippingHint(i18n: I18n, quoted: CartQuote, currency: string): Html | '' {
   if (quoted.missingForFreeShipping === null) return ''
   const amount = html`<strong>${i18n.money(quoted.missingForFreeShipping, currency)}</strong>`
@@ -67,7 +70,8 @@ export function freeShippingHint(i18n: I18n, quoted: CartQuote, currency: string
 }
 
 /**
- * Renders a cart's total. In a shop with rates it is an estimate for the shop's own location, and says so.
+ * Renders a cart's total. If tax or shipping depend on the address, the total is labeled as an estimate, and
+ * assumes delivery to the shop's own location.
  */
 export function estimateHtml(shop: AppContext, cart: CartView, estimate: CartQuote): Html {
   const { i18n, node } = shop

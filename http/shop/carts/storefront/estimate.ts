@@ -1,4 +1,7 @@
-/** Prices the cart's page, with the code that a link has left. */
+/**
+ * Prices the cart page. If the shopper has followed a discount link, the code that the link saved in a cookie
+ * is applied.
+ */
 
 import type { AppRequest } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
@@ -7,10 +10,16 @@ import { discountRefusalText, quoteWithCode, unusedCodeText } from '#http/shop/q
 import type { CartQuote } from '#http/shop/quotes/serializers.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 
-/** A cart's quote. `note` says why it lacks the kept code, and `cookies` delete one that will never apply. */
+/**
+ * A cart's quote. If a discount code is saved in a cookie but was not applied, `note` says why. `cookies` has
+ * the Set-Cookie values that delete a code that will never apply.
+ */
 export type Estimate = { readonly quoted: CartQuote; readonly note: string; readonly cookies: string[] }
 
-/** Prices a cart. It needs no voter: a code that can't be checked in time is left out. */
+/**
+ * Prices a cart with the discount code from the shopper's cookie, if there is one. If the code can't be
+ * checked in time, the cart is priced without it, so the page also works while the cluster has no quorum.
+ */
 export async function estimateCart(request: AppRequest, cart: CartView): Promise<Estimate> {
   const { i18n, node } = request.shop
   const code = cart.items.length === 0 ? undefined : readKeptCode(request)

@@ -55,7 +55,10 @@ const addForm = z
     variant: variantIdSchema.optional(),
     sku: skuSchema.optional(),
     quantity,
-    /** From `readMetadataFields`. It is checked later, so that the shopper gets a message. */
+    /**
+     * The line's unvalidated metadata, from `readMetadataFields`. `readLine` validates it later, so that an
+     * error is shown to the shopper on the cart page.
+     */
     metadata: z.unknown().optional(),
   })
   .refine(({ variant, sku }) => (variant ?? sku) !== undefined, { path: ['variant'], message: 'missing' })
@@ -128,8 +131,9 @@ function quantityField(i18n: I18n, item: CartItemView, isEditable: boolean): Htm
 }
 
 /**
- * Renders an item. `shown` has the prices of the product's page. The line's sum is as entered, so that the
- * totals add up.
+ * Renders a cart item. `shown` is the same item with the prices that the product page displays, which may
+ * have tax added. The line total uses the prices as the merchant entered them, so that the lines add up to
+ * the subtotal.
  */
 function itemRow(shop: AppContext, item: CartItemView, shown: CartItemView, currency: string): Html {
   const { i18n } = shop
@@ -236,7 +240,10 @@ export function wantsFragment(context: Context): boolean {
 
 type CartFormRequest<Form> = AppRequest & { readonly shopper: Shopper; readonly form: Form }
 type CartFormResult = { readonly cart: CartView; readonly response: View | Response }
-/** Responds to a script with an error, instead of the whole cart. */
+/**
+ * Builds the response for a request from a script, with only the error message instead of the whole cart
+ * page.
+ */
 type ErrorFragment = (shop: AppContext, text: string) => Promise<Response>
 
 /**
@@ -285,14 +292,17 @@ async function cartErrorResult(
   return { cart, response: { ...view, status } }
 }
 
-/** @throws `invalid-request` */
+/**
+ * Returns the typed quantity if it is at least `min`.
+ * @throws `invalid-request`
+ */
 function requireQuantity(typed: number | null, min: number): number {
   if (typed === null || typed < min) throw new SoukError('invalid-request', 'quantity: not a valid quantity')
   return typed
 }
 
 /**
- * Returns the line that a form names.
+ * Returns the variant (or SKU) and the validated metadata of the cart line that a form refers to.
  * @throws `invalid-request`
  */
 function readLine(i18n: I18n, form: z.output<typeof addForm>) {
@@ -302,7 +312,10 @@ function readLine(i18n: I18n, form: z.output<typeof addForm>) {
   throw new SoukError('invalid-request', 'metadata: not valid', { text })
 }
 
-/** @throws `invalid-request` with a `text` for the shopper */
+/**
+ * Validates the custom fields of the line that a cart change may create.
+ * @throws `invalid-request` with a `text` for the shopper
+ */
 function requireValidFields(shop: AppContext, change: CartChange): void {
   const text = checkChange(shop, change)
     .map(({ message }) => message)
@@ -310,13 +323,18 @@ function requireValidFields(shop: AppContext, change: CartChange): void {
   if (text !== '') throw new SoukError('invalid-request', 'metadata: not valid', { text })
 }
 
-/** The cookie that tells an addition from its repetition, in a browser without JavaScript. */
+/**
+ * The cookie that distinguishes a new "Add to cart" from a retry of the previous one, in a browser without
+ * JavaScript. The cart page sets it to a new random value.
+ */
 const additionCookie = 'souk_addition'
 
 /**
- * Returns the idempotency key of an addition whose form has none, because the product page is the same for
- * everybody. The key changes only when the browser receives the cart page, which confirms the addition. So a
- * retry or a double click repeats it.
+ * Derives an idempotency key for an "Add to cart" form that has none. The form can't contain a key, because
+ * the product page is identical for all shoppers.
+ *
+ * The key depends on `additionCookie`, which changes only when the browser receives the cart page that
+ * confirms the addition. So a retry or a double click has the same key, and adds the item only once.
  */
 function deriveAdditionKey({ shop, context }: AppRequest, shopper: Shopper, change: CartChange): string {
   return deriveIdempotencyKey(

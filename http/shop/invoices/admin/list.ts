@@ -41,8 +41,8 @@ const kindTabs = [
 ] as const
 
 /**
- * Converts a search text, which is the number of a document or of an order, to a filter. Null matches
- * nothing.
+ * Converts a search text, which is the number of an invoice, a credit note or an order, to a list filter.
+ * Returns null if the text can't match anything.
  */
 async function resolveSearch({ node }: AppContext, q: string | undefined): Promise<FormValues | null> {
   if (q === undefined) return {}
@@ -51,7 +51,9 @@ async function resolveSearch({ node }: AppContext, q: string | undefined): Promi
   if (/^\d{1,10}$/.test(number)) {
     const { value, next } = await node.invoices.getNumbering()
     const current = formatNumber(next.invoices.replace(/-\d+$/, ''), Number(number))
-    // After a restore, the current series may not have come that far.
+    // The search text is only digits, so add the prefix of the current number series. A restore from backup
+    // starts a new series, which may not have reached this number yet. Fall back to the configured prefix
+    // then.
     const isIssued = (await node.invoices.get(current)) !== null
     return { number: isIssued ? current : formatNumber(value.invoices.prefix, Number(number)) }
   }
@@ -107,7 +109,10 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
   return { title: t('Invoices'), body }
 }
 
-/** The admin list of documents and its export. They must precede the page of one document. */
+/**
+ * The admin list of invoices and credit notes, and its export. These routes must precede
+ * `/admin/invoices/:number`, which would treat `export` as a number.
+ */
 export const invoiceListPages = [
   adminPage('finances:read').get(path, listView),
   adminPage('finances:read').get(`${path}/export`, (visit) =>

@@ -33,13 +33,19 @@ import { reissueForm } from './reissue.ts'
 const kindLabels = { invoice: msg('Invoice'), 'credit-note': msg('Credit note') } as const
 const issueConcurrency = 20
 
-/** Renders a document's number as a link to it, above its kind and its day in the time zone of `admin`. */
+/**
+ * Renders a link to an invoice or credit note, with its kind and date of issue below. `admin` provides the
+ * language and time zone.
+ */
 export function invoiceLink(admin: I18n, { number, kind, issuedAt }: InvoiceHead): Html {
   const detail = `${t(kindLabels[kind])} · ${admin.date(issuedAt, { dateStyle: 'medium' })}`
   return html`<a class="number" href="/admin/invoices/${number}">${number}</a><small>${detail}</small>`
 }
 
-/** Returns whether a restore may have lost an invoice of an order that has none now. */
+/**
+ * For an order without an invoice, returns whether it may have had one that was lost when the shop was
+ * restored from a backup.
+ */
 function mayHaveLostInvoice(order: OrderRecord): boolean {
   return isInReview(order) || order.withheldDocuments?.includes(0) === true
 }
@@ -154,7 +160,8 @@ export async function printInvoices(shop: AppContext, orders: readonly OrderReco
   )
   const load = async (order: OrderRecord): Promise<Invoice[]> => {
     const issued = await loadInvoices(shop, order.id)
-    // Nobody wants an invoice that a credit note voids at once.
+    // Don't issue an invoice if the order already has a valid one, or if a restore may have lost one. Also
+    // skip a canceled or refunded order, whose invoice a credit note would void at once.
     if (issued.length > (order.voidedDocuments ?? 0) || !isSale(order.status) || mayHaveLostInvoice(order))
       return issued
     await shop.node.orders.issueInvoice(order.id, shop.branding.brand.name)

@@ -1,4 +1,4 @@
-/** The form on an order's page that withdraws its invoice and issues it anew. */
+/** The form on an order's page that cancels its invoice with a credit note, and issues a new one. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
@@ -13,7 +13,10 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 
-/** Returns whether the order has another buyer or recipient than its invoice. */
+/**
+ * Returns whether staff have changed the order's buyer or recipient since the invoice with this number was
+ * issued.
+ */
 async function isOutdated({ node }: AppContext, order: OrderRecord, number: string): Promise<boolean> {
   if (!order.history.some(({ status, shipment }) => status === 'changed' && shipment === undefined))
     return false
@@ -24,8 +27,8 @@ async function isOutdated({ node }: AppContext, order: OrderRecord, number: stri
 }
 
 /**
- * Renders the form for the order's current invoice. It is folded away, unless staff have corrected the order
- * since.
+ * Renders the form that replaces the order's current invoice. The form is collapsed, unless staff have
+ * corrected the buyer or recipient since the invoice was issued.
  */
 export async function reissueForm(shop: AppContext, order: OrderRecord, number: string): Promise<Html | ''> {
   if (!isSale(order.status) || order.contact === undefined) return ''

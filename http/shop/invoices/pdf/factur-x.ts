@@ -4,8 +4,8 @@ import type { Invoice as Ubl } from '@e-invoice-eu/core'
 
 const fileName = 'factur-x.xml'
 /**
- * Stands in for `&`, which the library does not always escape (findings/xmlbuilder2-entity-text.sh). No text
- * has it.
+ * A placeholder for `&` while the XML is generated, because the library does not always escape `&`
+ * (findings/xmlbuilder2-entity-text.sh). It is a control character, which `prune` has removed from all texts.
  */
 const ampersand = '\u0080'
 const namespace = 'urn:factur-x:pdfa:CrossIndustryDocument:invoice:1p0#'
@@ -26,7 +26,10 @@ const declarations = properties.map(
   </rdf:li>`,
 )
 const propertyNamespace = 'xmlns:pdfaProperty="http://www.aiim.org/pdfa/ns/property#"'
-/** Its whitespace is part of every issued PDF, which must keep its bytes. */
+/**
+ * The XMP metadata of an e-invoice. Don't change its whitespace: PDFs are rendered again on each download,
+ * and an issued invoice must always have the same bytes.
+ */
 const metadata = `<rdf:Description rdf:about="" xmlns:fx="${namespace}">
   ${properties.map(([name, value]) => `<fx:${name}>${value}</fx:${name}>`).join('')}
 </rdf:Description>
@@ -42,10 +45,10 @@ const metadata = `<rdf:Description rdf:about="" xmlns:fx="${namespace}">
 
 /** Attaches an invoice as CII XML, and declares it in the metadata. */
 export async function attachEInvoice(pdf: PDFKit.PDFDocument, invoice: Ubl, issuedAt: Date): Promise<void> {
-  // Imported here, because most documents don't need it.
+  // Import the library lazily, because most documents are not e-invoices.
   const { FormatFactoryService } = await import('@e-invoice-eu/core')
-  // Its `InvoiceService` compiles a schema for every invoice, and refuses currencies that are newer than the
-  // library.
+  // Use the library's format service directly. Its higher-level `InvoiceService` compiles a schema for every
+  // invoice, and refuses currencies that are newer than the library.
   const format = new FormatFactoryService().createFormatService('CII', console)
   const masked = JSON.parse(JSON.stringify(invoice).replaceAll('&', ampersand)) as Ubl
   const xml = String(await format.generate(masked, { format: 'CII', lang: 'en' })).replaceAll(

@@ -17,8 +17,9 @@ export const getPdfThread = defineService(() => new PdfThread())
 const getLogos = defineService(() => new LruMap<string, PdfLogo | null>(2))
 
 /**
- * Returns null if the logo is damaged, or is an SVG file that an earlier release has stored. That is the same
- * on every node. Any other failure must not change the document, so it throws.
+ * Loads an invoice's logo and converts it to pixels. Returns null if the logo is damaged, or is an SVG file
+ * that an earlier release has stored, because every node then omits it alike. Any other failure is thrown,
+ * because a temporary error must not change the PDF.
  */
 async function readLogo(shop: AppContext, hash: string): Promise<PdfLogo | null> {
   const logo = await shop.node.invoices.getLogo(hash)
@@ -77,7 +78,8 @@ export async function renderInvoicePdf(
 }
 
 /**
- * Responds with a document's PDF. A shopper's request counts against the limits of its address and its order.
+ * Responds with the PDF of an invoice or credit note. A shopper's download is rate-limited both by IP address
+ * and by order.
  * @throws like `renderInvoicePdf`, `too-many-requests`
  */
 export async function downloadPdf(

@@ -1,4 +1,7 @@
-/** The fonts of all PDFs. Parsing them and shaping each word would take four fifths of a document's time. */
+/**
+ * The fonts of all PDFs. The parsed fonts and the shaped words are cached, because parsing and shaping would
+ * otherwise take four fifths of the time to render a document.
+ */
 
 import { fileURLToPath } from 'node:url'
 import { openSync, type Font, type GlyphRun } from 'fontkit'
@@ -8,7 +11,10 @@ import { LruMap } from '#util/lru.ts'
 export type Face = Font & Uint8Array
 
 const wordsMax = 2_000
-/** How long shaped words are kept. They include names, which must not outlast an erasure. */
+/**
+ * How long the cache of shaped words lives. It contains customers' names, which must not stay in memory after
+ * their data is erased.
+ */
 const wordLifetimeMs = 60_000
 
 /** Returns a copy whose positions PDFKit can scale in place. */

@@ -31,7 +31,7 @@ function getHeight(cells: readonly Cell[]): number {
 /** Fills pages from top to bottom. */
 class Flow {
   y = margin
-  /** Draws what a page repeats, such as the head of a table. */
+  /** A callback that draws the content to repeat at the top of each new page, such as a table's header. */
   onPage = (): void => {}
   readonly pdf: PDFKit.PDFDocument
   readonly typesetter: Typesetter
@@ -51,7 +51,10 @@ class Flow {
     return { x: anchor === 'start' ? from : to, anchor, lines }
   }
 
-  /** Starts a new page unless `height` fits on this one. What needs over half a page may be split instead. */
+  /**
+   * Starts a new page unless a block of this `height` fits on the current one. A block taller than half a
+   * page starts on the current page anyway, and is split.
+   */
   reserve(height: number): void {
     if (this.y + height > this.#bottom && height < this.#bottom / 2) this.#addPage()
   }
@@ -104,7 +107,8 @@ function drawLogo(pdf: PDFKit.PDFDocument, { width, height, bytes }: PdfLogo): v
   const format = { Type: 'XObject', Subtype: 'Image', ColorSpace: 'DeviceRGB', BitsPerComponent: 8 }
   const obj = pdf.ref({ ...format, Width: width, Height: height, Filter: 'FlateDecode' })
   obj.end(zlibSync(bytes))
-  // PDFKit takes an image that is already embedded, and reads pixels in no other way.
+  // PDFKit has no API for raw pixels. So embed the pixels as a PDF object above, and pass an object that
+  // looks to PDFKit like an image that it has already embedded.
   const image = { obj, label: 'Logo', width, height } as unknown as Buffer
   pdf.image(image, margin, margin, { fit: [logoBox.width, logoBox.height] })
 }
@@ -130,7 +134,8 @@ function toFactCells(flow: Flow, rows: readonly SheetRow[], from: number, to: nu
 function drawHead(flow: Flow, { seller, parties, facts, title, intro }: Sheet): void {
   const middle = flow.right - 220
   flow.row([flow.cell(middle, flow.right, 'start', [seller.label, strong], [seller.lines.join('\n'), small])])
-  // A buyer's address is then in the window of an envelope.
+  // Start the addresses at least 150 points from the top, so that the buyer's address shows in the window of
+  // an envelope.
   flow.y = Math.max(flow.y + gap, 150)
   const toTexts = ({ label, lines }: Party, index: number): Text[] => [
     [index === 0 ? label : `\n${label}`, small],
@@ -143,8 +148,8 @@ function drawHead(flow: Flow, { seller, parties, facts, title, intro }: Sheet): 
 }
 
 /**
- * Draws a table up to the right margin. The first column gets the width that the others leave after `from`,
- * or a minimum.
+ * Draws a table from `from` to the right margin. The other columns are as wide as their content, and the
+ * first gets the remaining width, but at least `firstColumnWidthMin`.
  */
 function drawTable(
   flow: Flow,

@@ -7,7 +7,7 @@ import { Thread } from '#util/thread.ts'
 /** A logo as RGB pixels of three bytes each. */
 export type PdfLogo = { width: number; height: number; bytes: Uint8Array }
 
-/** What a PDF says, in one locale. */
+/** The texts of a PDF in one locale. */
 export type PdfTexts = {
   readonly sheet: Sheet
   readonly eInvoice: Ubl | null
@@ -16,9 +16,12 @@ export type PdfTexts = {
   readonly unprintableNotice: string
 }
 
-/** All that a PDF is made of. */
+/** All the input that the worker thread needs to render a PDF. */
 export type PdfRequest = PdfTexts & {
-  /** Printed instead if the font lacks fewer of its characters, as with `AZN 50.00` for `50,00 ₼`. */
+  /**
+   * The same texts in English. They are printed instead if they have fewer characters that the font lacks,
+   * such as `AZN 50.00` instead of `50,00 ₼`.
+   */
   readonly english?: PdfTexts
   readonly logo: PdfLogo | null
   readonly issuedAt: string
@@ -26,10 +29,13 @@ export type PdfRequest = PdfTexts & {
   readonly paper: string
 }
 
-/** Who waits for a PDF. */
+/** Who has requested a PDF. Each kind of caller has its own queue. */
 export type PdfCaller = 'shopper' | 'staff' | 'mail'
 
-/** Starting the thread costs as much as 50 PDFs, so even a shop with few orders keeps it. */
+/**
+ * The thread stays alive for three idle days, so that even a shop with few orders rarely restarts it.
+ * Starting the thread takes as long as rendering 50 PDFs.
+ */
 const defaultTimeouts = { renderMs: 40_000, idleMs: 3 * dayMs }
 const heapSizeMbMax = 256
 
@@ -42,7 +48,10 @@ function createQueue(waitingMax: number): Semaphore {
  * fails.
  */
 export class PdfThread {
-  /** Only the first of each queue waits for a turn, so that one caller's backlog delays no other. */
+  /**
+   * One queue for each kind of caller. Only the first request of each queue competes for the thread
+   * (`#turns`), so that a backlog of emails, for example, doesn't delay shoppers.
+   */
   readonly #queues = { shopper: createQueue(8), staff: createQueue(64), mail: createQueue(64) }
   readonly #turns = new Semaphore(1)
   readonly #thread: Thread<PdfRequest, Uint8Array>
@@ -70,7 +79,8 @@ export class PdfThread {
     try {
       return await this.#thread.call(request, AbortSignal.timeout(this.#renderMs))
     } catch (error) {
-      // The libraries keep state between documents, which a failure may have left inconsistent.
+      // Stop the thread after a failure, so that the next PDF starts a fresh one. The PDF libraries keep
+      // state between documents, which the failure may have left inconsistent.
       await this.stop()
       throw error
     }

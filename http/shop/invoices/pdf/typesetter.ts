@@ -12,7 +12,7 @@ export type Style = { readonly font: keyof typeof fonts; readonly size: number; 
 /** A line that fits its column. */
 export type Line = { readonly text: string; readonly style: Style }
 
-// Its types describe an ES module, but Node.js loads it as CommonJS.
+// The cast is needed because the package's types describe an ES module, but Node.js loads it as CommonJS.
 const bidi = (bidiPackage as unknown as typeof bidiPackage.default)()
 const rightToLeft = /[\p{sc=Arabic}\p{sc=Hebrew}\p{sc=Nko}]/u
 
@@ -54,7 +54,8 @@ export class Typesetter {
   draw({ text, style }: Line, x: number, y: number, anchor: 'start' | 'end'): void {
     const face = this.#use(style)
     const runs = rightToLeft.test(text) ? toVisualRuns(text, face) : [text]
-    // With `features`, PDFKit shapes a run as a whole, and not word by word.
+    // Pass `features` for right-to-left text. That makes PDFKit shape the run as a whole, instead of word by
+    // word.
     const options = { lineBreak: false, ...(rightToLeft.test(text) && { features: [] }) }
     const widths = runs.map((run) => this.#pdf.widthOfString(run, options))
     let left = anchor === 'start' ? x : widths.reduce((rest, width) => rest - width, x)
@@ -82,13 +83,15 @@ function toPrintable(text: string, face: Face): { text: string; missingCount: nu
   let missingCount = 0
   const printable = text
     .normalize('NFC')
-    // Versions of ICU differ in the spaces that they put into amounts and dates.
+    // Replace thin and narrow spaces by a plain no-break space. ICU versions differ in which of them they put
+    // into amounts and dates, and every node must render the same PDF.
     .replaceAll(/[\u2009\u202F]/g, '\u00A0')
     .replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]/gu, ' ')
     .replaceAll(/(?!\u200C)\p{Default_Ignorable_Code_Point}/gu, '')
     .replaceAll(/[^ -~]/gu, (character) => {
       if (isInFont(character)) return character
-      // Unicode has other spellings for some, such as `kg` for `㎏`, and `1` for a full-width digit.
+      // If the font lacks a character, try its Unicode compatibility form, such as `kg` for `㎏`, or `1` for a
+      // full-width digit.
       const equivalent = character.normalize('NFKD')
       if (Array.from(equivalent).every(isInFont)) return equivalent
       missingCount += 1
@@ -118,7 +121,9 @@ function toVisualRuns(text: string, face: Face): string[] {
       .toSorted((one, other) => one - other)
       .map((at) => mirrored.get(at) ?? text[at])
       .join('')
-    // fontkit reverses a run by its script, which is wrong for Arabic digits and for punctuation alone.
+    // fontkit decides from a run's script whether to reverse it, which is wrong for Arabic digits and for a
+    // run of only punctuation. If its direction differs from the bidi algorithm's, reverse the run here to
+    // compensate.
     const isRight = (face.layout(logical).direction === 'rtl') === (levels[indexes[0]!]! % 2 === 1)
     return isRight ? logical : Array.from(logical).toReversed().join('')
   })

@@ -1,4 +1,4 @@
-/** The worker thread that renders PDFs. Only it loads the libraries. */
+/** The worker thread that renders PDFs. The PDF libraries are loaded only here, not in the main thread. */
 
 import { buffer } from 'node:stream/consumers'
 import PDFDocument from 'pdfkit'
@@ -13,7 +13,8 @@ lowerThreadPriority()
 
 async function render(request: PdfRequest): Promise<Uint8Array> {
   const { sheet, eInvoice, locale, paper } = request
-  // The file's ID is a hash of `info`, so nothing in the file depends on the clock.
+  // Use the document's date of issue as the PDF's creation date. PDFKit derives the file's ID from a hash of
+  // `info`, so nothing in the file then depends on the clock.
   const issuedAt = new Date(request.issuedAt)
   const pdf = new PDFDocument({
     pdfVersion: '1.7',
@@ -22,7 +23,8 @@ async function render(request: PdfRequest): Promise<Uint8Array> {
     margin: 0,
     lang: locale,
     font: fonts.regular as never,
-    // The output of zlib depends on the build of Node.js.
+    // Don't compress, because zlib's output depends on the build of Node.js, and every node must render the
+    // same bytes.
     compress: false,
     bufferPages: true,
     displayTitle: true,

@@ -22,8 +22,8 @@ export function mailHref(event: number, audience: Audience): string {
 }
 
 /**
- * An e-mail needs inline styles. The sandbox gives it no scripts, no forms and no access to the admin's
- * origin.
+ * The sandbox for the frame that previews an email. The frame must allow inline styles, which emails need, so
+ * the sandbox denies it scripts, forms and access to the admin's origin.
  */
 const sandbox = 'allow-popups allow-popups-to-escape-sandbox'
 const frameHeaders = {
@@ -66,7 +66,8 @@ export const mailMessagePages = [
   adminPage('customers:read').get('/admin/mail/:event/:audience', (visit) => messageView(visit)),
   adminPage('customers:read').get('/admin/mail/:event/:audience/html', async ({ shop, context, staff }) => {
     const { mail } = await requireMail(shop, context, staff)
-    // The shop's pages refuse to be framed, so links must open in a new tab.
+    // Make the email's links open in a new tab, because the shop's pages refuse to load inside the preview
+    // frame.
     const document = inlineAttachments(mail).replace('<head>', '<head><base target="_blank">')
     return shop.responses.html(document, 200, { ...frameHeaders })
   }),

@@ -133,7 +133,8 @@ function mailHtml(visit: AdminVisit, { status, page }: Overview, form: Html, mes
 function mailInputs(input: InputTypes) {
   const limit = (label: string, hint: string) => {
     const { definition } = input.integer(label, 1, mailLimitMax, { hint })
-    // As in the API, a request may omit a limit, but may not send an empty one.
+    // Treat a limit that is absent from the request as not set, but reject an empty field. The API does the
+    // same.
     return new Input<number | undefined>({
       ...definition,
       parse: (typed, name) => (name in typed ? definition.parse(typed, name) : undefined),

@@ -5,7 +5,7 @@ import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { dashboardProblems, dashboardTimeoutMs, problemItem } from '#http/shop/dashboard/slots.ts'
 import type { MailProblem, MailStatus } from '#node/shop/mail/status.ts'
 
-/** An e-mail that has waited this long without a failure means that the SMTP server is too slow. */
+/** If an email has waited this long without any failed attempt, the SMTP server is reported as too slow. */
 const slowMs = 300_000
 /** How long an undeliverable e-mail counts as a current problem. */
 const recentMs = 2 * 86_400_000
@@ -75,7 +75,10 @@ export function listMailProblems({ isOn, nodes, queues, problem }: MailStatus, n
   return findings
 }
 
-/** The problems with single e-mails, on the dashboard. While all fail, it lists that trouble instead. */
+/**
+ * Lists email problems on the dashboard, such as undeliverable messages. It lists nothing while sending fails
+ * altogether, because the dashboard then already shows the `mail-failing` trouble.
+ */
 export const mailProblems = dashboardProblems.fill({
   position: 40,
   permission: 'finances:read',

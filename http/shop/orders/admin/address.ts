@@ -33,7 +33,10 @@ export function addressLink(staff: Staff, order: OrderRecord): Html | '' {
   return html`<p>${textLink(addressHref(order), t('Edit address'))}</p>`
 }
 
-/** An order that was priced by destination keeps its country. */
+/**
+ * Returns the options of the address form. If the order has a quote, its shipping and tax were computed for
+ * its country, so the country can't be changed.
+ */
 function toOptions({ quote, contact }: OrderRecord): AddressFormOptions {
   return quote === undefined || contact?.country === undefined ? {} : { countries: [contact.country] }
 }
@@ -109,7 +112,10 @@ const editor = new Editor({
   },
 })
 
-/** The address page of an order. Like every form of an order, a stale one gets the status 409. */
+/**
+ * The page that edits an order's address. If the order has changed since the form was rendered, the status is
+ * 409, as for the order's other forms, instead of the editor's usual 412.
+ */
 export const orderAddressPages = [
   adminPage('orders:write').get(path, async (visit) => {
     const { order } = await visit.shop.node.orders.get(pathOrder(visit.context))

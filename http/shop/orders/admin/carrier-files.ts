@@ -1,4 +1,7 @@
-/** The pages that send addresses to a carrier, and take its tracking numbers back. */
+/**
+ * The pages that export shipping addresses as a CSV file for a carrier, and import the carrier's CSV file of
+ * tracking numbers.
+ */
 
 import { html } from 'hono/html'
 import { z } from 'zod'
@@ -42,7 +45,7 @@ import { formatCustomer, formatOrderNumber, orderLink, statusBadge } from './com
 import { selectionLimits, selectionPage } from './selection.ts'
 import { carrierField, carrierList } from './ship.ts'
 
-/** The path of the page for both files. */
+/** The path of the page with both the address export and the tracking number import. */
 export const carrierPath = '/admin/orders/carrier'
 const addressesPath = '/admin/orders/addresses'
 const markQuery = reportQuery.pick({ decimalMark: true })
@@ -65,7 +68,10 @@ function downloadForm(method: 'get' | 'post', fields: Content = ''): Html {
   </form>`
 }
 
-/** Names the orders whose house number the file leaves empty. */
+/**
+ * Renders a warning that lists the orders whose house number could not be identified, and is therefore empty
+ * in the exported file.
+ */
 function houseNumberNotice(shop: AppContext, orders: readonly OrderRecord[]): Html | '' {
   const unsure = orders.filter((order) => needsLabel(shop, order) && lacksHouseNumber(order))
   if (unsure.length === 0) return ''
@@ -140,7 +146,10 @@ function summarize(results: readonly TrackingResult[]) {
   return { count, warning: alert(errors === 0 ? null : warning) }
 }
 
-/** Renders the form that previews the file again with other columns. It carries the file. */
+/**
+ * Renders the form that chooses other CSV columns and repeats the preview. It carries the uploaded file in a
+ * hidden field, so that the file needn't be chosen again.
+ */
 function columnsForm(typed: FormValues, bytes: Buffer, { header }: CsvFile, isOpen: boolean): Html {
   const { carrier, hasLeft } = typed
   const form = html`<form
@@ -218,10 +227,11 @@ async function confirm({ shop, context, staff }: AdminVisit): Promise<View> {
 
 const packer = adminPage('shipments:write')
 
-/** The page for both files, the download of addresses, and the import of tracking numbers. */
+/** The page for carrier files, the download of addresses, and the import of tracking numbers. */
 export const carrierPages = [
   packer.get(carrierPath, ({ shop }) => carrierView(shop)),
-  // A preview sends its file back in Base64.
+  // Allow 1.5 times the file size limit, because the form that chooses columns sends the file back in Base64,
+  // which is a third larger.
   packer.post(carrierPath, { uploadSizeBytesMax: 1.5 * trackingFileLimits.sizeBytes }, preview),
   packer.post(`${carrierPath}/confirm`, selectionLimits, confirm),
   packer.get(addressesPath, (visit) =>

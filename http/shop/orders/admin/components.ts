@@ -56,7 +56,7 @@ export const statusLabels = {
   refused: msg('Rejected'),
 } as const satisfies { [status in OrderStatus]: string }
 
-/** The label of each hold in the admin UI. */
+/** The label of each hold in the admin UI. A hold is a reason why an order must not ship for now. */
 const holdLabels = {
   restored: msg('In review'),
   disputed: msg('Disputed'),
@@ -68,8 +68,8 @@ const holdLabels = {
 } as const satisfies { [hold in Hold]: string }
 
 /**
- * Returns why an order must not be packed now, or null if it may. An order that has shipped keeps its packing
- * slip.
+ * Returns why an order must not be packed now, or null if it may. It also returns null for a shipped order,
+ * whose packing slip can still be printed.
  */
 export function explainNotPacked(order: OrderRecord): string | null {
   const { status, holds = [] } = order
@@ -126,8 +126,8 @@ function nameStatus(shop: AppContext, order: OrderRecord): string {
 }
 
 /**
- * Renders an order's status badge, plus badges for its holds, for a payment that is not simply whole or is
- * due on delivery, and for a pending erasure.
+ * Renders an order's status badge, followed by badges for anything that needs attention, such as holds, a
+ * partial payment or refund, payment on delivery, and a pending erasure.
  */
 export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   const { status, payment } = order
@@ -183,8 +183,8 @@ export function addressHtml({ i18n }: Pick<AppContext, 'i18n'>, { contact = {} }
 const itemsShownMax = 3
 
 /**
- * Renders the first three lines of what is left to ship, or else of all that the order has now, and a count
- * of the rest.
+ * Renders the first three lines that are left to ship, and a count of the rest. If nothing is left to ship,
+ * it lists the order's current items instead.
  */
 export function itemsHtml(order: OrderRecord): Html {
   const unshipped = listUnshippedLines(order)
@@ -213,7 +213,7 @@ export function shipmentHtml(order: OrderRecord): Html | '' {
   return trackingHtml(listShipments(order).at(-1) ?? {})
 }
 
-/** Renders the input for some of `max` units. */
+/** Renders a number input for a quantity from 0 to `max`, followed by "of `max`". */
 export function unitsInput(
   { typed, errors = {} }: FormState,
   name: string,
@@ -246,8 +246,8 @@ export function actionMenu(label: string, items: readonly (Html | '')[]): Html |
 }
 
 /**
- * Renders the choice to put units back into stock. The hidden field tells an unchecked box from a form
- * without one.
+ * Renders the checkbox that puts items back into stock. Browsers don't submit an unchecked box, so a hidden
+ * field sends `false`, which distinguishes it from a form without the checkbox.
  */
 export function restockCheckbox({ restock }: FormValues): Html {
   return html`<input type="hidden" name="restock" value="false" />
@@ -258,7 +258,7 @@ export function restockCheckbox({ restock }: FormValues): Html {
 }
 
 /**
- * Returns the revision at which a form was rendered.
+ * Returns the order's revision at the time when the submitted form was rendered.
  * @throws `invalid-request`
  */
 export function readRevision(shop: AppContext, { revision = '' }: FormValues): number {
@@ -318,7 +318,10 @@ export function ordersTable(rows: readonly (Html | string)[][], amountTitle: str
   return table('list orders amounts', heads, rows)
 }
 
-/** Renders a form that takes the order to `status`, unless the order has changed by then. */
+/**
+ * Renders a form that changes the order to `status`. It carries the order's revision, so that it fails if the
+ * order has changed since the page was rendered.
+ */
 export function stepForm(shop: AppContext, order: OrderRecord, status: string, ...content: Content[]): Html {
   return html`<form class="${status}" method="post" action="${orderHref(order.id)}">
     ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status })} ${content}

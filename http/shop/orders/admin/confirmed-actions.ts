@@ -30,13 +30,15 @@ import { type OrderSelection, selectionActions, selectionPage, applyToEach } fro
 type Action = {
   readonly permission: Permission
   readonly path: string
-  /** The query parameter with which the list reports the count. */
+  /**
+   * The query parameter in which the redirect to the order list passes the number of orders that succeeded.
+   */
   readonly done: 'canceled' | 'confirmed' | 'deleted' | 'paid'
   readonly title: string
   /** The message after a partial failure, with `count` and `total`. */
   readonly failure: string
   readonly explain: (selection: OrderSelection) => Html
-  /** The last column, if it is not the total. */
+  /** The title and the value of the table's last column. By default, it shows the order's total. */
   readonly amount?: { readonly title: string; readonly read: (order: OrderRecord) => number }
   /** Returns why the action is known to fail for an order, or null. */
   readonly findObstacle: (order: OrderRecord) => string | null
@@ -62,7 +64,7 @@ const payment: Action = {
       getAmountDue,
     )
     const { code, digits } = shop.node.catalog.currency()
-    // admin.js keeps it equal to the sum of the selected rows.
+    // The `data-sum` attribute makes admin.js update this amount to the sum of the selected rows.
     const format = JSON.stringify({ locales: shop.i18n.locales, currency: code, digits })
     const amount = html`<output data-sum="${format}">${shop.i18n.money(due, code)}</output>`
     const text = tHtml(
@@ -74,8 +76,9 @@ const payment: Action = {
   amount: { title: msg('Amount due'), read: getAmountDue },
   findObstacle: findPaymentObstacle,
   async apply({ shop, staff, form }, order) {
-    // The revision fixes the amount that was shown. As the reference, it also makes a second submission a
-    // retry.
+    // Record the payment against the order's revision on the confirmation page, so that it fails if the
+    // amount due has changed since. The revision is also part of the payment's reference, so a second
+    // submission is recognized as a retry.
     const shown = form[`revision.${order.id}`] ?? ''
     const revision = readRevision(shop, { revision: shown })
     const obstacle = revision === order.history.length ? findPaymentObstacle(order) : null
@@ -104,7 +107,8 @@ const cancellation: Action = {
     return hasShipment(order) ? t('Part of this order has shipped. Open it to cancel the rest.') : null
   },
   async apply({ shop, staff, form }, { id }) {
-    // An order that was paid since the confirmation was shown must not be canceled unseen.
+    // Cancel only if the order is still at the revision on the confirmation page. Otherwise staff could
+    // cancel an order without seeing that it has just been paid.
     const revision = readRevision(shop, { revision: form[`revision.${id}`] ?? '' })
     const restock = form['restock'] !== 'false'
     const change = { to: 'cancelled', by: staff.name, restock, revision } as const

@@ -2,11 +2,12 @@ import type { NodeApi } from '#node/api.ts'
 import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
 
 /**
- * Counts the orders of each list that needs attention.
+ * Counts the orders that need attention, such as those to ship, on hold or awaiting payment.
  * @throws `no-primary`
  */
 export function countOrders({ orders, payments }: NodeApi): Promise<OrderSummary> {
-  // Without sales in its period, a summary only counts the entries of four indexes.
+  // Only the counts are needed, so ask for the sales since the year 9999. With no sales to add up, the
+  // summary only counts the entries of four indexes.
   return orders.summary({ from: '9999', hasProvider: payments.hasProvider })
 }
 

@@ -29,12 +29,15 @@ type Submission = {
   readonly revision: number | undefined
 }
 
-/** What a form asks for, or the errors of its fields. */
+/** The result of reading a form: the fields of the order change that it asks for, or validation errors. */
 type Reading = { readonly fields: Omit<OrderChange, 'to' | 'by' | 'revision'> } | { readonly errors: Errors }
 
 type OrderForm = {
   readonly read: (submission: Submission) => Reading
-  /** Makes the change, if the log alone does not. */
+  /**
+   * Applies the change, for a form that needs more than `orders.change`, such as a refund through a payment
+   * gateway.
+   */
   readonly send?: (submission: Submission, change: OrderChange, id: CommandId | undefined) => Promise<void>
 }
 
@@ -47,7 +50,10 @@ const referenceField = z
   .optional()
   .transform((text) => text || undefined)
 
-/** Defines a form whose fields need only their schema, because staff type into none of them. */
+/**
+ * Defines a form with only buttons, checkboxes and hidden fields. Staff type nothing into it, so a schema is
+ * enough, and it needs no error messages.
+ */
 function buttonForm(schema: z.ZodType<Extract<Reading, { fields: unknown }>['fields']>): OrderForm {
   return { read: ({ typed }) => ({ fields: omitUndefined(check(schema, typed, 'form')) }) }
 }
@@ -101,7 +107,8 @@ function readTracking(carrier: string, numbers: string, url: string) {
 
 function readShipment({ order, typed, revision = Infinity }: Submission): Reading {
   const { shipment: number, carrier, tracking, url, ...flags } = check(shipmentSchema, typed, 'form')
-  // A second submission must name the same units as the first, although those have shipped since.
+  // Read the quantities against the order as it was at the form's revision. A second submission then yields
+  // the same change as the first, although those units have shipped since, and is recognized as a retry.
   const { lines, errors } = readShipmentLines(getOrderAtRevision(order, Math.max(1, revision)), typed)
   if (readTracking('', '', url) === null)
     return { errors: { ...errors, url: t('Enter a link that begins with https://.') } }
@@ -115,7 +122,10 @@ function readShipment({ order, typed, revision = Infinity }: Submission): Readin
   return { fields: omitUndefined({ ...flags, shipment, lines, shipmentNumber: number ?? null }) }
 }
 
-/** The forms by their field `status`, which is the change that they make. */
+/**
+ * The forms of the order page, keyed by their hidden field `status`, which names the change that each form
+ * makes.
+ */
 const forms = {
   paid: { read: (submission) => readTransfer(submission) },
   'charged-back': { read: (submission) => readTransfer(submission) },
@@ -141,7 +151,8 @@ const commonSchema = z.object({
 })
 
 /**
- * Makes the change that a form asks for, once per form. Returns null, or why the order has not changed.
+ * Makes the order change that a submitted form asks for. Submitting the same form again changes nothing more.
+ * Returns null on success, or else why the order was not changed.
  * @throws `forbidden`, `not-found`, and `invalid-request` for a form that no page has rendered
  */
 export async function submitOrderForm(

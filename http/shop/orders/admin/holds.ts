@@ -1,5 +1,6 @@
 /**
- * What an order's page says about its holds, its packing and its cancellation, with the forms that end them.
+ * The cards and notices on an order's page about its holds (reasons why it must not ship for now), its
+ * packing and its cancellation, with the forms that release a hold or reopen the order.
  */
 
 import { html } from 'hono/html'
@@ -24,10 +25,16 @@ import { planTransition } from '#node/shop/orders/ledger/state-machine.ts'
 import { releasableHoldSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import { orderHref, stepForm } from './components.ts'
 
-/** The path of the review after a restore or recovery. */
+/**
+ * The path of the page on which staff review older orders after the shop was restored from a backup or
+ * recovered.
+ */
 export const reviewPath = '/admin/orders/review'
 
-/** Renders the choices of what the shop catches up on when it releases an order. */
+/**
+ * Renders the checkboxes that choose what happens when an order is released from the review after a restore:
+ * whether to issue its withheld invoices, and whether to send its withheld emails and webhooks.
+ */
 export const releaseCheckboxes = (): Html =>
   html`<fieldset>
     <label
@@ -141,15 +148,18 @@ export function packingNotice(shop: AppContext, { packedAt, status }: OrderRecor
 }
 
 /**
- * Renders what keeps an order from going its usual way. `isLimited` says that a reopening has just lacked
- * stock or its code.
+ * Renders the cards for an order's holds, its review after a restore, its confirmation and its reopening, as
+ * far as they apply. `isLimited` means that an attempt to reopen it has just failed, because its stock is
+ * sold or its discount code is used up.
  */
 export function holdCards({ shop, staff }: AdminVisit, order: OrderRecord, isLimited: boolean): Html {
   const isWriter = hasPermission(staff, 'orders:write')
   const credited = t(
     'All items or all of the payment were credited, so this order should not ship. Refund what is due, or cancel it.',
   )
-  // A withdrawal has a notice of its own, unless it is about the order that this one replaces.
+  // Skip the card for the `withdrawn` hold (the customer has used the legal right of withdrawal), because the
+  // withdrawals feature shows its own notice on that order. An exchange order gets no such notice if the
+  // withdrawal concerns the original order, so it keeps the card.
   const holds = releasableHoldSchema.options.filter(
     (hold) => hasHold(order, hold) && (hold !== 'withdrawn' || order.exchangeFor !== undefined),
   )

@@ -58,7 +58,10 @@ type StatusTab = {
   readonly label: string
   readonly list: FormValues
   readonly count?: Count
-  /** Any other list has a tab only while it is open or has orders to count. Until then, it is in a menu. */
+  /**
+   * Whether the tab is always shown. Any other list is in the "More" menu, unless it is the current list or
+   * its count is above 0.
+   */
   readonly isPermanent?: boolean
 }
 
@@ -95,9 +98,13 @@ function listHref(filter: FormValues, change: FormValues = {}): string {
   return `/admin/orders?${new URLSearchParams([['status', status], ...others]).toString()}`
 }
 
-/** Renders the tabs. They show no counts beside a search or a filter, which the counts don't follow. */
+/**
+ * Renders the tabs of the order list. Their counts are hidden during a search or a filter by customer or
+ * date, because the counts ignore those.
+ */
 function tabsHtml(filter: FormValues, counts: Record<Count, number> | null): Html {
-  // Only one payment state has a tab. The others narrow down the current tab.
+  // When finding the current tab, ignore the payment filter unless it is `refund-due`, which has its own tab.
+  // Any other payment filter only narrows down the current tab.
   const tabFilter: Partial<FormValues> =
     filter['payment'] === 'refund-due' ? filter : { ...filter, payment: undefined }
   const isNarrowed = ['q', 'user', 'from', 'to'].some((name) => name in filter)
@@ -140,7 +147,8 @@ function filterForm(filter: FormValues): Html {
 }
 
 /**
- * Renders when an unpaid order expires. In a shop without payment methods, that is one of the orders to ship.
+ * Renders the time at which an unpaid or unconfirmed order expires, if it does. This also applies in the "To
+ * ship" tab, which lists unpaid orders if the shop has no payment methods.
  */
 function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
   const deadline = getDeadline(order) ?? getConfirmationDeadline(order)
@@ -191,7 +199,7 @@ function listActions({ status = '', payment, open }: FormValues): (keyof typeof 
   return ['ship', 'track', 'pick', 'slips', 'addresses', 'paid', 'invoices', 'confirm', 'cancel', 'delete']
 }
 
-/** More buttons would not fit in one row. */
+/** How many bulk actions get a button. More would not fit in one row, so the rest go into a menu. */
 const shownActionsMax = 4
 
 function actionsHtml(shop: AppContext, staff: Staff, filter: FormValues): Html {
@@ -314,8 +322,9 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
 }
 
 /**
- * Redirects to the order before or after one in the list that was last shown, even if it has left that list.
- * At the end, it is the list.
+ * Redirects to the previous or next order in the list that this browser last showed. This works even if the
+ * current order no longer matches that list's filter, such as after shipping it. At the end of the list, it
+ * redirects to the list itself.
  */
 async function goToNeighbor({ shop, context }: AdminVisit): Promise<Response> {
   const { order } = await shop.node.orders.get(pathOrder(context))
@@ -323,13 +332,14 @@ async function goToNeighbor({ shop, context }: AdminVisit): Promise<Response> {
   const { local: _local, ...given } = checkQuery({ ...filter, limit: String(pageLength) }, adminOrdersQuery)
   const { oldest = false, from = '', to = '~', ...query } = toOrderQuery(shop, given)
   const isLater = oldest === (context.req.query('direction') !== 'previous')
-  // The period includes the order's own millisecond, which it may share with others.
+  // Include the order's own millisecond in the period to search, because other orders may have been created
+  // in the same millisecond. The end of a period is exclusive, so add 1 ms.
   const end = new Date(Date.parse(order.createdAt) + 1).toISOString()
   const period = isLater
     ? { from: from > order.createdAt ? from : order.createdAt, to, oldest: true as const }
     : { from, to: to < end ? to : end }
   const { items } = await shop.node.orders.list({ ...query, ...period })
-  // The list has such orders in the order of their numbers.
+  // Orders that were created in the same millisecond are sorted by their number, as in the list.
   const toKey = ({ createdAt, number, id }: OrderRecord): string => `${createdAt} ${number ?? id}`
   const compare = (one: OrderRecord, other: OrderRecord): number =>
     toKey(one).localeCompare(toKey(other), 'en') * (isLater ? 1 : -1)
@@ -337,7 +347,7 @@ async function goToNeighbor({ shop, context }: AdminVisit): Promise<Response> {
   return seeOther(shop, neighbor === undefined ? listHref(filter) : orderHref(neighbor.id))
 }
 
-/** The admin order list, its export, and the way from one of its orders to the next. */
+/** The admin order list, its export, and the redirect to the previous or next order. */
 export const orderListPages = [
   adminPage('orders:read').get('/admin/orders', ordersView),
   adminPage('orders:read').get('/admin/orders/:id/neighbor', goToNeighbor),

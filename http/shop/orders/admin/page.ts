@@ -113,7 +113,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
     },
   )
   const none = html`<p>${branding.admin.t('order.noItems')}</p>`
-  // The labels are in the admin's language, and the numbers follow the shop's locale.
+  // Format the totals with labels in the admin's language, but with numbers in the shop's locale.
   const mixed = {
     t: branding.admin.t.bind(branding.admin),
     money: i18n.money.bind(i18n),
@@ -158,7 +158,10 @@ function customerCard(visit: AdminVisit, order: OrderRecord): Html {
   return section(t('Customer'), card)
 }
 
-/** Asks whether an exchange's items have come back. There is no default, because money depends on it. */
+/**
+ * Renders the question, when staff cancel an exchange order, whether the customer has sent back the original
+ * order's items. Neither answer is preselected, because the answer decides whether a refund is due.
+ */
 function returnQuestion(first: { readonly number: string }, isLimited: boolean): Html {
   const answer = (value: string, label: string): Html =>
     html`<label class="check"
@@ -191,7 +194,10 @@ function cancelForm(
   return actionMenu(t('Cancel order'), [stepForm(shop, order, 'cancelled', fields)])
 }
 
-/** Renders the secondary actions in the page's header, and the way to the neighbors in the list. */
+/**
+ * Renders the secondary actions in the page's header, such as printing the packing slip, refunding and
+ * canceling.
+ */
 function headActions(visit: AdminVisit, shown: AdminOrder, others: Content, isLimited: boolean): Html {
   const { order } = shown
   const href = orderHref(order.id)
@@ -218,8 +224,9 @@ function neighborLinks({ id }: OrderRecord): Html {
 }
 
 /**
- * Returns the one card that asks for action: money that is due comes before goods, unless the order may ship
- * unpaid.
+ * Returns which card to show first as the next step: `payment` if a payment or refund is due, or else
+ * `shipment` if the order can ship. An unpaid order that may ship anyway, such as with payment on delivery,
+ * gets `shipment`.
  */
 function findNextStep(
   shop: AppContext,
@@ -328,7 +335,8 @@ export function orderButtonPage(
 /** The admin page of one order, and the route of its forms. */
 export const adminOrderPages = [
   adminPage('orders:read').get('/admin/orders/:id', (visit) => orderView(visit)),
-  // Each form requires its own permission.
+  // This route requires only `orders:read`, because `submitOrderForm` checks the permission for the specific
+  // change.
   adminPage('orders:read').post('/admin/orders/:id', submit),
   orderButtonPage('orders:write', 'confirm', ({ shop }, id) => shop.node.orders.confirm(id)),
   orderButtonPage('orders:write', 'holds/:hold/release', ({ shop, context }, id) =>

@@ -126,8 +126,8 @@ function moneyForm(
 }
 
 /**
- * Renders the button that sends what is due through a gateway, and the form for money that went back another
- * way.
+ * Renders the button that sends the due refund through the payment gateway, and a collapsed form that records
+ * a refund which staff have sent another way.
  */
 function gatewayRefundForms(
   shop: AppContext,
@@ -170,8 +170,8 @@ function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html {
 }
 
 /**
- * Renders the form for the money that is due. A payment can arrive at any time, so its form is there but
- * folded away unless it `isNext`.
+ * Renders the form that records the payment or refund that is due. A payment can arrive at any time, so a
+ * form for it is always present, but collapsed unless it is the order's next step (`isNext`).
  */
 function formsHtml(
   shop: AppContext,
@@ -221,8 +221,8 @@ function voidForm(shop: AppContext, order: OrderRecord, entry: HistoryEntry, any
 }
 
 /**
- * Renders a form for each credit and write-off that can be voided. A refund's credit can be voided only while
- * money is due.
+ * Renders a form for each credit and write-off that can be voided. A credit that was made together with a
+ * refund is offered only while the order has a refund due.
  */
 function entryVoidForms(shop: AppContext, order: OrderRecord, anyway: Html | ''): Html[] {
   return order.history.flatMap(({ status, at, amount = 0, credit, exchange }, entry) => {
@@ -244,7 +244,8 @@ function entryVoidForms(shop: AppContext, order: OrderRecord, anyway: Html | '')
 }
 
 /**
- * Renders the forms for money that a bank took back, that was recorded by mistake, or that will never arrive.
+ * Renders the forms that record a chargeback, void an entry that was recorded by mistake, and write off an
+ * amount that will never be paid.
  */
 function correctionsHtml(shop: AppContext, order: OrderRecord, failed: FormState): Html {
   const { paid, balance } = getCashLedger(order)

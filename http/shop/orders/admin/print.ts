@@ -22,7 +22,7 @@ import { listContents, listShipments, type Shipment } from '#node/shop/orders/sh
 import { addressHtml, explainNotPacked, formatOrderNumber } from './components.ts'
 import { selectionLimits, selectionPage } from './selection.ts'
 
-/** Without a shipment, the slip is for what is left to ship. */
+/** A packing slip for one shipment of an order. Without `shipment`, it lists what is left to ship. */
 type Slip = { readonly order: OrderRecord; readonly shipment?: Shipment }
 
 function packingTable(shop: AppContext, { order, shipment }: Slip): Html {
@@ -74,8 +74,9 @@ function printView(title: string, remarks: readonly string[], sheets: Html | Htm
 }
 
 /**
- * Returns the slip of the shipment with a number. Without one, it is for the rest of an open order, or each
- * shipment of a shipped one.
+ * Returns the packing slips to print for an order. With `number`, that is the slip of that shipment.
+ * Otherwise an open order gets one slip for its unshipped items, and a shipped order one slip for each
+ * shipment.
  */
 function listSlips(order: OrderRecord, number?: string): Slip[] {
   const sent = listShipments(order).map((shipment) => ({ order, shipment }))
@@ -84,7 +85,10 @@ function listSlips(order: OrderRecord, number?: string): Slip[] {
   return order.status === 'shipped' ? sent : [{ order }]
 }
 
-/** Renders the slips. An order for whose rest a packer gets one is being packed from then on. */
+/**
+ * Renders the packing slips of the selected orders. If the staff member may ship, each order that gets a slip
+ * for its unshipped items is also marked as being packed.
+ */
 async function slipsView(
   { shop, staff }: AdminVisit,
   selected: readonly OrderRecord[],
@@ -156,7 +160,10 @@ function pickListView({ branding, now }: AppContext, { items, orders, leftOut, i
 /** The path of the pick list. */
 export const pickListPath = '/admin/orders/pick-list'
 
-/** The pick list, the packing slips of an order, and the sheets of a selection of orders. */
+/**
+ * The printable pages: the pick list, the packing slips of one order, and the slips or invoices of the
+ * selected orders.
+ */
 export const printPages = [
   adminPage('shipments:write').get(pickListPath, async ({ shop }) =>
     pickListView(shop, await createPickList(shop)),

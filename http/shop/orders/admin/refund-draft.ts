@@ -1,4 +1,7 @@
-/** Reads the refund form, and computes the credit and the refund that it asks for. */
+/**
+ * Reads the refund form, and computes the credit (the amount taken off the order's total) and the refund (the
+ * money sent back) that it asks for.
+ */
 
 import type { AppContext } from '#http/core/context.ts'
 import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
@@ -25,7 +28,7 @@ export type RefundDraft = {
   readonly errors: Errors
   /** The credit for the chosen units and shipping, less the restocking fee. */
   readonly goods: Credit
-  /** The further amount to credit. */
+  /** An additional amount to credit as goodwill, which belongs to no item. */
   readonly extra: number
   /** The money to send back. It is 0 while the customer still owes some. */
   readonly refund: number
@@ -40,14 +43,15 @@ export function isCreditable(order: OrderRecord): boolean {
   return quantities.some((quantity) => quantity > 0) || sumGross(taxes) > 0
 }
 
-/** Returns the sum of the credited amounts that name neither a line nor the shipping. */
+/** Returns the total of the order's credits that are assigned to neither a line nor the shipping. */
 export function sumUnassigned(order: OrderRecord): number {
   return sumGross(getRemainder(order).unassigned)
 }
 
 /**
- * Returns the form's first values. `all` chooses all that is left of the order, `unshipped` what has yet to
- * ship, and `assign` says what an earlier amount was for.
+ * Returns the refund form's initial values from the URL's query. `all` preselects everything that is left of
+ * the order, and `unshipped` the items that have not shipped. `assign` checks the box that attributes an
+ * earlier credit without items to the selected items.
  */
 export function createRefundValues(order: OrderRecord, { all, unshipped, assign }: FormValues): FormValues {
   const isAll = all === 'true'
@@ -124,7 +128,8 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
     msg('Enter at most {amount}, the rest of the order.'),
   )
   const due = goods.total - getExpectedLedger(order).balance
-  // The money of an exchange is refunded from the order that paid it.
+  // Send no money back if the customer still owes some, or if this is an exchange order that the original
+  // order has paid for. In that case the credit moves back to the original order, and is refunded there.
   const refund = due < 0 || sumOffset(order) > 0 ? 0 : due + extra
   const change: OrderChange = {
     to: refund > 0 ? 'refunded' : 'credited',
@@ -136,7 +141,9 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
       alreadyCredited: alreadyCredited || undefined,
       isReturn: isReturn || undefined,
       fee: goods.fee,
-      // A refund of everything ends an open order, and then returns its units even if none was chosen.
+      // Pass `restock` if units are selected, or if the box is unchecked. An unchecked box matters even
+      // without units: refunding the full amount cancels an open order, which would restock all of its items
+      // by default.
       restock: sum(quantities) > 0 || typed['restock'] !== 'true' ? typed['restock'] === 'true' : undefined,
     }),
   }

@@ -75,20 +75,26 @@ import {
   type RefundDraft,
 } from './refund-draft.ts'
 
-/** The revision of an order that has just been placed. */
+/**
+ * The revision of an order that has just been placed. A revision is the number of entries in the order's
+ * history, here `pending` and `placed`.
+ */
 const placedRevision = 2
 
 const refundHref = ({ id }: OrderRecord): string => `${orderHref(id)}/refund`
 
-/** Returns the page's name. An order that is not fully paid is credited first. */
+/**
+ * Returns the title of the refund page: "Refund" for a paid order, or "Return or credit" if the customer
+ * still owes money, which a credit reduces first.
+ */
 function nameAction(order: OrderRecord): string {
   const { paid, refunded, balance } = getExpectedLedger(order)
   return paid > refunded && balance <= 0 ? t('action|Refund') : t('Return or credit')
 }
 
 /**
- * Renders the links to the refund page, if anything is left to refund or credit. Taking off the rest of a
- * partially shipped order closes it.
+ * Renders the links to the refund page, if anything is left to refund or credit. A partially shipped order
+ * also gets a link that preselects its unshipped items, because crediting those closes the order.
  */
 export function refundLinks(staff: Staff, order: OrderRecord): Html | '' {
   if (!isCreditable(order) || !canChange(staff, 'credited')) return ''
@@ -98,7 +104,7 @@ export function refundLinks(staff: Staff, order: OrderRecord): Html | '' {
   ${isPartiallyShipped(order) ? link('?unshipped=true', t('Cancel remaining items')) : ''}`
 }
 
-/** Renders a reminder to say what an amount was for, if one names nothing. */
+/** If part of an order's credits is assigned to no item, renders a reminder with a link to assign it. */
 export function unassignedNotice({ shop: { i18n }, staff }: AdminVisit, { order }: AdminOrder): Html | '' {
   const amount = isCreditable(order) ? sumUnassigned(order) : 0
   if (amount <= 0) return ''
@@ -180,7 +186,10 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
     ${untitledSection(amountFields(state, order))}`
 }
 
-/** Renders the choice not to use a gateway, if it can refund anything. */
+/**
+ * Renders the checkbox for recording a refund that was sent outside the payment gateway. If the gateway has
+ * nothing left to refund, a hidden field makes that choice.
+ */
 function manualField(
   order: OrderRecord,
   typed: FormValues,
@@ -211,7 +220,10 @@ function listRows(order: OrderRecord, { goods, extra, refund }: RefundDraft): [s
   return rows.filter(([, amount], index) => amount !== 0 || index === 0)
 }
 
-/** Identifies the change that a summary shows, so that only that change is confirmed. */
+/**
+ * Returns a hash of the change that the summary shows. The confirm button submits it, so that the server can
+ * reject the form if its fields now describe a different change.
+ */
 function describeDraft({ change }: RefundDraft, isAtGateway: boolean): string {
   if (change === null) return ''
   const { restock: _restock, ...money } = change
@@ -226,7 +238,8 @@ function summaryHtml(
   { amount: refundable, provider }: Refundable,
 ): Html {
   const { change, goods, extra, refund, errors } = draft
-  // Enter presses the first button, which must not be the one that confirms.
+  // Pressing Enter triggers a form's first button. Put this harmless "Update summary" button before the
+  // button that confirms the refund.
   const update = html`<button class="secondary outline" formnovalidate>${t('Update summary')}</button>`
   if (hasErrors(errors) || change === null)
     return html`<p role="status">
@@ -323,7 +336,8 @@ async function submit({ shop, context, staff }: AdminVisit): Promise<View | Resp
       typed,
       revision === order.history.length ? {} : { message: t(staleMessage) },
     )
-  // A second submission must compute the same change as the first, although that has changed the order.
+  // Compute the refund against the order as it was at the form's revision. A second submission then yields
+  // the same change as the first, although the first has changed the order, and is recognized as a retry.
   const draft = readRefundDraft(shop, getOrderAtRevision(order, Math.max(revision, placedRevision)), typed)
   const isAtGateway = isGatewayRefund(order, typed)
   const isConfirmed = !hasErrors(draft.errors) && typed['confirm'] === describeDraft(draft, isAtGateway)

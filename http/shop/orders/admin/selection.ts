@@ -28,7 +28,10 @@ export type OrderSelection = AdminVisit & {
   readonly errors?: ReadonlyMap<OrderId, string>
 }
 
-/** A form names each selected order, with its revision and tracking number. */
+/**
+ * The size limits for a bulk action's form. It can be large, because it has an id, a revision and a tracking
+ * number for each selected order.
+ */
 export const selectionLimits = largeForm
 
 /**
@@ -52,7 +55,7 @@ export function selectionPage(
 ): Page {
   return adminPage(permission).post(path, selectionLimits, async (visit) => {
     const form = await readForm(visit.context)
-    // Any other URL would make an open redirect.
+    // Accept only a URL of the order list as `back`, to prevent an open redirect.
     const back = form['back']?.startsWith('/admin/orders?') ? form['back'] : '/admin/orders'
     const orders = await loadOrders(visit.shop, selectedIds(form))
     return orders.length === 0 ? emptySelectionView(back) : await handler({ ...visit, form, orders, back })
@@ -68,8 +71,8 @@ export function selectionActions({ back }: OrderSelection, button: string, field
 }
 
 /**
- * Applies an action to each order. Returns to the list with the count in the parameter `done`, or shows the
- * orders that failed.
+ * Applies an action to each selected order. If all succeed, redirects to the list, with their count in the
+ * query parameter that `done` names. Otherwise shows the orders that failed.
  */
 export async function applyToEach(
   selection: OrderSelection,

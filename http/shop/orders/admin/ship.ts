@@ -50,8 +50,9 @@ export function shipmentCheckbox(shop: AppContext, order: OrderRecord, isSelecte
 const recentOrdersMax = 20
 
 /**
- * Returns the carrier with which a form starts: the last one for the same shipping method, or else the one
- * that the method names, or else the last one at all. It is empty if that differs between the orders.
+ * Returns the carrier to prefill in a shipping form. For each order, that is the carrier last used for its
+ * shipping method, or else a carrier in the method's name, or else the carrier last used at all. Returns ''
+ * if the result differs between the orders.
  */
 export async function suggestCarrier(shop: AppContext, orders: readonly OrderRecord[]): Promise<string> {
   const recent = await bestEffort(shop.node.orders.list({ status: 'shipped', limit: recentOrdersMax }))
@@ -126,7 +127,8 @@ async function ship({ shop, staff, form }: OrderSelection, order: OrderRecord): 
   if (isOpenStatus(order.status) && !isReadyToShip(shop, order)) throw new SoukError('conflict', obstacle)
   const shipment = parseTracking(form['carrier'], form[`tracking.${id}`])
   const command = computeCommandId('ship', [form['key'] ?? '', id, shipment])
-  // An order that has ended gets the more specific error about its status.
+  // Check the revision only for an order that is still a sale. For a canceled or refunded order, the error
+  // about its status is more helpful than "the order has changed".
   const revision = isSale(order.status) ? form[`revision.${id}`] : undefined
   const precondition = revision === undefined ? {} : { revision: readRevision(shop, { revision }) }
   await shop.node.orders.change(

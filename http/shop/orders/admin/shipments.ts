@@ -46,8 +46,8 @@ import { orderHref, stepForm, trackingHtml, unitsInput } from './components.ts'
 import { carrierField, carrierList, suggestCarrier } from './ship.ts'
 
 /**
- * Reads the quantities of the form that ships. Without any, `lines` is undefined, which ships all that is
- * left.
+ * Reads the quantities to ship from the shipping form. If the form has no quantity fields, `lines` is
+ * undefined, which ships all that is left.
  */
 export function readShipmentLines(
   order: OrderRecord,
@@ -100,7 +100,10 @@ function trackingFields(state: FormState, usualCarrier = ''): Html {
     ${input('url', t('Tracking link'), url, linkHint, linkAttributes)}`
 }
 
-/** Renders an input for the units of each line that can be in a shipment, which starts at its default. */
+/**
+ * Renders a quantity input for each line that can be shipped, prefilled with the quantity that would ship by
+ * default.
+ */
 function unitsTable(shop: AppContext, order: OrderRecord, state: FormState, hasLeft: boolean): Html {
   const maxima = countShippable(order, hasLeft)
   const initial = countShippedByDefault(order, hasLeft).map(
@@ -168,7 +171,10 @@ function nameAction(order: OrderRecord, isEarly: boolean): string {
   return isEarly ? t('Ship without payment') : t('Ship')
 }
 
-/** Renders the form for a merchant who provides a service before it is paid. */
+/**
+ * Renders the form that completes an unpaid order with nothing to ship, for a merchant who provides a service
+ * before it is paid.
+ */
 function completionCard(shop: AppContext, order: OrderRecord): Html {
   const form = stepForm(shop, order, 'shipped', secondaryButton(t('Complete without payment')))
   return section(
@@ -178,7 +184,10 @@ function completionCard(shop: AppContext, order: OrderRecord): Html {
   )
 }
 
-/** Renders the form that ships what is left of an open order. It is folded away unless it `isNext`. */
+/**
+ * Renders the form that ships what is left of an open order. It is collapsed unless shipping is the order's
+ * next step (`isNext`).
+ */
 export async function shipCard(
   { shop, staff }: AdminVisit,
   order: OrderRecord,

@@ -32,12 +32,18 @@ const otherNames: { readonly [name: string]: Carrier } = {
   'United States Postal Service': 'USPS',
   'US Postal Service': 'USPS',
 }
-/** The most words of a name. */
+/** The largest number of words in a carrier's name, as in "United States Postal Service". */
 const nameWordsMax = 4
 
-/** Other companies with a known carrier's name. Its page may not find their parcels. */
+/**
+ * Matches texts that contain a known carrier's name but mean something else, such as "UPS Freight" or "pick
+ * ups". The known carrier's tracking page may not find those parcels.
+ */
 const namesakes = /\b(?:pick ups|ups freight|la poste (?!colis|lettre|courrier|suivi|fr\b|france)\w)/
-/** DPD and GLS are groups of national companies. Those of these countries have their own pages. */
+/**
+ * Matches the countries in which DPD and GLS have national companies with their own tracking pages. A carrier
+ * such as "DPD UK" therefore gets no link to the common page.
+ */
 const ownNumbers = new RegExp(
   String.raw`\b(?:uk|gb|united|local|ie|ireland|us|usa|ca|canada|france|pl|poland|polska|` +
     String.raw`it|ital[iy]a?|es|spain|espana|pt|portugal|ro|romania|ru|russia|hk|china)\b`,
@@ -50,8 +56,8 @@ function listWords(text: string): string[] {
 }
 
 /**
- * Returns the known carrier that a text names, as in `DHL Paket`, `fedex_ground` or `Fed Ex`. A text that
- * names two has none, because the number may be of either.
+ * Returns the known carrier that a text names, as in `DHL Paket`, `fedex_ground` or `Fed Ex`. Returns
+ * undefined if the text names two carriers, because the tracking number could belong to either.
  */
 export function findCarrier(text: string): Carrier | undefined {
   const words = listWords(text)
@@ -72,7 +78,10 @@ const carriersByWord = new Map(
   ]),
 )
 
-/** Returns the web address that a text is, or null. */
+/**
+ * Parses a text as an HTTP or HTTPS URL, or as one that starts with `www.`. Returns null for anything else,
+ * and for a URL with a user name or password.
+ */
 export function parseLink(text: string): URL | null {
   const href = text.replace(/^www\./i, 'https://$&')
   const url = /^https?:\/\/\S+$/i.test(href) ? URL.parse(href) : null
@@ -84,7 +93,10 @@ export function fitsTracking(text: string): boolean {
   return text.length <= (parseLink(text) === null ? 100 : trackingLengthMax)
 }
 
-/** Returns the link that staff have given, also as the number, or else that of a known carrier, or null. */
+/**
+ * Returns the URL that tracks a parcel: a link that staff have entered, either as `url` or as the tracking
+ * number, or else the page of a known carrier. Returns null if there is neither.
+ */
 export function trackingUrl({ carrier = '', tracking = '', url = tracking }: Tracking): string | null {
   const given = parseLink(url)
   if (given !== null) return given.href
@@ -93,8 +105,8 @@ export function trackingUrl({ carrier = '', tracking = '', url = tracking }: Tra
 }
 
 /**
- * Returns the tracking numbers in a text that separates them with commas, semicolons, bars or line breaks. A
- * link keeps those that are within it.
+ * Splits a text into tracking numbers at commas, semicolons, bars and line breaks. A URL is not split at such
+ * a character inside it.
  */
 export function splitTracking(text: string): string[] {
   const found = text.match(/https?:\/\/\S+?(?=[,;|]?(?:\s|$)|[,;|]https?:)|[^\s,;|][^,;|\r\n]*/gi) ?? []
@@ -115,7 +127,10 @@ export function toTracking(carrier = '', numbers: readonly string[], url = ''): 
   }
 }
 
-/** Returns each tracking number of a shipment with its URL. A link without a number is named by its host. */
+/**
+ * Returns each tracking number of a shipment with its URL. If the shipment has a link instead of a number,
+ * the link's host name stands in for the number.
+ */
 export function listTrackingLinks(shipment: Tracking): { number: string; url: string | null }[] {
   const { carrier, url } = shipment
   const numbers = listTrackingNumbers(shipment)

@@ -43,7 +43,11 @@ type Row = {
 }
 type Accounts = ReturnType<typeof computeAccounts>
 
-/** `credited` and `returned` leave out what the rows have `deducted` already. */
+/**
+ * Computes the amounts and quantities for an order's rows. The given items may already have credits
+ * subtracted. That part is reported as `deducted`, and is left out of `credited` and `returned`, so that it
+ * isn't counted twice.
+ */
 function computeAccounts(order: OrderRecord, { lines, quote, total }: CurrentItems) {
   const ledger = getCashLedger(order)
   const returned = countReturned(order)
@@ -72,7 +76,10 @@ function lineColumn(read: (accounts: Accounts, row: Row) => Cell) {
   return (row: Row) => row.line && row.accounts && read(row.accounts, row)
 }
 
-/** Returns the payments or refunds of an order, without offsets and those that were voided. */
+/**
+ * Returns the history entries with the status `step`, such as an order's payments or refunds. It skips voided
+ * entries, and those that only move money between an order and its exchange order.
+ */
 function findSteps(order: OrderRecord, step: OrderStep): OrderRecord['history'] {
   return order.history.filter(
     (entry, index) => entry.status === step && entry.exchange === undefined && !isVoided(order, index),
@@ -158,7 +165,8 @@ const orderedColumns: Columns<Row> = {
   'Line requires shipping': ({ line }) => line && String(line.requiresShipping ?? true),
   'Line backordered': ({ line }) => line && { value: String(line.backordered ?? 0) },
   'Line metadata': ({ line }) => JSON.stringify(line?.metadata),
-  // Only in the first row, so that a file does not grow with the product of lines and metadata.
+  // Write the order's metadata only in its first row. Repeating it for each line would make the file very
+  // large for an order with many lines and much metadata.
   Metadata: ({ order, index }) => (index === 0 ? JSON.stringify(getStaffMetadata(order)) : undefined),
   'Line shipped': lineColumn(({ shipped }, { index }) => ({ value: String(shipped[index]) })),
   'Shipped at': ({ order, time }) => time(findShippedAt(order) ?? undefined),
@@ -172,7 +180,10 @@ const currentColumns: Columns<Row> = {
   Deducted: amountColumn(({ deducted }) => deducted),
 }
 
-/** Returns the items as placed or last edited. An amount that names no item is left to `Credited`. */
+/**
+ * Returns an order's items as they were when it was placed or last edited. Credits that belong to no item are
+ * not subtracted here, because the `Credited` column reports them.
+ */
 function getEditedItems(order: OrderRecord): CurrentItems {
   const revision = order.history.findLastIndex(({ status }) => status === 'edited') + 1
   const items = deductCredits(order, listStoredCredits(order, revision))
@@ -190,7 +201,10 @@ function toRows(order: OrderRecord, { digits }: Currency, timeZone: string, isCu
   return lines.map((line, index) => ({ order, total: items.total, line, index, accounts, price, time }))
 }
 
-/** A page is validated in one turn of the event loop. 200 orders took over 100 ms in a new process. */
+/**
+ * How many orders the export reads at a time. Validating a page blocks the event loop, and 200 orders took
+ * over 100 ms in a new process.
+ */
 const ordersPerPage = 100
 
 /**

@@ -25,7 +25,10 @@ export function orderMetadataCard(shop: FieldContext, order: OrderRecord): Html 
   return rows.length === 0 ? '' : section(t('Metadata'), html`${rows}`)
 }
 
-/** Returns an order's declared fields, with the corrections of staff. Shoppers see no other key. */
+/**
+ * Returns the labels and values of the order's custom checkout fields, including corrections by staff. Other
+ * metadata is omitted, because shoppers must not see it.
+ */
 export function listOrderFields(shop: FieldContext, order: OrderRecord): { label: string; value: string }[] {
   return listFields(shop, 'checkout').flatMap(({ key }) => {
     const value = getStaffMetadata(order)?.[key]

@@ -27,8 +27,8 @@ export async function findOrderByKey({ shop, user, key }: Attempt): Promise<Orde
 }
 
 /**
- * Reads a contact like `readContactFields`. In a shop with rates, an address needs a country, or it would be
- * priced as domestic.
+ * Validates a contact like `readContactFields`. If shipping or tax depend on the address, an address must
+ * also have a country, or it would be priced as domestic.
  */
 export function readContact(
   shop: AppContext,
@@ -44,14 +44,17 @@ export function readContact(
   return { ...read, errors: [error] }
 }
 
-/** Like `readContact`, for a shopper's order. Free text would hide the destination from a quote hook. */
+/**
+ * Like `readContact`, for a shopper's order. If an extension has a quote hook, an address in free text is
+ * refused, because the hook could not tell the destination from it.
+ */
 export function readShopperContact(shop: AppContext, contact: Contact & Confirmable) {
   return readContact(shop, contact, { refusesFreeText: quoteHooks.list(shop).length > 0 })
 }
 
 /**
- * Returns an order's contact as it is stored. A retry may have an invalid one, because new rates can require
- * more fields.
+ * Validates an order's contact, and returns it as it is stored. The retry of an existing order passes even if
+ * its contact is now invalid, because new tax or shipping rates can require more fields.
  * @throws `invalid-request` if the contact of a new order is not valid, `no-primary`
  */
 export async function requireContact(attempt: Attempt, contact: Contact): Promise<Contact> {

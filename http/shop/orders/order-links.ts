@@ -16,9 +16,11 @@ export const paymentLinkLifetimeMs = sessionLifetimeMs
 export const orderLinkLifetimeMs = 90 * dayMs
 
 /**
- * What a link shows. Both scopes show one order and let the holder pay. Only `order` shows the recipient and
- * the invoices: a `payment` token also reaches the provider, and anybody who knows the order's number and
- * email address, so it shows only `toPublicOrder`.
+ * What a signed link to an order gives access to. Both scopes show one order and let the holder pay.
+ *
+ * Only the `order` scope shows the recipient and the invoices. The `payment` scope shows only the fields of
+ * `toPublicOrder`, because its token is also given to the payment provider, and to anybody who knows the
+ * order's number and email address.
  */
 export type LinkScope = 'order' | 'payment'
 
@@ -40,7 +42,10 @@ type LinkTarget = Pick<OrderRecord, 'id' | 'emailChangeIndex'> & {
   /** Lets a `payment` token give the shipping address to the provider, whose page may show it. */
   readonly sharesAddress?: true | undefined
 }
-/** An order that a link has opened. The payment links on its pages grant as much as that link. */
+/**
+ * An order that was opened through a signed link. `linkSharesAddress` copies that link's `sharesAddress`, so
+ * that the payment links on the order's pages grant no more than the link did.
+ */
 export type LinkedOrder = OrderRecord & { readonly linkSharesAddress?: true | undefined }
 /** What a valid token grants. Check it against the order with `isCurrentLink`. */
 type LinkClaims = LinkTarget & { readonly scope: LinkScope }
@@ -51,14 +56,17 @@ const otherLoopbackHost = new Map([
   ['127.0.0.1', 'localhost'],
 ])
 
-/** Returns whether links to an order still work. They end with the erasure of its customer. */
+/**
+ * Returns whether signed links to an order still work. They stop working once its customer's personal data is
+ * erased, or is due to be.
+ */
 export function isLinkable(order: OrderRecord): boolean {
   return order.erasure === undefined && (order.contact !== undefined || !isClosed(order))
 }
 
 /**
- * Returns whether a token was issued since the last correction of the order's e-mail address. Earlier ones
- * went to somebody else.
+ * Returns whether a token was issued since the last correction of the order's email address. Earlier tokens
+ * were sent to the wrong address, and must not work.
  */
 export function isCurrentLink(claims: LinkClaims, order: OrderRecord): boolean {
   return claims.emailChangeIndex === order.emailChangeIndex
@@ -127,9 +135,12 @@ export class OrderLinks {
   }
 
   /**
-   * Swaps `localhost` and `127.0.0.1` in the URL on which a shopper returns from payment, because the session
-   * cookie may belong to the other host. Returns null for any other URL, including an already swapped one, so
-   * redirects cannot loop. The other host gets the link's `token` anew, because it lacks that cookie too.
+   * Returns the same URL with `localhost` and `127.0.0.1` swapped, for a shopper who returns from a payment
+   * provider to a shop on the local machine. The session cookie may belong to the other host name. Returns
+   * null for any other URL, including an already swapped one, so redirects cannot loop.
+   *
+   * `token` is put back into the URL, because the cookie that holds the order link's token is missing on the
+   * other host too.
    */
   findOtherReturnUrl(requested: string, token = ''): string | null {
     const { hostname, pathname, search, searchParams } = new URL(requested)

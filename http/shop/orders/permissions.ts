@@ -51,7 +51,10 @@ function omitDiscountCode(order: OrderRecord): OrderRecord {
   return order.quote?.discountCode ? { ...order, quote: { ...order.quote, discountCode: null } } : order
 }
 
-/** Returns what a staff member may see of an order. Whoever reads a code can spend it. */
+/**
+ * Returns an order as a staff member may see it. Its discount code is hidden without the permission
+ * `discounts:read`, because anybody who can read a code can use it.
+ */
 export function toVisibleOrder(staff: Staff, order: OrderRecord): OrderRecord {
   return hasPermission(staff, 'discounts:read') ? order : omitDiscountCode(order)
 }

@@ -10,7 +10,10 @@ import type { HistoryEntry, Hold, OrderItems, OrderRecord, Tracking } from '#nod
 import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
 import { toTracking } from './carriers.ts'
 
-/** No page shows these. Links are signed with some, and the type demands the others. */
+/**
+ * Fields that are kept although no page shows them. Some are needed to sign links, and the `OrderRecord` type
+ * requires the others.
+ */
 const internalFields = ['id', 'user', 'catalogVersion', 'emailChangeIndex'] as const
 const orderFields = [
   'number',
@@ -50,7 +53,10 @@ const quoteFields = [
   'taxRounding',
   'total',
 ] as const
-/** What happened when, and all from which the ledger computes the balance and the shipments. */
+/**
+ * The public fields of a history entry: what happened when, and all that is needed to compute the order's
+ * balance and shipments.
+ */
 const entryFields = [
   'status',
   'at',
@@ -88,13 +94,17 @@ function toPublicItems(items: OrderItems): OrderItems {
 function toPublicEntry(entry: HistoryEntry): HistoryEntry {
   return {
     ...pick(entry, entryFields),
-    // The system's entries name a payment provider, and the others a member of staff.
+    // Keep `name` only on the system's entries, where it is the payment provider. On other entries it names a
+    // staff member, which is not public.
     name: entry.by === 'system' ? entry.name : undefined,
     previous: entry.previous && toPublicItems(entry.previous),
   }
 }
 
-/** Keeps the carrier and plain numbers. A link may contain the postal code, which opens the invoice. */
+/**
+ * Reduces a shipment's tracking to the carrier and plain numbers. Links are removed because they may contain
+ * the postal code, which is the proof that a visitor needs to open the order's invoice.
+ */
 function toPublicTracking(tracking: Tracking): Tracking {
   const numbers = listTrackingNumbers(tracking).filter((number) => /^[\w .-]+$/.test(number))
   return toTracking(tracking.carrier, numbers)
@@ -114,7 +124,8 @@ export function toPublicOrder(whole: OrderRecord): OrderRecord {
   return {
     ...pick(order, [...internalFields, ...orderFields, ...paymentFields]),
     ...toPublicItems(order),
-    // With the hash of the request, guesses of the address could be tested.
+    // Blank the hash of the order request. The request contains the address, so the hash would let a visitor
+    // test guesses of it.
     bodyHash: '',
     holds: order.holds?.filter((hold) => shownHolds.includes(hold)),
     history: order.history.map(toPublicEntry),

@@ -243,7 +243,7 @@ const overshippedField = unitsResponse
   .optional()
   .describe('Further units in the shipment, which were credited or had shipped already')
 
-/** Records a parcel in any state of its order. */
+/** The request field that records a parcel which has already left, whatever the state of its order. */
 export const hasLeftField = z
   .boolean()
   .optional()

@@ -83,7 +83,7 @@ function serializeCurrent(order: OrderRecord, currency: Currency): object {
   }
 }
 
-/** A backorder voids the delivery time. */
+/** Returns the quote without its delivery time estimate if the order has items on backorder. */
 function withDelivery(order: OrderRecord, quote: Quote): Quote {
   const method = quote.shippingMethod
   return method && isBackordered(order)
@@ -139,7 +139,8 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     lines,
     shipment: shipment && withUrl(shipment),
     shipments: shipments.length === 0 ? undefined : shipments,
-    // A pending or refused order has no quote, and its total is the one that the shopper saw.
+    // Use the order's own `total`. A pending or refused order has no stored quote, and its total is the one
+    // that the shopper saw at checkout.
     ...serializeTotals({ ...withDelivery(order, quote), total: order.total }, currency),
     current: serializeCurrent(order, currency),
     paid: serializeMoney(paid, currency),

@@ -1,4 +1,4 @@
-/** What other features can add to the pages of orders. */
+/** The slots through which other features add content to the order pages. */
 
 import type { Permission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -14,46 +14,61 @@ import type { UserId } from '#util/ids.ts'
 import type { OrderAccess } from './storefront/access.ts'
 import type { Challenge } from './storefront/challenge.ts'
 
-/** An order on its admin page. `paymentRecord` is null if no gateway plays a part, or no voter responds. */
+/**
+ * The data for an order's admin page. `paymentRecord` is null if the order has nothing at a payment gateway,
+ * or if the record can't be read right now.
+ */
 export type AdminOrder = OrderReadResult & { readonly paymentRecord: PaymentRecord | null }
 
-/** The buttons beside the heading of the admin's order. */
+/** A slot for buttons beside the heading of the admin's order page. */
 export const orderActions = defineAdminSlot<AdminOrder>()
-/** Below the heading of the admin's order. */
+/** A slot for notices below the heading of the admin's order page. */
 export const orderNotices = defineAdminSlot<AdminOrder>()
-/** The main column of the admin's order, above its history. */
+/** A slot for cards in the main column of the admin's order page, above the order's history. */
 export const orderCards = defineAdminSlot<AdminOrder>()
-/** The side column of the admin's order, below the customer. A phone shows these cards before the items. */
+/**
+ * A slot for cards in the side column of the admin's order page, below the customer. A phone shows these
+ * cards before the items.
+ */
 export const orderCustomerCards = defineAdminSlot<AdminOrder>()
-/** The end of the side column of the admin's order. */
+/** A slot for cards at the end of the side column of the admin's order page. */
 export const orderSideCards = defineAdminSlot<AdminOrder>()
 
-/** Finds the admin page with all orders of an order's customer. The first that a part finds is used. */
+/**
+ * A slot that provides the path of the admin page with all orders of an order's customer. The first path that
+ * any `find` returns is used.
+ */
 export const customerPaths = defineSlot<{
   readonly find: (visit: AdminVisit, order: OrderRecord) => string | null
 }>()
 
-/** What staff can print for a selection of orders, besides packing slips. */
+/** A slot for further documents that staff can print for selected orders, besides packing slips. */
 export const orderSheets = defineSlot<{
   readonly name: string
   readonly permission: Permission
   readonly print: (shop: AppContext, orders: readonly OrderRecord[]) => Promise<View>
 }>()
 
-/** An order on the shopper's page. Every purchase loads the confirmation, so a part reads little for it. */
+/**
+ * The data for the shopper's order page. `wantsConfirmation` is set for the confirmation page after checkout.
+ * Every purchase loads that page, so a slot's content should avoid expensive reads for it.
+ */
 export type ShopperOrder = OrderAccess & { readonly wantsConfirmation: boolean }
 
-/** The shopper's order, above its history. A `payment` link opens neither this slot nor the next. */
+/**
+ * A slot on the shopper's order page, above the order's history. Neither this slot nor the next is rendered
+ * for a visitor who came by a `payment` link.
+ */
 export const shopperOrderDocuments = defineVisitorSlot<ShopperOrder>()
-/** The shopper's order, below its history. */
+/** A slot on the shopper's order page, below the order's history. */
 export const shopperOrderBlocks = defineVisitorSlot<ShopperOrder>()
-/** The end of an account's list of orders. */
+/** A slot at the end of an account's list of orders. */
 export const accountOrdersBlocks = defineVisitorSlot<UserId>()
 
 /** How an order's page was opened. `isNew` is set for the confirmation, in the session that has ordered. */
 export type Arrival = { readonly isNew: boolean; readonly isBackFromPaying: boolean }
 
-/** Adds to the view of the shopper's order. */
+/** A slot for functions that modify the finished view of the shopper's order page. */
 export const shopperOrderViews = defineSlot<{
   readonly extend: (shop: AppContext, view: View, order: OrderRecord, arrival: Arrival) => View
 }>()
@@ -65,7 +80,11 @@ export type LookupVisit = Visit & {
   readonly challenge: Challenge
 }
 
-/** Responds to a lookup instead of `foundOrderView`, if it has a challenge. Only the first part is used. */
+/**
+ * A slot that takes over the response to an order lookup, instead of `foundOrderView`. It applies only if the
+ * order has an address that the visitor can be asked about (`Challenge`). Only the first contribution is
+ * used.
+ */
 export const lookupResponses = defineSlot<{
   readonly respond: (visit: LookupVisit, typed: FormValues) => PageResult
 }>()

@@ -3,8 +3,9 @@ import { nameBrands } from '#http/shop/orders/payment/brands.ts'
 import type { PaymentMethod, Purchase } from '#node/shop/orders/payment-methods.ts'
 
 /**
- * Describes a method to a shopper who has yet to order, for a total in minor units if that is known. Bank
- * details come with the order, when there is a reference.
+ * Returns the name and description of a payment method for the checkout. `total` is in minor units, if it is
+ * known. Bank details are omitted: the shopper gets them after ordering, with the order number as the
+ * reference.
  */
 export function describeMethod(shop: AppContext, id: PaymentMethod, total?: number) {
   const { i18n, node } = shop
@@ -20,7 +21,10 @@ export function describeMethod(shop: AppContext, id: PaymentMethod, total?: numb
   return { id, name: nameBrands(i18n, offered), description, gateways }
 }
 
-/** A radio button of the checkout. `brands` are those that `name` does not have. */
+/**
+ * A payment option in the checkout form. `brands` lists the accepted brands that don't already appear in
+ * `name`.
+ */
 export type PaymentChoice = {
   readonly value: string
   readonly name: string
@@ -42,7 +46,10 @@ export function listPaymentChoices(shop: AppContext, purchase: Purchase): Paymen
   })
 }
 
-/** Returns the order's field for a choice, and where to pay, relative to the order's page. */
+/**
+ * Parses the value of a `PaymentChoice`, such as `online:stripe`. Returns the `paymentMethod` field for the
+ * order, and the path of the payment page, relative to the order's page.
+ */
 export function parsePaymentChoice(value = ''): { method: { paymentMethod?: string }; payPath: string } {
   const gateway = /^online:([a-z\d-]+)$/.exec(value)?.[1]
   if (gateway !== undefined)

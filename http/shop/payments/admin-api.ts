@@ -118,7 +118,10 @@ const recordFields = {
 }
 const recordResponse = responseObject('OrderPayments', recordFields)
 
-/** Returns the status, with the backlog of one gateway or of all. */
+/**
+ * Returns each node's gateway connections, and the payments, refunds and disputes that need attention. `only`
+ * limits the latter to one gateway.
+ */
 async function readStatus({ node }: AppContext, only?: string) {
   const { nodes, backlog: all } = await node.gateways.status()
   const keep = <Item extends { gateway: string }>(items: Item[]): Item[] =>
@@ -137,7 +140,7 @@ async function readStatus({ node }: AppContext, only?: string) {
   return { nodes, unmatchedPayments, backlog: encode(backlogField, backlog, node.catalog.currency()) }
 }
 
-/** Returns an order's record, at one gateway or at all. */
+/** Returns an order's payment sessions, refunds and disputes. `only` limits them to one gateway. */
 async function readRecord({ node }: AppContext, id: OrderId, only?: string) {
   const { order } = await node.orders.get(id)
   const record: Partial<PaymentRecord> = (await node.gateways.find(order.id)) ?? {}

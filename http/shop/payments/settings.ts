@@ -35,7 +35,7 @@ function* findErrors({ bankTransfer: { account }, onDelivery }: PaymentSettings)
 }
 
 /**
- * Returns typed settings as they are stored.
+ * Normalizes and validates the payment settings that a merchant has entered.
  * @throws `invalid-request` with `errors` by field
  */
 export function preparePaymentSettings(typed: PaymentSettings): PaymentSettings {

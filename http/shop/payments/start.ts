@@ -30,13 +30,17 @@ export async function startPayment(
   const { i18n } = shop.branding
   const { id, number, contact } = order
   const whole = contact === undefined ? (await node.orders.get(id)).order : order
-  // An order without a contact can't be looked up.
+  // Withhold the shipping address from the provider if this visitor may not see it, because the provider's
+  // page could show it. An order without a contact has no address to protect, and strangers can't find it by
+  // its number and email.
   const isPublic = !sharesAddress && whole.contact !== undefined
   const recipient = isPublic ? null : toRecipient(whole)
   const urls = getOrderLinks(shop).returnUrls(
-    // A shopper who returns to try again must not lose the address, which this provider has anyway.
+    // If the provider gets the address, let the return links share it too. A shopper who comes back and tries
+    // to pay again then still has the address on the payment page.
     { ...order, sharesAddress: recipient === null ? undefined : true },
-    // Round the time, so that a retry at another node has the same URLs, and so the same idempotency key.
+    // Round the links' time of issue down to the hour. A retry at another node then builds the same URLs, and
+    // so sends the provider the same idempotency key.
     Math.floor(node.clusterTime.calendarMs() / hourMs) * hourMs,
   )
   const page = {

@@ -20,10 +20,13 @@ export const methodResponse = responseObject('PaymentMethod', {
     .describe('The choices for `online`. Add `&gateway=ID` to an order’s `paymentUrl`, or that page asks'),
 })
 
-/** An event embeds its object, which can be larger than other JSON bodies. */
+/**
+ * The size limit for a provider's webhook. An event embeds the whole payment or refund that it is about, so
+ * it can be larger than other JSON bodies.
+ */
 const eventSizeBytesMax = 512 * 1024
 const webhookSpec = {
-  // The signature covers the body's exact bytes.
+  // Pass the body on unparsed, because the provider's signature covers its exact bytes.
   isBodyRaw: true,
   bodySizeBytesMax: eventSizeBytesMax,
   responses: { 200: z.object({ received: z.literal(true) }) },
@@ -32,7 +35,8 @@ const webhookSpec = {
 
 async function receiveWebhook({ shop, context }: AppRequest, gateway: string) {
   const body = (await readBody(context)).toString()
-  // A browser may send this request, and its session is not for a gateway.
+  // Drop the Cookie header before passing the request to the gateway. A browser could be made to send this
+  // request, and the gateway's code must not see its session cookie.
   const { cookie: _cookie, ...headers } = context.req.header()
   await shop.node.gateways.receiveWebhook(gateway, { headers, body })
   return { received: true }

@@ -56,7 +56,8 @@ async function forwardView(shop: AppContext, access: OrderAccess, gateway?: stri
   }
 }
 
-// Each request may cause one to the provider, whose rate limit all shoppers share.
+// Rate-limit this page as `payments`. Each visit may cause a request to the payment provider, whose own rate
+// limit all shoppers share.
 const cost = { ...costs.remote, counts: 'payments' } as const
 
 /** The page that forwards the shopper to the payment provider. */
@@ -72,7 +73,8 @@ export const payPages = [
     const { gateways } = shop.node
     const offered = gateways.listOffered(getAmountDue(order))
     const wanted = context.req.query('gateway') ?? (offered.length === 1 ? offered[0]!.id : null)
-    // Any gateway leads to the payment that the shopper has begun.
+    // If a payment has been started and waits for the shopper, such as a voucher, pass any gateway.
+    // `startPayment` then returns that payment's URL, whichever gateway is named.
     const gateway = order.isShopperActionNeeded ? gateways.list()[0] : offered.find(({ id }) => id === wanted)
     return withoutReferrer(access, await forwardView(shop, access, gateway?.id))
   }),

@@ -26,7 +26,8 @@ import { arrangeTable } from './tax-table/columns.ts'
 import { tableSizeBytesMax } from './tax-table/read.ts'
 import { saveTable } from './tax-table/save.ts'
 
-// These schemas give types and defaults. `prepareSettings` normalizes and checks the values.
+// The request schemas below define only types and defaults. `prepareSettings` normalizes and validates the
+// values.
 const trimmed = z.string().trim().max(2_000)
 const optionalText = trimmed.nullable().default(null)
 const optionalInteger = z.int().nullable().default(null)
@@ -186,7 +187,10 @@ const settingsBody = z.strictObject({
     .describe('The imported rates by postal code. Ignored in a request'),
 })
 
-/** Returns the schema of a response that has every field of a request body. */
+/**
+ * Builds a response schema from a request schema: each field with a default becomes required. `replaced`
+ * overrides single fields.
+ */
 function requireAll({ shape }: z.ZodObject, replaced: z.ZodRawShape = {}): z.ZodObject {
   const fields = Object.entries(shape).map(([name, field]: [string, z.ZodType]) => {
     const required = field instanceof z.ZodDefault ? (field.unwrap() as z.ZodType) : field
@@ -236,7 +240,9 @@ export const checkoutSettingsRoutes = singletonEndpoints('/api/admin/checkout-se
     const value = prepareSettings({ ...body, postalRates: current.postalRates })
     allowSellerNote({ shop, context, staff }, current, value)
     const revision = await shop.node.quotes.configure(value, ifMatch ?? undefined)
-    // The stored settings differ if a tax rate was due.
+    // Respond with the settings as they were stored, unless somebody has changed them again since. They
+    // differ from the request if a scheduled tax rate's first day has already come, because saving then
+    // applies it.
     const stored = shop.node.quotes.settings()
     return stored.revision === revision ? stored : { value, revision }
   },

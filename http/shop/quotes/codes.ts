@@ -1,4 +1,4 @@
-/** Prices a cart with a shopper's code, within the limit on wrong ones. */
+/** Prices a cart with a shopper's discount code, under a rate limit that prevents guessing codes. */
 
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -8,16 +8,16 @@ import type { UserId } from '#util/ids.ts'
 import type { CartQuote } from './serializers.ts'
 
 /**
- * Returns whether a refusal counts as a guess: at a code, or at the email address of somebody who has used
- * one.
+ * Returns whether a discount code's refusal counts toward the rate limit on guessing. `unknown` may be a
+ * guess at a code, and `already-used` a guess at the email address of somebody who has used the code.
  */
 export function isFailedGuess(refusal: DiscountRefusal | null | undefined): boolean {
   return refusal?.reason === 'unknown' || refusal?.reason === 'already-used'
 }
 
 /**
- * Runs the check of a code, within the limit on wrong ones.
- * @throws `too-many-requests` after too many wrong ones
+ * Runs `check` for a discount code, and counts a wrong code toward the client's rate limit on guessing.
+ * @throws `too-many-requests` after too many wrong codes
  */
 export async function limitGuesses<Checked extends Pick<CartQuote, 'discountRefusal'>>(
   { shop, context }: AppRequest,
@@ -28,15 +28,16 @@ export async function limitGuesses<Checked extends Pick<CartQuote, 'discountRefu
   const client = { address: shop.clientIps.of(context), user }
   limiter.require('discountCodes', client)
   const checked = await check()
-  // Check again, or concurrent guesses would all be answered.
+  // Check the rate limit again after the lookup. Otherwise an attacker could send many guesses at once, and
+  // all would pass the first check and get their result.
   limiter.require('discountCodes', client)
   if (isFailedGuess(checked.discountRefusal)) limiter.charge('discountCodes', client, 1)
   return checked
 }
 
 /**
- * Prices a cart.
- * @throws with a code: `too-many-requests` after too many wrong ones, `no-primary`
+ * Prices a cart. If the request has a discount code, the rate limit on guessing codes applies.
+ * @throws only with a discount code: `too-many-requests` after too many wrong codes, `no-primary`
  */
 export async function quoteWithCode(
   visit: AppRequest,
@@ -55,7 +56,10 @@ export function discountRefusalText(i18n: I18n, refusal: DiscountRefusal, curren
   return i18n.t(`discount.${reason}`, { amount: i18n.money(subtotalMin, currency), time })
 }
 
-/** Returns why a valid code is not the quote's discount, or an empty text if it is. */
+/**
+ * Returns a message that explains why a valid discount code was not used, such as a better automatic
+ * discount. Returns '' if it was used.
+ */
 export function unusedCodeText(i18n: I18n, code: string, { quote, discountRefusal }: CartQuote): string {
   const other = quote.discountCode?.code
   if (other === code || discountRefusal !== null) return ''

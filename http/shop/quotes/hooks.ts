@@ -1,4 +1,8 @@
-/** Asks the quote hooks. No result passes through a client: the request that orders asks them itself. */
+/**
+ * Calls the quote hooks, with which extensions offer shipping options, exempt an order from tax, or refuse
+ * it. The request that places the order calls the hooks again, so their results never pass through a client
+ * that could alter them.
+ */
 
 import type { Contact } from '#crdt/order-details.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
@@ -8,9 +12,12 @@ import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
 import { offeredOptionsMax, type Offer } from '#node/shop/quotes/offer.ts'
 import type { Metadata } from '#util/metadata.ts'
 
-/** What a shopper has entered, as far as hooks get it. */
+/** The parts of the shopper's input that quote hooks receive. */
 export type HookInput = { readonly contact?: Contact | undefined; readonly metadata?: Metadata | undefined }
-/** What hooks have answered. `refusal` is a text for the shopper. */
+/**
+ * The result of the quote hooks. `offer` has their shipping options and tax exemption. `refusal` is a message
+ * for the shopper, if a hook refuses the order.
+ */
 export type HookAnswer = { readonly offer?: Offer | undefined; readonly refusal?: string | undefined }
 
 /** The quote hooks. `ask` must not reject, and must settle within a few seconds. */

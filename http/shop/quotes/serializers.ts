@@ -28,7 +28,8 @@ export function serializeShippingOption(option: ShippingOption, currency: Curren
 /** Serializes a quote as `totalsFields`. */
 export function serializeTotals(quote: Quote, currency: Currency) {
   const { pricesIncludeTax, shippingMethod, taxes, exemption, isHomeTaxDeducted } = quote
-  // An edit may have charged another method besides the one that it credited.
+  // Sum the shipping amounts instead of using the method's price. After staff have edited an order, it may
+  // have been charged for two shipping methods, one of which was credited.
   const price = sumBy(quote.shipping, ({ amount }) => amount)
   return {
     pricesIncludeTax,

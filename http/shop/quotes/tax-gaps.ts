@@ -1,4 +1,7 @@
-/** Finds the countries that the shop sells to without a decision on their tax. */
+/**
+ * Finds the tax gaps: countries that the shop sells to, but for which the merchant has set neither a tax rate
+ * nor a reason for charging no tax.
+ */
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
@@ -12,7 +15,7 @@ import { findOtherMemberState, findTax, listCountryRates } from '#node/shop/quot
 import { countryCodes } from '#util/countries.ts'
 import { describeCountries } from './admin/places.ts'
 
-/** What the merchant has yet to decide. */
+/** The places for which the merchant has yet to set the tax. */
 export type TaxGaps = {
   /**
    * Whether the shop ships to other member states of the EU, and the merchant has not said whose VAT applies
@@ -24,7 +27,9 @@ export type TaxGaps = {
    * of the world.
    */
   readonly countries: readonly string[]
-  /** Why places that the shop does not ship to are among the gaps, as a sentence, or ''. */
+  /**
+   * A sentence that explains why the gaps include places that the shop does not ship to, or '' if they don't.
+   */
   readonly note: string
 }
 
@@ -34,8 +39,8 @@ const gapsOfDeliveries = new WeakMap<CheckoutSettings, Gaps>()
 const gapsOfWorld = new WeakMap<CheckoutSettings, Gaps>()
 
 /**
- * Returns the regions of a country that orders can come from. Undefined stands for a whole country without a
- * list of regions.
+ * Returns the regions of a country from which orders can come. If the country's tax doesn't depend on the
+ * region, the list has at most one entry, `undefined`, which stands for the whole country.
  */
 function listServedRegions(
   settings: CheckoutSettings,
@@ -66,7 +71,8 @@ function listServedRegions(
 }
 
 function findGaps(settings: CheckoutSettings, isWorldwide: boolean): Gaps {
-  // An imported table lacks the postal codes that were added since, so it decides no whole country.
+  // Ignore the imported table of rates by postal code. It lacks any postal codes that were introduced after
+  // the import, so it never covers a whole country.
   const findStandard = (place: Destination) => findTax({ settings, postalRates: '' }, place).rates.get(null)
   const isDecided = (place: Destination): boolean => {
     const standard = findStandard(place)
@@ -102,7 +108,10 @@ export function findTaxGaps({ node }: AppContext): TaxGaps {
   return { ...all, note: isWider ? t('Items that need no shipping can be ordered from any country.') : '' }
 }
 
-/** Returns what the shop's location lacks to tax a pickup, as a sentence, or ''. */
+/**
+ * Returns a warning if the shop offers pickup, but its location lacks the region or postal code that the tax
+ * depends on. Otherwise returns ''.
+ */
 export function describeLocationGap(settings: CheckoutSettings): string {
   const { country, region, postalCode, postalRates, shippingRates } = settings
   if (country === null || shippingRates.every(({ pickup }) => pickup === undefined)) return ''

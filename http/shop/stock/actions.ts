@@ -39,7 +39,7 @@ type StockQuery = z.output<typeof stockQuery>
 
 type StockPage = { readonly items: StockItem[]; readonly next: string | null }
 
-/** The products whose stock is read at once. */
+/** How many products' stock is read in one step. */
 const productsPerStep = 100
 /** A page ends after this many steps, even if few of their variants matched. */
 const stepsMax = 50
@@ -67,14 +67,20 @@ export async function readLevels({ node }: AppContext, items: readonly StockItem
   return items.map((item, at) => ({ ...item, level: levels[at]?.level ?? null }))
 }
 
-/** @throws `invalid-request` unless the cursor has the form of this list's cursors */
+/**
+ * Returns the parts of a cursor, which `pattern` captures.
+ * @throws `invalid-request` unless the cursor has the form of this list's cursors
+ */
 function parseCursor(cursor: string | undefined, pattern: RegExp): (string | undefined)[] {
   const parts = cursor === undefined ? [] : pattern.exec(cursor)?.slice(1)
   if (parts !== undefined) return parts
   throw invalidField('cursor', 'it does not belong to this list; start again without it')
 }
 
-/** Pages through the voters' index of tracked variants. */
+/**
+ * Returns a page of the variants whose stock is tracked. It reads the index of stock levels instead of
+ * scanning the catalog.
+ */
 async function listTracked(
   { node }: AppContext,
   filter: TrackedFilter,
@@ -109,8 +115,8 @@ async function listNamed(
 }
 
 /**
- * Pages through a product list. A cursor is the number of variants to skip in a product, and the list's
- * cursor before it.
+ * Returns a page of variants by going through the product list. A cursor is `p.SKIP.AFTER`: the product
+ * list's own cursor `AFTER`, and how many variants of the next product to skip.
  */
 async function listByProduct(
   shop: AppContext,

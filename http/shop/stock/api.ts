@@ -112,7 +112,8 @@ function fieldError(code: 'not-found' | 'conflict', path: string, message: Messa
 }
 
 /**
- * Returns the only variant with a SKU. Archived products count only if no other has it.
+ * Returns the only variant with a SKU. Variants of archived products are considered only if no other variant
+ * has the SKU.
  * @throws `not-found`, `conflict`
  */
 export function findBySku({ node }: AppContext, sku: Sku, path: string): VariantInfo {
@@ -126,7 +127,10 @@ export function findBySku({ node }: AppContext, sku: Sku, path: string): Variant
   throw fieldError('conflict', path, `several variants have the SKU ${sku}; name one by its id`, { variants })
 }
 
-/** Repeats a lookup that finds nothing on the newest catalog, because a client takes 404 as final. */
+/**
+ * Runs `find`. If it throws `not-found`, waits until this node has the newest catalog and tries once more,
+ * because the variant may be new, and a client takes a 404 as final.
+ */
 async function findCurrent<Found>({ node }: AppContext, find: () => Found): Promise<Found> {
   try {
     return find()
@@ -169,7 +173,8 @@ function toChange({ info, fields }: Requested): StockChange {
     delta,
     allowsOversell,
     expectedQuantity: expectedQuantity === '*' ? undefined : expectedQuantity,
-    // Otherwise a delta of -1 would make a variant that nobody counts sold out.
+    // Require the variant to be tracked already, unless the request sets `tracked` or a quantity. Otherwise a
+    // delta of -1 would start tracking an untracked variant, and make it sold out.
     mustBeTracked: (tracked === undefined && quantity === undefined) || undefined,
   })
 }

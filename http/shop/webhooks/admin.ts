@@ -43,8 +43,8 @@ type WebhookDetails = Awaited<ReturnType<typeof requireWebhook>>
 
 function eventLabel(type: string): string {
   const label = type.slice(type.indexOf('.') + 1).replaceAll('-', ' ')
-  // The password reset link is a credential, so a webhook gets it only by selecting this event, not "all
-  // events".
+  // Point out that this event can include the password reset link. The link is a credential, so a webhook
+  // gets it only by selecting this event explicitly, and not through "all events".
   return type === 'account.password-forgotten'
     ? t('{event}, including the reset link', { event: label })
     : label
@@ -186,7 +186,10 @@ function nameInput(input: InputTypes): Input<string> {
     .refine<string>((name) => (webhookNamePattern.test(name) ? name : error))
 }
 
-/** Rethrows an error. The reason why delivery refuses a URL becomes a sentence of its own. */
+/**
+ * Rethrows an error from saving a webhook. If the URL was refused, the message is prefixed with "this URL
+ * can't receive events".
+ */
 function explainRefusal(error: unknown): never {
   const refusal = isSoukError(error) ? getFieldErrors(error).find(({ path }) => path === 'url') : undefined
   if (refusal === undefined) throw error

@@ -26,7 +26,8 @@ import { SoukError, isSoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 
-// An order may cost more than the highest price.
+// An amount of at least one minor unit. Unlike a product's price it has no upper limit, because an order's
+// total can exceed the highest allowed price.
 const amountField = createMoneyCodec(priceBody.extend({ amount: z.int().min(1) }))
 const restockField = z
   .boolean()
@@ -146,7 +147,10 @@ const previewResponse = responseObject('RefundPreview', {
   refundable: moneyResponse.describe('What was paid and not yet refunded'),
 })
 
-/** @throws `invalid-request` for a body that names nothing */
+/**
+ * Converts the body of a payment, refund or credit request to an order change.
+ * @throws `invalid-request` if the body has no amount, lines or shipping
+ */
 function toChange(
   to: OrderChange['to'],
   { manual: _manual, lines, ...body }: z.output<typeof previewBody>,

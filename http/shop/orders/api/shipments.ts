@@ -114,7 +114,8 @@ export const shipmentRoutes = [
     body: shipmentBody,
     handler: (request) => {
       const { reference, lines, ignoreHolds, hasLeft, ...tracking } = request.body
-      // Without `lines`, a revision would make this a correction of a shipped order.
+      // `shipmentNumber: null` always asks for a new shipment. If it were absent, a request with If-Match and
+      // without `lines` would be taken as a correction of a shipped order's tracking.
       const shipment = { shipment: omitUndefined(tracking), shipmentNumber: null }
       return commit(request, {
         to: 'shipped',

@@ -1,6 +1,6 @@
 /**
- * The e-mails about an order. Each gets the order as of its event, so the last history entry is the one that
- * it reports.
+ * The emails about an order. Each is composed from the order as it was at the triggering event, so the last
+ * entry in the order's history is the change that the email reports.
  */
 
 import { orderDetailFields } from '#crdt/order-details.ts'
@@ -66,7 +66,8 @@ import { howToPay, nextSteps, orderDetails, orderLink, orderSummary, quantities 
 type Compose = (shop: AppContext, order: OrderRecord, number: string) => Content | null
 
 /**
- * Says that the shop owes the customer money, if it does. During a dispute, their bank may return it instead.
+ * Returns a paragraph that says how much the shop owes the customer, if anything. It is omitted during a
+ * dispute, because the customer's bank may return the money instead.
  */
 function refundDue(i18n: I18n, order: OrderRecord): Block[] {
   const { balance } = getLedger(order)
@@ -74,11 +75,16 @@ function refundDue(i18n: I18n, order: OrderRecord): Block[] {
   return paragraph(i18n.t('mail.refundDue', { amount: i18n.money(-balance, order.currency) }))
 }
 
-/** Says why an order has other items or prices with its latest entry, if an exchange is the reason. */
+/**
+ * Returns paragraphs that explain why the latest history entry has changed the order's items or prices, if an
+ * exchange is the reason.
+ */
 function explainChange(i18n: I18n, order: OrderRecord): Block[] {
   const { history, number, exchangeFor } = order
   const { status, exchange, voids = -1 } = history.at(-1)!
-  // An entry that reprices its own order follows that repricing.
+  // Determine where to look for a repricing (a recalculation of the discount after an exchange). An exchange,
+  // a void or a reopening is recorded right after the repricing that it causes, so the repricing is then the
+  // second to last history entry.
   const isCause = exchange !== undefined || voids >= 0 || status === 'reopened'
   return [
     history[voids]?.exchange && i18n.t('mail.edited.returnVoided', { items: formatCredited(order, voids) }),
@@ -87,7 +93,10 @@ function explainChange(i18n: I18n, order: OrderRecord): Block[] {
   ].flatMap(paragraph)
 }
 
-/** Says who owes what for the orders that an exchange replaces. */
+/**
+ * Returns a paragraph for each earlier order of an exchange that still has a balance, saying what the
+ * customer or the shop owes.
+ */
 function earlierBalances(i18n: I18n, earlier: readonly OrderRecord[]): Block[] {
   return earlier.flatMap((order) => {
     const { balance } = getExpectedLedger(order)
@@ -97,7 +106,10 @@ function earlierBalances(i18n: I18n, earlier: readonly OrderRecord[]): Block[] {
   })
 }
 
-/** Says who owes what, and lists the order as it is now. */
+/**
+ * Returns the blocks that describe an order's current state: what is owed by whom, how to pay, and its items
+ * and totals.
+ */
 export function orderNow(
   shop: AppContext,
   order: OrderRecord,
@@ -114,7 +126,10 @@ export function orderNow(
   ]
 }
 
-/** Says what comes back for an exchange, and what that leaves of the balances of the earlier orders. */
+/**
+ * Returns the paragraphs for the confirmation of an exchange order: which items the customer sends back, how
+ * much of their value pays for the new order, and what is still owed on the earlier orders.
+ */
 function exchanged(i18n: I18n, order: OrderRecord, [first, ...others]: readonly OrderRecord[]): Block[] {
   if (first === undefined) return []
   const { entry } = listExchanges(first).find((one) => one.order === order.id)!
@@ -132,13 +147,17 @@ function exchanged(i18n: I18n, order: OrderRecord, [first, ...others]: readonly 
   ]
 }
 
-/** Like `forOrder`. For an exchange, `compose` also gets the order that it replaces, and earlier ones. */
+/**
+ * Like `forOrder`, but for an exchange order `compose` also gets the chain of earlier orders that it
+ * replaces, most recent first.
+ */
 export function withEarlierOrders(compose: typeof placed): MailRule['draft'] {
   return async (shop, event) => {
     const earlier: OrderRecord[] = []
     for (let next = event.order?.exchangeFor; next !== undefined; next = earlier.at(-1)!.exchangeFor) {
       const { order, stale } = await shop.node.orders.get(next.order)
-      // A voter that lags may not have the return yet.
+      // Fail if the earlier order was read without a quorum, so that the email is retried later. A lagging
+      // node may not have that order's return yet.
       if (stale) throw noPrimary('no quorum confirmed the exchanged order')
       earlier.push(order)
     }
@@ -175,7 +194,8 @@ const paid: Compose = (shop, order, number) => {
   const { status, history, currency } = order
   const entry = history.at(-1)
   const amount = entry?.amount ?? 0
-  // A credit can also leave an order paid, but then no money has arrived.
+  // Send this email only if money has really arrived. An order also becomes `paid` through a credit, or
+  // through the value of exchanged items.
   if (entry?.status !== 'paid' || amount === 0 || entry.exchange) return null
   const { balance } = getLedger(order)
   const remarks = [
@@ -186,7 +206,8 @@ const paid: Compose = (shop, order, number) => {
     status === 'cancelled' || status === 'refunded' ? i18n.t('mail.paid.late') : '',
     balance > 0 ? i18n.t('mail.paid.rest', { amount: i18n.money(balance, currency) }) : '',
   ]
-  // The confirmation may have left out what the shopper typed.
+  // If any line has text from the shopper, such as an engraving, list the items again. The order confirmation
+  // may have omitted that text while the order was unpaid (see `omitTypedText`).
   const { lines } = getCurrent(order)
   const hasDetails = lines.some((line) => listMetadata(shop, line).length > 0)
   return {
@@ -257,7 +278,8 @@ const shipped: Compose = (shop, order, number) => {
 }
 
 const trackingChanged: Compose = (shop, order, number) => {
-  // An order also changes without an entry, such as when a delayed payment fails.
+  // Send an email only if the last history entry refers to a shipment with a tracking number. `order.changed`
+  // also fires for other reasons, even without a new entry, such as when a delayed payment fails.
   const shipment = listAllShipments(order).find((one) => one.number === order.history.at(-1)?.shipment)
   if (shipment?.tracking === undefined || shipment.isCancelled) return null
   return {
@@ -268,7 +290,10 @@ const trackingChanged: Compose = (shop, order, number) => {
   }
 }
 
-/** Says what becomes of the money of a canceled exchange. Its offset goes back to the first order. */
+/**
+ * Returns the paragraphs that say what happens to the money when an exchange order is canceled. The part that
+ * the returned items paid for goes back to the original order.
+ */
 function exchangeCancelled(i18n: I18n, order: OrderRecord, { number }: { readonly number: string }): Block[] {
   const money = (amount: number): string => i18n.money(amount, order.currency)
   const offset = sumOffset(order)
@@ -313,11 +338,13 @@ const refunded: Compose = (shop, order, number) => {
   const { i18n } = shop
   const { status, history, lines, currency } = order
   const { amount = 0, by, wasPending, isChargeback, exchange } = history.at(-1) ?? {}
-  // The items of a refund at a gateway were credited by its request.
+  // Find the credit, which lists the refunded items. For a refund through a payment gateway, the credit is on
+  // the earlier `refund-requested` entry, and not on the entry that reports its success.
   const request = history.findLast((entry) => entry.status === 'refund-requested' && entry.amount === amount)
   const credit = (wasPending === true ? request : history.at(-1))?.credit
   if (amount === 0 || isChargeback || exchange) return null
-  // The customer may have heard of this money when staff recorded it.
+  // Send no email if a gateway reports a refund that may duplicate one that staff have recorded. The customer
+  // may already have had an email about that money.
   if (by === 'system' && hasHold(order, 'possible-duplicate')) return null
   const before = getCashLedger({ ...order, history: history.slice(0, -1) })
   const returned = (credit?.lines ?? []).flatMap(({ line, quantity }) =>
@@ -345,8 +372,8 @@ const refunded: Compose = (shop, order, number) => {
 const refundFailed: Compose = (shop, order, number) => {
   const { i18n } = shop
   const { by, amount = 0, isChargeback } = order.history.at(-1)!
-  // Staff who withdraw a refund send it another way, and the bank of a customer who disputes returns the
-  // money itself.
+  // Send the email only if the gateway reports that an ordinary refund failed. If staff withdrew the refund,
+  // they will send the money another way. During a dispute, the customer's bank returns the money itself.
   if (by !== 'system' || isChargeback || hasHold(order, 'disputed')) return null
   return {
     ...opening(i18n, 'refundFailed', { number, amount: i18n.money(amount, order.currency) }),
@@ -354,7 +381,10 @@ const refundFailed: Compose = (shop, order, number) => {
   }
 }
 
-/** Says nothing if another refund has returned the money since, such as one that settled a dispute. */
+/**
+ * Drafts the email about a failed refund. It drafts none if another refund has returned the money since, such
+ * as one that settled a dispute.
+ */
 const draftRefundFailed: MailRule['draft'] = async (shop, event) => {
   if (event.order === undefined) return null
   const { order } = await shop.node.orders.get(event.order.id)
@@ -387,7 +417,8 @@ function refused(shop: AppContext, order: OrderRecord): Content {
 const linkPattern = /:\/|@|[\p{L}\d][.。]\p{L}{2}|\d+(\.\d+){3}|(\d[\s()./-]{0,3}){9}/u
 
 function omitLinks(shop: AppContext, metadata: Metadata): Metadata {
-  // The key of a declared field looks like a domain, but its label is shown instead.
+  // Drop each metadata entry whose key or value looks like a link. Don't test the keys of custom fields: a
+  // key such as `gift.message` looks like a domain, but the email shows the field's label instead.
   const declared = new Set(listFields(shop, 'line').map(({ key }) => key))
   const hasLink = (text: string): boolean =>
     linkPattern.test(text.normalize('NFKC').replaceAll(/\p{Cf}/gu, ''))
@@ -398,8 +429,10 @@ function omitLinks(shop: AppContext, metadata: Metadata): Metadata {
 }
 
 /**
- * Anybody can order in somebody else's name, so the e-mails about an unpaid order repeat nothing that was
- * typed at checkout. An item's text stays unless it has a link, because buyers check a print before they pay.
+ * Removes the text that the shopper typed at checkout, for the emails about an unpaid order. Anybody can
+ * place such an order with somebody else's email address, and could otherwise use the shop to send spam. A
+ * line's text, such as an engraving, stays unless it contains a link, because buyers proofread it before they
+ * pay.
  */
 function omitTypedText(shop: AppContext, order: OrderRecord): OrderRecord {
   const rest = { ...order }
@@ -410,7 +443,8 @@ function omitTypedText(shop: AppContext, order: OrderRecord): OrderRecord {
 }
 
 /**
- * Returns the merchant's copy of a new order. It links to the admin, so forwarding it gives nobody access.
+ * Drafts the email that tells the merchant about a new order. It links to the admin, which needs a login, and
+ * not to the customer's signed order link, so forwarding the email gives nobody access.
  */
 function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | null {
   if (order === undefined || isByStaff(order)) return null
@@ -436,7 +470,10 @@ function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | n
   }
 }
 
-/** Tells the merchant to stop a parcel, if it is still there. */
+/**
+ * Drafts the email that tells the merchant that a customer has asked to cancel an order, so that the parcel
+ * can be stopped if it has not left.
+ */
 function describeCancellationRequest({ i18n, adminUrl }: AppContext, { order }: ShopEvent): MailDraft | null {
   if (order === undefined) return null
   const title = i18n.t('mail.merchant.cancelTitle', { number: order.number ?? '' })
@@ -452,8 +489,9 @@ function describeCancellationRequest({ i18n, adminUrl }: AppContext, { order }: 
 }
 
 /**
- * Drafts a customer's e-mail with `ifPlaced`, or with `ifRefused` for a refusal that no response has
- * reported.
+ * Returns a function that drafts a customer's email about an order with `ifPlaced`. `ifRefused` is used
+ * instead for an order that was refused only after the checkout had already responded, so that the shopper
+ * has not seen the refusal.
  */
 export function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRule['draft'] {
   return (shop, { order: record }) => {
@@ -473,7 +511,9 @@ export const orderMails: readonly MailRule[] = [
   { on: 'order.paid', to: 'customer', draft: forOrder(paid) },
   { on: 'order.partially-shipped', to: 'customer', draft: forOrder(shipped) },
   { on: 'order.shipped', to: 'customer', draft: forOrder(shipped) },
-  // At `order.refused`, nobody knows yet whether the response will report the refusal.
+  // The email about a refusal is sent on `order.changed`, which fires when the order is marked
+  // `isRefusedLate`. At `order.refused`, it is not yet known whether the shopper will see the refusal in the
+  // checkout's response.
   { on: 'order.changed', to: 'customer', draft: forOrder(trackingChanged, refused) },
   { on: 'order.cancelled', to: 'customer', draft: forOrder(cancelled) },
   { on: 'order.refunded', to: 'customer', draft: forOrder(refunded) },

@@ -19,7 +19,7 @@ const cardNetworks: ReadonlySet<string> = new Set([
   'Visa',
 ])
 
-/** Returns what shoppers pay with at some gateways, such as "Card, PayPal". */
+/** Returns a name for what shoppers can pay with at the given gateways, such as "Card, PayPal". */
 export function nameBrands(i18n: I18n, gateways: readonly GatewayDefinition[]): string {
   const names = gateways.flatMap(({ brands }) =>
     brands.map((brand) => (cardNetworks.has(brand) ? i18n.t('pay.card') : brand)),
@@ -33,7 +33,10 @@ export function namePayButton(i18n: I18n, gateway: GatewayDefinition): string {
   return i18n.t('pay.with', { brands: nameBrands(i18n, [gateway]) })
 }
 
-/** Returns the name of an order's method. For `online`, that is what was paid with, or else what can be. */
+/**
+ * Returns the name of an order's payment method. For `online`, it names the brands of the gateways that were
+ * used or, before a payment, of those that are offered.
+ */
 export function nameMethod(shop: AppContext, { history }: OrderRecord, method: PaymentMethod): string {
   if (method !== 'online') return shop.i18n.t(`pay.method.${method}`)
   const payments = history.filter(({ status }) => status === 'paid')

@@ -9,7 +9,10 @@ const payloadBytesMax = 331
 const amountCentsMax = 99_999_999_999
 const referenceLengthMax = 140
 
-/** Returns whether an account has no code until it gets a BIC, which is optional only in the EEA. */
+/**
+ * Returns whether a SEPA account can't have a payment QR code because its BIC is missing. The BIC is optional
+ * only for accounts in the EEA.
+ */
 export function lacksBic({ iban, bic }: BankAccount): boolean {
   const country = iban.slice(0, 2)
   return bic === '' && isSEPACountry(country) && !eeaCountries.has(country)
@@ -29,8 +32,8 @@ export function createEpcPayload(
   if (reference.length > referenceLengthMax) return null
   if (!Number.isInteger(amountCents) || amountCents < 1 || amountCents > amountCentsMax) return null
   const amount = `EUR${(amountCents / 100).toFixed(2)}`
-  // A field is known by its line, so none may contain a line break. The empty ones are the purpose and the RF
-  // reference.
+  // The payload has one field on each line, so line breaks inside a field are replaced by spaces. The two
+  // empty fields are the purpose code and the structured (RF) reference.
   const fields = ['BCD', '002', '1', 'SCT', bic, holder, iban, amount, '', '', reference]
   const payload = fields.map((field) => field.replaceAll(/\s+/g, ' ')).join('\n')
   return Buffer.byteLength(payload) <= payloadBytesMax ? payload : null
@@ -46,7 +49,8 @@ export function createEpcMatrix(
   reference: string,
 ): boolean[][] | null {
   const payload = createEpcPayload(account, amountCents, reference)
-  // Scanners read every mask, and choosing the best one takes most of the time.
+  // Use a fixed mask pattern. Scanners can read all of them, and searching for the best one would take most
+  // of the encoding time.
   return payload === null
     ? null
     : encode(payload, { ecc: 'M', boostEcc: false, maskPattern: 2, border: 0 }).data

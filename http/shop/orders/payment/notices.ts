@@ -62,7 +62,10 @@ function instructionsHtml(i18n: I18n, { currency }: OrderRecord, way: HowToPay):
     ${facts} ${qrHtml} ${instructions}`
 }
 
-/** Renders the way to a payment that waits for the shopper, unless the order no longer needs it. */
+/**
+ * Renders a notice for a started payment that needs an action from the shopper, such as paying a voucher,
+ * with a button to its instructions. Renders nothing if no online payment is due anymore.
+ */
 function actionNotice(shop: AppContext, order: OrderRecord): Html | '' {
   if (findPaymentUrl(shop, order) === null) return ''
   const button = buttonLink(createPaymentPath(shop, order), shop.i18n.t('pay.instructions'), 'pay')

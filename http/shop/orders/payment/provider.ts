@@ -13,7 +13,9 @@ export type HowToPay = WayToPay & { readonly url: string | null }
  */
 export function createPaymentPath(shop: AppContext, order: LinkedOrder, gateway?: string): string {
   const choice = gateway === undefined || shop.node.gateways.list().length === 1 ? '' : `&gateway=${gateway}`
-  // Only a link for somebody who sees the address may reveal it. The order of a lookup has no contact.
+  // Let the link pass the shipping address to the payment provider only if this visitor can see the address.
+  // The public view of an order, such as after a lookup by number, has no `contact`. It inherits the right
+  // from the link that opened it, if any.
   const sharesAddress = order.contact === undefined ? order.linkSharesAddress : true
   const token = getOrderLinks(shop).sign('payment', { ...order, sharesAddress })
   return `/orders/${order.id}/pay?token=${token}${choice}`

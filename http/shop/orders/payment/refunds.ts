@@ -17,7 +17,10 @@ import {
 import { ignoreExpected } from '#util/errors.ts'
 import { sumBy } from '#util/lists.ts'
 
-/** Returns an order's record. It is null if no gateway plays a part, or no voter responds. */
+/**
+ * Returns the record of an order's sessions, refunds and disputes at payment gateways. Returns null if the
+ * order has none, or if the record can't be read from the cluster right now.
+ */
 export async function loadPaymentRecord(
   { node }: AppContext,
   order: OrderRecord,
@@ -26,7 +29,11 @@ export async function loadPaymentRecord(
   return await node.gateways.find(order.id).catch(ignoreExpected)
 }
 
-/** Returns whether staff should send no money, because a bank may return it. During an inquiry, they may. */
+/**
+ * Returns whether staff should hold back a refund because the payment is disputed, and the bank may return
+ * the money itself. That is not the case during an inquiry, which is an open dispute in which the provider
+ * still allows refunds.
+ */
 export function mustAwaitDispute(order: OrderRecord, record: PaymentRecord | null): boolean {
   const isInquiry = record?.disputes.some(({ status }) => status === 'open') && !isRefundBarred(record, order)
   return hasHold(order, 'disputed') && isInquiry !== true
@@ -51,7 +58,10 @@ export function isGatewayRefund(order: OrderRecord, typed: FormValues): boolean 
   return isPaidAtGateway(order) && typed['manual'] !== 'true'
 }
 
-/** Returns the reference of a form's refund at a gateway. A second submission has the same one. */
+/**
+ * Derives the reference for a gateway refund from the form's key and revision. A second submission of the
+ * form has the same reference, and so refunds nothing more.
+ */
 export function toRefundReference({ key, revision }: FormValues): string {
   return `admin-${computeCommandId('refund', [key, revision]).slice(-12)}`
 }

@@ -33,8 +33,8 @@ function toChunk(type: string, data: Buffer): Buffer {
 }
 
 /**
- * Encodes modules as a 1-bit PNG in which each is a byte wide. Loading `sharp` for this would cost every node
- * its memory.
+ * Encodes a QR code as a 1-bit PNG, with 8 × 8 pixels for each module (square). It is written by hand,
+ * because loading the image library `sharp` only for this would use much memory on every node.
  */
 function toPng(rows: readonly boolean[][], modules: number): Buffer {
   const lineBytes = 1 + modules

@@ -21,8 +21,9 @@ export function needsLabel(shop: AppContext, order: OrderRecord): boolean {
 }
 
 /**
- * Leaves out the mark that keeps `1012 EE` as text in a spreadsheet, because a carrier would print it. Only a
- * formula keeps it.
+ * Returns a CSV cell that is written without the protective mark that makes a spreadsheet treat a value such
+ * as `1012 EE` as text, because a carrier would print that mark on the label. Text that starts with a symbol,
+ * and so could be a formula, still gets the mark.
  */
 function toPrinted(text: string | undefined): Cell {
   return text !== undefined && /^[\p{L}\d(]/u.test(text) ? { code: text } : text
@@ -72,7 +73,8 @@ const columns: Columns<ReturnType<typeof toRow>> = {
   Phone: ({ contact }) => toPrinted(contact.phone?.replace(/^\+/, '00')),
   'Shipping method': ({ order }) => order.quote?.shippingMethod?.name,
   Units: ({ lines }) => ({ value: String(sumBy(lines, ({ quantity }) => quantity)) }),
-  // A sum without some of the items would buy too little postage.
+  // Leave the weight empty if any item's weight is unknown. A partial sum would make the merchant buy too
+  // little postage.
   'Weight (kg)': ({ grams }) => (Number.isNaN(grams) ? null : { value: (grams / 1_000).toFixed(3) }),
   'Cash on delivery': ({ toCollect }) => toCollect,
   Currency: ({ order }) => order.currency,

@@ -8,15 +8,24 @@ export type StreetParts = { readonly street: string; readonly number: string; re
 
 const toSet = (codes: string): ReadonlySet<string> => new Set(codes.split(' '))
 
-/** Where the number comes before the street, so that a last one belongs to a road, as in `Route 66`. */
+/**
+ * The countries where the house number comes before the street. A number at the end of the line is there part
+ * of the road's name, as in `Route 66`.
+ */
 const numberFirst = toSet('US CA GB IE IM JE GG AU NZ FR MC GP MQ GF RE ZA SG IN MY PH HK')
-/** Where both orders are usual, and an address without a country. */
+/**
+ * The countries where the house number can come before or after the street. The empty string stands for an
+ * address without a country.
+ */
 const eitherOrder = new Set(['BE', 'CH', 'LU', ''])
-/** Where streets have numbers for names, or houses are numbered by block. */
+/**
+ * The countries whose addresses are never split, because their streets have numbers for names, or their
+ * houses are numbered by block.
+ */
 const withoutPattern = toSet('CO JP KR CN TW')
-/** Where `12/3` is the house 12 and its apartment 3. Elsewhere it is one house. */
+/** The countries where `12/3` means apartment 3 of house 12. Elsewhere, `12/3` is one house number. */
 const slashIsAddition = toSet('AT BE PL NL')
-/** Where carriers take only digits as the number. */
+/** The countries whose carriers accept only digits as the house number. */
 const digitsOnly = toSet('NL FI')
 
 /** Words for a part of a building. */
@@ -25,20 +34,29 @@ const unitWords =
   't[uü]r|stiege|stg|stock|etage|étage|[oeud]g|whg|wohnung|we|haus|hinterhaus|vorderhaus|hh|piso|planta|' +
   'puerta|pta|portal|bajo|local|esc|escalera|escalier|bloco|bloque|b[aâ]t|bâtiment|int|interno|scala|piano|' +
   'lok|m|lgh|hoog|huis|zimmer|raum|gebäude|halle|objekt|eingang|aufgang|klingel|nave|parcela|casa|kamer'
-/** Words before a number that is no house's, but that of a box, a plot or a road. */
+/**
+ * Words that show that the following number is not a house number, but that of a post office box, a plot or a
+ * road.
+ */
 const otherWords =
   'km|lote?|plot|postfach|postbus|postboks|postale|apartado|correos|pocztowa|bp|cp|my post|pickpost|zone|' +
   'statale|provinciale|regionale|nacional|nationale|(?:bundes|staats|kreis)str(?:aße|asse)?|der [abkls]'
 const endsWithLabel = new RegExp(String.raw`(?:^|[\s,.])(?:${unitWords}|${otherWords})\.?$`, 'iu')
 const streetWords = 'str|straße|strasse|weg|gasse|platz|allee|straat|laan|plein'
-/** A street without a name has a number for one, as Berlin's `Straße 101`. */
+/**
+ * Matches a bare word for "street". A number after it is the street's name and not a house number, as in
+ * Berlin's `Straße 101`.
+ */
 const unnamed = new RegExp(String.raw`^(?:${streetWords}|calle|avenida|via|ul)\.?$`, 'iu')
 const endsWithStreet = new RegExp(String.raw`(?:${streetWords})\.?$`, 'iu')
 const frenchWords =
   'rue|av|ave|avenue|bd|bld|boulevard|chaussée|chemin|route|place|quai|allée|impasse|square|drève|clos'
 const startsInFrench = new RegExp(String.raw`^(?:${frenchWords})[. ]`, 'iu')
 const unit = String.raw`(?:${unitWords})(?!\p{L})`
-/** An addition with digits must say what they count: `bus 3`, `3º B`, `2. OG`, `2. th`. */
+/**
+ * Matches an addition to a house number that says what its digits mean, such as `bus 3`, `3º B`, `2. OG` or
+ * `2. th`. Digits without such a label are ambiguous.
+ */
 const labeledAddition = new RegExp(
   String.raw`^(?:${unit}|\d{1,2}\.? ?(?:[ºª°]|${unit}|(?:th|tv|mf|tr|sal)$))`,
   'iu',
@@ -50,19 +68,23 @@ const ordinal = new RegExp(
   'giu',
 )
 const numberLabel = /(?:^|[\s,]+)(?:(?:haus-?|huis)?(?:nr|nummer)|no|n\.?[º°]|n|nro|n[uú]m|n[uú]mero)[.:]?$/iu
-/** A year is more likely a part of the name, as in `Plein 1945`. */
+/** Matches a year, which is more likely part of the street's name than a house number, as in `Plein 1945`. */
 const year = /^(?:1[89]|20)\d\d(?!\d)/
 
 const trim = (text: string): string => text.replace(/^[\s,./-]+|[\s,]+$/g, '')
 
-/** Returns the house number that a text begins with. `3º` and `3. OG` are stories. */
+/**
+ * Returns the house number at the start of `text`, or undefined. `3º` and `3. OG` are not house numbers,
+ * because they mean the third floor.
+ */
 function readNumber(text: string, country: string): string | undefined {
   if (digitsOnly.has(country)) return /^\d{1,4}(?!\d)/.exec(text)?.[0]
   const letter = String.raw`(?: ?[a-ln-z](?:-[a-z])?(?![\p{L}\d]|\.? \d))?`
   const one = String.raw`(\d{1,4})(?![\dºª°]|o(?!\p{L})|\. ?${unit})${letter}`
   const [whole, single, start, separator, end] =
     new RegExp(`^(${one})(?: ?([-/]) ?${one})?`, 'iu').exec(text) ?? []
-  // In Spain, `12-3` is the third story. A Polish `12/14` is one house if an apartment follows.
+  // Decide whether two joined numbers form one house number. `12-14` is a range, except in Spain, where the
+  // second number is the floor. In Poland, `12/14` is one house only if an apartment number follows.
   const isRange = separator === '-' && Number(end) > Number(start) && country !== 'ES'
   const hasApartment = country === 'PL' && /^[ ,]*(?:\/|m|lok)/i.test(text.slice(whole?.length))
   const isOneHouse = separator === '/' && (!slashIsAddition.has(country) || hasApartment)
@@ -71,7 +93,8 @@ function readNumber(text: string, country: string): string | undefined {
 
 function splitLast(line: string, country: string): StreetParts | null {
   const start = line.replace(ordinal, (found) => '_'.repeat(found.length)).search(/\d/)
-  // `B96` is a road, but `Musterstr.12` and `Musterweg12` are addresses.
+  // The number must follow a separator or the end of a word. That accepts `Musterstr.12` and `Musterweg12`,
+  // but not `B96`, which is the name of a road.
   if (start < 1 || !/(?:[\s,.:º°]|\p{Ll}{2}|\p{Lu}{4})$/u.test(line.slice(0, start))) return null
   const street = trim(trim(line.slice(0, start)).replace(numberLabel, ''))
   if (!/\p{L}{2}/u.test(street) || endsWithLabel.test(street) || unnamed.test(street)) return null
@@ -94,7 +117,10 @@ const first = new RegExp(
     String.raw`(?: ?(?<suffix>bis|ter|quater|1/2|(?<= )[a-z](?= (?:${frenchWords}) )))?,? (?<rest>.+)$`,
   'iu',
 )
-/** A story, or a second house number with its street. `rue du 8 Mai 1945` has neither. */
+/**
+ * Matches a floor, or a second house number with its street, either of which makes the first number
+ * uncertain. It doesn't match a date in a street's name, as in `rue du 8 Mai 1945`.
+ */
 const otherNumber = /^(?:[eè]me|[eé]tage|floor)\b|(?:^|(?<!\bd(?:u|es?)) (?=\S+ \p{L}+ \p{L}))\d+[a-z]? /iu
 const leadingUnit = new RegExp(String.raw`^(?:${unit}\.? |#)[\da-z]{1,5},? (?=\d)`, 'iu')
 const trailingUnit = new RegExp(String.raw`,| (?=#|${unit}\.? #?(?:[a-z]?\d\w*|[a-z])$)`, 'iu')
@@ -102,16 +128,20 @@ const trailingUnit = new RegExp(String.raw`,| (?=#|${unit}\.? #?(?:[a-z]?\d\w*|[
 function splitFirst(line: string, country: string): StreetParts | null {
   const [before = ''] = leadingUnit.exec(line) ?? []
   const { number, suffix = '', rest = '' } = first.exec(line.slice(before.length))?.groups ?? {}
-  // In Canada, `3-12` is the unit 3 of the house 12.
+  // Give up if there is no number, or if a Canadian number has a hyphen: `3-12` there means unit 3 of house
+  // 12, and not a range.
   if (number === undefined || (country === 'CA' && number.includes('-'))) return null
   const end = trailingUnit.exec(rest)?.index ?? rest.length
   const street = rest.slice(0, end)
   const after = trim(rest.slice(end))
-  // `3 Rose Court, 12 High Street` has two candidates, and so has `3 12 High Street`.
+  // Give up if the line has another number that could be the house number, as in `3 Rose Court, 12 High
+  // Street` or `3 12 High Street`. A labeled number, such as `#4` or `Apt 4`, is fine.
   const isLabeled = after.startsWith('#') || labeledAddition.test(after)
   if (otherNumber.test(street) || (/\d/.test(after) && !isLabeled)) return null
   if (!/\p{L}{2}/u.test(street) || new RegExp(`^${unit}$`, 'iu').test(street)) return null
-  // Where the number can come last, `11 Julilaan` is a name. In France, `3e` is ordinal and `75001` a town.
+  // In countries that also put the number last, a leading number may be part of the street's name, as in `11
+  // Julilaan`, so accept it only before a French street. In France, `3e` is an ordinal and `75001` a postal
+  // code.
   if (eitherOrder.has(country) && !startsInFrench.test(street) && (country !== '' || /\d/.test(street)))
     return null
   if (country === 'FR' && /^(?:\d+e|\d{5})$/.test(number)) return null

@@ -15,7 +15,10 @@ import type { VariantId } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 
-/** A pick list of all orders to ship ends with the page on which it reaches this many. */
+/**
+ * The approximate limit of a pick list for all orders. Orders are read in pages, and the list ends after the
+ * page that reaches this number.
+ */
 const pickedOrdersMax = 2_000
 const concurrentReadsMax = 20
 

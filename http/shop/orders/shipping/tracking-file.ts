@@ -1,6 +1,6 @@
 /**
- * The file of tracking numbers that comes back from a carrier. A number that its order has already changes
- * nothing.
+ * Imports the CSV file of tracking numbers that comes back from a carrier. A number that its order already
+ * has is skipped, so a file can be imported twice.
  */
 
 import { Readable } from 'node:stream'
@@ -63,7 +63,7 @@ export const trackingFileFields = {
   url: { label: msg('Tracking link'), titles: titles.url.split(',') },
 } satisfies ColumnFields
 
-/** What becomes of a row. Only the first three change an order. */
+/** The possible results of importing a row, with their labels. Only the first three change an order. */
 export const trackingOutcomes = {
   shipped: msg('Ships the order'),
   recorded: msg('Records the parcel, although the order is not ready to ship'),
@@ -128,7 +128,8 @@ export async function readTrackingRows({ header, rows }: CsvFile, carrier: strin
       throw unreadable(
         withValues('it has more than {count} rows; split it', { count: trackingFileLimits.rows }),
       )
-    // What is cut off here is still too long to be accepted.
+    // Cut each cell to one character more than its limit. That bounds its size, and an overlong value is
+    // still rejected later, instead of being silently shortened.
     const read = (column: number | undefined, lengthMax = textLengthMax): string =>
       (row.cell(column) ?? '')
         .trim()
@@ -150,7 +151,7 @@ function readNumbers({ tracking, carrier, url }: TrackingRow): string[] | Outcom
   const cell = parseCode(tracking)
   if (cell === null) return 'rounded'
   const numbers = splitTracking(cell)
-  // A text without a digit, such as `#N/A` or `-`, stands for a parcel that has no number yet.
+  // Treat a text that is no link and has no digit, such as `#N/A` or `-`, as a missing tracking number.
   if (numbers.length === 0 || !numbers.every((number) => /\d/.test(number) || parseLink(number)))
     return 'no-tracking'
   if (url !== '' && (parseLink(url) === null || !fitsTracking(url) || !isCleanText(url)))
@@ -169,7 +170,8 @@ function planChange(
   { carrier, url }: Pick<TrackingRow, 'carrier' | 'url'>,
   hasLeft: boolean,
 ): OrderChange | Outcome {
-  // A shipped order without a contact was erased, and must not get personal data again.
+  // If the order has already shipped, add the numbers to its last shipment. Don't do that if its contact was
+  // erased, because a tracking number is personal data.
   const last =
     order.status === 'shipped' && order.contact !== undefined ? listShipments(order).at(-1) : undefined
   const isAmiss = last === undefined && !isReadyToShip(shop, order)
@@ -200,7 +202,8 @@ async function importRows(
   rows: TrackingRow[],
   options: Options,
 ): Promise<Outcome[]> {
-  // The numbers of canceled shipments count too, or an old file would ship the order again.
+  // Collect the tracking numbers that the order already has, including those of canceled shipments. Otherwise
+  // importing an old file would ship the order again.
   const known = new Set(listAllShipments(order).flatMap(listTrackingNumbers).map(toKey))
   const isNew = (number: string): boolean => !known.has(toKey(number))
   const read = rows
@@ -212,7 +215,8 @@ async function importRows(
     return report('other-row')
   const numbers = [...new Map(news.map((number) => [toKey(number), number])).values()]
   const carrier = rows.find((row) => row.carrier !== '')?.carrier ?? ''
-  // A shipment has one link, which belongs to its first number.
+  // A shipment stores only one tracking link, for its first number. So take the link from the first row that
+  // has a new number.
   const { url } = rows[read.findIndex(Array.isArray)]!
   const change = planChange(shop, order, numbers, { carrier, url }, options.hasLeft)
   if (typeof change === 'string') return report(change)

@@ -1,4 +1,7 @@
-/** The question that a visitor must answer after a lookup, to see more than the public view of the order. */
+/**
+ * After finding an order by its number and email, a visitor must also enter a part of its address, such as
+ * the postal code, to see more than the order's public view. That question is the challenge.
+ */
 
 import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'

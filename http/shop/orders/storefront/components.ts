@@ -142,8 +142,8 @@ export function staleNotice(i18n: I18n, { stale }: { readonly stale: boolean }):
 }
 
 /**
- * Returns the `rows` that lead from an order's total to its balance, and what is `due` to either side. There
- * are none until money has moved.
+ * Returns the `rows` that explain an order's balance (paid, refunded and so on), and a `due` row with what
+ * the customer or the shop still owes. Both are empty until money has moved.
  */
 export function listBalance(i18n: I18n, order: OrderRecord) {
   const { paid, refunded, credited, writtenOff, balance, offset } = getCashLedger(order)
@@ -167,7 +167,10 @@ function balanceHtml(i18n: I18n, order: OrderRecord): Html {
   ${due.map(({ label, value }) => html`<p class="total">${label} <strong>${value}</strong></p>`)}`
 }
 
-/** Names an entry. A payment, refund or credit has its amount, so that a part does not read as the whole. */
+/**
+ * Returns the label of an entry in the order's history. A payment, refund or credit includes its amount, so
+ * that a partial one is not mistaken for the full total.
+ */
 function describeEntry(i18n: I18n, order: OrderRecord, entry: HistoryEntry): string {
   const label = i18n.t(`order.${nameEntry(order, entry)}`)
   const money = entry.exchange ? undefined : entry.amount
@@ -192,13 +195,17 @@ export function describeBefore(i18n: I18n, order: OrderRecord, index: number) {
   return { items: formatUnits(lines), total: i18n.money(total, order.currency) }
 }
 
-/** Describes what an entry has taken off the order, which its items no longer show. */
+/**
+ * Describes the items that a history entry has removed from the order, since the order's list of items no
+ * longer shows them.
+ */
 function listGone(i18n: I18n, order: OrderRecord, entry: HistoryEntry): string[] {
   const { status, credit, exchange, isReturn } = entry
   const index = order.history.indexOf(entry)
   if (status === 'edited') return [i18n.t('order.before', describeBefore(i18n, order, index))]
   if (credit === undefined) return []
-  // The items of an exchange may have yet to come back.
+  // For an exchange, list the items without calling them "returned", because the customer may not have sent
+  // them back yet.
   if (exchange !== undefined) return [formatCredited(order, index)]
   const before = getOrderAtRevision(order, index)
   const key = isOpenStatus(before.status) && !isReturn ? 'order.removed' : 'order.returned'
@@ -245,11 +252,13 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
   const shown = history
     .filter(({ status, shipment }) => status !== 'changed' || shipment === undefined)
     .filter(({ status, overshipped }) => status !== 'shipment-cancelled' || overshipped === undefined)
-    // The credit of what was left to ship sends nothing.
+    // Hide a `shipped` entry for which no parcel was sent. An order gets one when the items that were left to
+    // ship are credited.
     .filter((entry) => entry.status !== 'shipped' || isShipment(entry) || !hasParcel(order))
-    // The balance has the sum of the offsets, which move back and forth.
+    // Hide the entries that only move money between an order and its exchange order. That money can move back
+    // and forth, and the balance already shows the sum.
     .filter(({ exchange, credit }) => exchange === undefined || credit !== undefined)
-    // A credit of nothing only says what an earlier one was for.
+    // Hide a credit with a total of 0. It only assigns an earlier credit to specific items.
     .filter(({ status, credit }) => status !== 'credited' || credit?.total !== 0)
   return html`<h2>${i18n.t('order.history')}</h2>
     <ol class="history">
@@ -343,7 +352,10 @@ export function headline(shop: AppContext, order: OrderRecord): Html {
     ${statusNotice(shop, order)}`
 }
 
-/** Names the other orders of exchanges, without links: the holder of this order's link can't open them. */
+/**
+ * Renders a paragraph for each order that this order replaces, or is replaced by, in an exchange. The numbers
+ * are not links, because a visitor with this order's signed link can't open the other orders.
+ */
 function exchangesHtml(i18n: I18n, order: OrderRecord): Html[] {
   const { exchangeFor } = order
   const name = isCancelledExchange(order)

@@ -4,7 +4,7 @@ import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { UnpaidLimit } from '#node/shop/orders/order.ts'
 import type { Shortage } from '#node/shop/stock/stock.ts'
 
-/** Returns how much is left of an item. */
+/** Returns the message that says how many of an item are left in stock. */
 export function shortageText(i18n: I18n, title: string, { available }: Pick<Shortage, 'available'>): string {
   return available === null
     ? i18n.t('checkout.leftFewer', { title })

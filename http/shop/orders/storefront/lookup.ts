@@ -41,8 +41,8 @@ export function lookupForm(
 }
 
 /**
- * Finds an order by its number and email. The email is required because order numbers are guessable.
- * Others may know both, so only the public view leaves this function.
+ * Finds an order by its number and email. The email is required because order numbers are guessable. People
+ * other than the customer may know both, so only the order's public view is returned.
  * @throws `not-found` for a wrong number and a wrong email alike
  */
 async function findOrder({ node }: AppContext, typed: FormValues) {

@@ -165,8 +165,9 @@ function doubtText(i18n: I18n, order: OrderRecord): string {
 }
 
 /**
- * Reads a return from paying, and has the provider asked. `paying` counts the page's loads since then. It is
- * 0 if the shopper did not come from there, or the payment has ended without money.
+ * Handles a shopper's return from a payment provider's page, and asks the provider for the payment's state in
+ * the background. In the result, `paying` counts how often the page has loaded since the return. It is 0 if
+ * the shopper did not come from a provider, or if the payment has failed or expired.
  */
 async function readReturn(shop: AppContext, order: OrderRecord, query: Record<string, string>) {
   const { gateways } = shop.node
@@ -194,8 +195,8 @@ async function orderPage(visit: Visit, access: OrderAccess, message?: string) {
     link?.scope === 'payment'
       ? []
       : await Promise.all([shopperOrderDocuments.render(shop, shown), shopperOrderBlocks.render(shop, shown)])
-  // The confirmation's URL stays in the browser's history. After a payment, only the return from the payment
-  // page shows it.
+  // Once an order is paid, show the "thank you" confirmation only on the return from the payment page. Its
+  // URL stays in the browser's history, and opening it later should show the normal order page.
   const isPaidEarlier = order.payment !== undefined && order.total > 0 && paying === 0
   const isNew =
     wantsConfirmation && (isOpen(order) || (status === 'shipped' && !hasParcel(order))) && !isPaidEarlier
@@ -277,7 +278,8 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
     ${order.isMatchedByEmail ? '' : payLink(shop, order)}${statusRemark(i18n, order)}`,
     order.lines.length === 0 ? '' : i18n.money(getCurrent(order).total, order.currency),
   ])
-  // A guest may have placed orders on another device.
+  // Offer guests the order lookup, because orders that they placed on another device are not in this
+  // session's list.
   const lookup = () =>
     rows.length > 0 ? html`<p>${textLink('/find-order', i18n.t('find.other'))}</p>` : lookupForm(shop)
   const heads = (['number', 'day', 'status', 'total'] as const).map((name) => i18n.t(`orders.${name}`))
@@ -372,7 +374,8 @@ export const orderPages = [
     const shopper = shop.auth.requireShopper(context)
     const id = pathOrder(context)
     const back = ['cart', 'checkout'].find((page) => page === context.req.query('from'))
-    // Those pages offer an unpaid order, which may have been paid since.
+    // The cart and checkout pages offer to cancel an order only while it is unpaid. If it has been paid since
+    // that page was rendered, show the order instead of canceling it.
     if (back !== undefined && !isResumable((await requireOrder(shop, shopper.claims.user, id)).order))
       return seeOther(shop, `/orders/${id}`)
     try {

@@ -1,6 +1,6 @@
 /**
- * Offers a shopper the orders that they left unpaid. Only the session finds them, never a typed e-mail
- * address.
+ * Reminds a shopper of their unpaid orders on the cart and checkout pages, and offers to pay or cancel them.
+ * The orders are found only by the session, never by a typed email address.
  */
 
 import { html } from 'hono/html'
@@ -16,13 +16,16 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts'
 import { isGuest, type OrderId, type VariantId } from '#util/ids.ts'
 
-/** The page that asks, and what stops its new order besides sold-out items. */
+/**
+ * The page that shows the reminders, and the reasons why its new order was refused, which an unpaid order may
+ * be the cause of.
+ */
 type Situation = {
   readonly page: 'cart' | 'checkout'
   readonly shortages?: readonly { readonly variant: VariantId }[]
-  /** Whether the limits on unpaid orders refused it. */
+  /** Whether the new order was refused because of the limits on unpaid orders. */
   readonly isLimited?: boolean
-  /** The order that holds the code which the shopper entered. */
+  /** The unpaid order that has already used the discount code which the shopper entered. */
   readonly codeOrder?: OrderId | undefined
 }
 
@@ -78,8 +81,9 @@ function noticeHtml(
 }
 
 /**
- * Renders the orders that await an online payment, and those that hold what the cart needs. The buttons need
- * a POST form around them. It asks no voter if there can be no such order.
+ * Renders a notice for each of the shopper's unpaid orders that awaits an online payment, or that blocks the
+ * new order by reserving its stock or discount code. The notices' buttons need a POST form around them. Skips
+ * reading the orders if there can be no such order.
  */
 export async function unpaidOrderNotices(shop: AppContext, cart: CartView, situation: Situation) {
   const { payments, stock } = shop.node

@@ -244,14 +244,20 @@ export async function gatewaySections(shop: AppContext): Promise<Html> {
   </div>`
 }
 
-/** Leaves out the failed requests of each gateway that has a trouble, which the dashboard lists already. */
+/**
+ * Removes the connection problems of each gateway for which a trouble (an alert, as in `souk status`) is
+ * active, because the dashboard lists that trouble already.
+ */
 function omitTroubles({ node }: AppContext, status: GatewayStatus): GatewayStatus {
   const troubled = new Set(node.troubles.list().map(({ subject }) => subject))
   const omit = (one: Connection): Connection => (troubled.has(one.gateway) ? { ...one, problems: [] } : one)
   return { ...status, nodes: status.nodes.map((one) => ({ ...one, gateways: one.gateways.map(omit) })) }
 }
 
-/** What staff should know about gateways besides their troubles, on the dashboard. */
+/**
+ * Lists gateway problems on the dashboard, such as disputes and failed refunds, except those that already
+ * appear there as troubles.
+ */
 export const gatewayProblems = dashboardProblems.fill({
   position: 10,
   permission: 'finances:read',

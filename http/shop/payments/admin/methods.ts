@@ -26,7 +26,7 @@ async function providerSection({ shop, staff }: AdminVisit): Promise<Html> {
     provider === ''
       ? html`<p>${t('Not connected.')}</p>`
       : html`<p>${tHtml('Shoppers pay online through <strong>{provider}</strong>.', { provider })}</p>`
-  // The details name orders.
+  // The gateways' details mention orders and their amounts, so they need the permission `finances:read`.
   const details = hasPermission(staff, 'finances:read') ? await gatewaySections(shop) : ''
   return section(t('Online payments'), html`${status} ${details}`)
 }
@@ -65,7 +65,8 @@ function noMethodWarning(): Html {
 function accountWarning({ node }: AppContext): Html | '' {
   const { account } = node.payments.settings().value.bankTransfer
   if (account === undefined) return ''
-  // Earlier releases accepted one.
+  // Warn if the stored account is a Swiss QR-IBAN. The form rejects those now, but earlier releases accepted
+  // them.
   if (isQRIBAN(account.iban))
     return warningNotice(
       t(

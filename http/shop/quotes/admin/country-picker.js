@@ -29,7 +29,8 @@ eu.addEventListener('change', () => {
   showCountries()
 })
 picker.addEventListener('change', showCountries)
-// After Back, the browser restores checkboxes only after this script has run.
+// Update again on `pageshow`. After the Back button, the browser restores the checkboxes only after this
+// script has run.
 addEventListener('pageshow', showCountries)
 showCountries()
 
@@ -38,7 +39,7 @@ search.addEventListener('input', () => {
   const wanted = fold(search.value.trim())
   for (const box of boxes) getLabel(box).hidden = !fold(getName(box)).includes(wanted)
 })
-// Enter would submit the form.
+// Keep Enter in the search box from submitting the form.
 search.addEventListener('keydown', (event) => {
   if (event.key === 'Enter') event.preventDefault()
 })

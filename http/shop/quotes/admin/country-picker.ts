@@ -35,8 +35,8 @@ export function readCountries(typed: FormValues, home: string | null): string[] 
 }
 
 /**
- * Renders the picker. The member states are always checked one by one, so that each can be unchecked without
- * JavaScript.
+ * Renders the country picker. If "European Union" is chosen, each member state's own checkbox is checked, so
+ * that a single one can be unchecked without JavaScript.
  */
 function countryPicker(state: FormState, home: string | null): Html {
   const chosen = new Set(readCountries(state.typed, home))

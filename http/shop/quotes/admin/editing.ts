@@ -16,7 +16,10 @@ import { requireRevision } from '#util/revisions.ts'
 type RateList = 'shippingRates' | 'taxRates'
 type Rate<List extends RateList> = CheckoutSettings[List][number]
 
-/** Identifies a rate by its content. Unlike a position, it can never mean another rate. */
+/**
+ * Returns a hash of a rate's content, which serves as its id in URLs. Unlike a position in the list, it can
+ * never refer to another rate after the list has changed.
+ */
 export function fingerprint(rate: object): string {
   return hash('sha256', JSON.stringify(rate)).slice(0, 16)
 }
@@ -45,7 +48,8 @@ export function storeRate<List extends RateList>(
     },
     save: (rate: Rate<List>, visit: AdminVisit) =>
       visit.shop.node.quotes.update((settings) => {
-        // Of two overlapping rates, the later one gets the error.
+        // Validate with the edited rate at the end of the list. If two rates overlap, the later one gets the
+        // error, so it is reported for the rate in this form. The rate is moved to its real position below.
         const next = prepareSettings({ ...settings, [list]: [...listOthers(settings, visit), rate] })
         const old = findRate(settings, visit)
         const prepared = getRates(next).at(-1)!

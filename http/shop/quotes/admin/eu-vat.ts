@@ -1,6 +1,6 @@
 /**
- * The page on which a shop in the EU says whose VAT consumers in other member states pay (Directive 2006/112,
- * article 59c).
+ * The page on which a shop in the EU chooses whether consumers in other member states pay the shop's VAT or
+ * that of their own country (Directive 2006/112, article 59c).
  */
 
 import { editPages } from '#http/core/ui/forms/editor.ts'
@@ -17,7 +17,10 @@ import { countryReminder } from './editing.ts'
 export const euVatPath = '/admin/tax/eu'
 
 const suggestedOn = msg('December 2026')
-/** The standard rates as of `suggestedOn`. The merchant saves them, and keeps them current. */
+/**
+ * The standard VAT rates of the member states as of `suggestedOn`. They are only copied into the shop's
+ * settings once, and the merchant must then keep them current.
+ */
 const standardRates =
   `AT 20, BE 21, BG 20, CY 19, CZ 21, DE 19, DK 25, EE 24, ES 21, FI 25.5, FR 20, GR 24, HR 25, HU 27,
   IE 23, IT 22, LT 21, LU 17, LV 21, MT 18, NL 21, PL 23, PT 23, RO 21, SE 25, SI 22, SK 23`
@@ -48,7 +51,7 @@ function listMissingRates(settings: CheckoutSettings, addsTerritories: boolean):
   )
 }
 
-/** The admin page that asks the question. */
+/** The admin page on which the merchant chooses which VAT applies in other member states. */
 export const euVatPages = editPages({
   route: { path: euVatPath, listPath: '/admin/tax', read: 'settings:read', write: 'settings:write' },
   noun: msg('tax settings'),

@@ -36,8 +36,8 @@ function pickGeneral(settings: CheckoutSettings) {
 }
 
 /**
- * Renders the regions of the chosen country, and suggests its time zones. They only save typing: any IANA
- * name is valid.
+ * Renders the list of the chosen country's regions, and the suggestions for the time zone input. The
+ * suggestions only save typing: any IANA time zone is valid.
  */
 function regionField(form: FormState, name: string): Html {
   const { country = '' } = form.typed
@@ -67,7 +67,8 @@ function locationInputs(input: InputTypes) {
     country: country.optional(),
     region: new Input<string | null>({
       format: (region) => ({ region: region ?? '' }),
-      // Without JavaScript, the regions are still those of the previous country.
+      // Discard the submitted region if it was chosen for another country. Without JavaScript, the list still
+      // shows the previous country's regions after the country is changed.
       parse: ({ region, country: chosen, regionCountry = chosen }) =>
         (regionCountry === chosen && region) || null,
       render: regionField,
@@ -77,7 +78,8 @@ function locationInputs(input: InputTypes) {
       .optional(),
     timeZone: timeZone.default('UTC').convert(
       (zone) => zone.replaceAll(' ', '_'),
-      // Browsers suggest only the zones that match the input's text.
+      // Show the default `UTC` as an empty field. Browsers suggest only the time zones that match the field's
+      // text, so a prefilled "UTC" would hide all suggestions.
       (zone) => (zone === 'UTC' ? '' : zone),
     ),
   }
@@ -157,7 +159,10 @@ function sellerInput(input: InputTypes) {
   })
 }
 
-/** Renders the link to the numbering, and says where the e-invoices that Souk sends do not meet the law. */
+/**
+ * Renders the link to the invoice numbering, and a note on the countries in which Souk's e-invoices alone
+ * don't meet the law.
+ */
 function invoicingHtml({ node }: AppContext): Html {
   const { country } = node.quotes.settings().value
   const isAffected = ['BE', 'ES', 'FR', 'IT'].includes(country ?? '')

@@ -17,7 +17,8 @@ const textLengthMax = 10_000
  */
 function parsePart(country: string, text: string): Place | null {
   const region = findRegion(country, text)?.code ?? null
-  // Some countries number their regions, but a number means a postal code.
+  // Take the text as a region unless it is all digits. Some countries have numeric region codes, such as `13`
+  // for Tokyo, but here a number always means a postal code.
   if (region !== null && !/^\d+$/.test(text)) return { country, region, postalCodes: null }
   const [, first = '', last = ''] = /^(\S+)\s*[-–…]\s*(\S+)$/.exec(text) ?? []
   const isRange = first !== '' && (first.length === last.length || /[–…]/.test(text))

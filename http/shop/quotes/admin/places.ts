@@ -13,7 +13,10 @@ import { memberStates } from '#util/european-union.ts'
 /** The member states of the European Union. */
 export const euCountries: ReadonlySet<string> = new Set(memberStates)
 
-/** By language. Created on first use, so that a node loads its locale data only if it serves the admin. */
+/**
+ * A cache of country names by language. Each is created on first use, so that a node loads the locale data
+ * only if it serves admin pages.
+ */
 const names = new Map<string, Intl.DisplayNames>()
 /** How many countries a summary names before it counts the rest. */
 const namedMax = 5

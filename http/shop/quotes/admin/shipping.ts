@@ -120,7 +120,10 @@ function orderHtml(rates: readonly ShippingRate[]): Html | '' {
   )
 }
 
-/** Returns the rates with one method's directly before another's. Doing it twice changes nothing more. */
+/**
+ * Returns the rates with all rates of the shipping method `name` moved directly before those of the method
+ * `before`. It is idempotent.
+ */
 function moveBefore(rates: readonly ShippingRate[], name: string, before: string): ShippingRate[] {
   const others = rates.filter((rate) => rate.name !== name)
   const position = others.findIndex((rate) => rate.name === before)
@@ -204,7 +207,7 @@ function rateInputs(input: InputTypes, { shop }: AdminVisit) {
       .group(range, asPair)
       .refine(({ min, max }) => ({ min: min ?? max ?? 0, max: max ?? min ?? 0 }))
       .optional(),
-    // "Over 0 kg" would leave out the products that have no weight.
+    // Treat a lower bound of 0 as no bound. "Over 0 kg" would exclude orders of products that have no weight.
     weightGramsOver: weight(t('Weight over (kg)'), 'weightOver').refine((grams) => grams || null),
     weightGramsMax: weight(t('Weight up to (kg)'), 'weightMax'),
     subtotalMin: input.money(t('Order value from'), { marker: '' }).optional(),
@@ -213,8 +216,9 @@ function rateInputs(input: InputTypes, { shop }: AdminVisit) {
 }
 
 /**
- * Returns the position of a new rate. A tier joins its method, so that adding or deleting one moves no
- * method. A new delivery goes before the pickups, because the first method is preselected.
+ * Returns the position for a new shipping rate, or -1 for the end. A further tier of an existing method goes
+ * right after that method's rates, so that the order of the methods never changes. A new delivery method goes
+ * before the pickups, because the checkout preselects the first method.
  */
 function placeRate(rates: readonly ShippingRate[], added: ShippingRate): number {
   const last = rates.findLastIndex(({ name }) => name === added.name)

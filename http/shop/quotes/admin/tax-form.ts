@@ -20,7 +20,7 @@ export const exemptionLabels = {
   other: msg('Another reason'),
 } as const
 
-/** Returns the inputs of a further tax at the same place. */
+/** Returns the inputs for an additional tax within one rate, such as Canada's PST on top of GST. */
 function furtherTaxInput(input: InputTypes, position: number): Input<TaxPart | null> {
   const parts = {
     name: input.text(t('Name'), {
@@ -69,7 +69,7 @@ function placeInputs(input: InputTypes, country: string, stored: TaxRate | undef
     region: choices.length > 1 ? input.text(regionLabel(country), { choices }).optional() : input.fixed(null),
     postalPrefix:
       isCountry && getAddressRules(country).postalCode !== null ? postalPrefix : input.fixed(null),
-    // Only imported tables have cities.
+    // Show the city input only if the stored rate has a city. Cities come only from imported tax tables.
     city:
       stored?.city === undefined ? input.fixed('') : input.text(t('City'), { lengthMax: 100 }).default(''),
   }
@@ -81,7 +81,8 @@ function rateInputs(input: InputTypes, shop: AppContext, country: string, stored
     furtherTaxInput(input, index + 2),
   )
   return {
-    // The only possible error of the country is an overlap.
+    // This form has no country input, so show errors about the country at the rate's input. The only such
+    // error is that the rate overlaps another.
     rate: input.percent(t('tax|Rate'), { errorPath: /^taxRates\.\d+\.(?:country|parts)/ }),
     name: input
       .text(t('Name'), {

@@ -80,7 +80,10 @@ const tablePages = editPages({
 
 const titlesSchema = z.array(z.string())
 
-/** After an error, the form carries the table, and offers its columns. */
+/**
+ * The input for the tax table's file. After an error, the form keeps the file's text in a hidden field, and
+ * lets staff choose which column holds which field.
+ */
 const fileInput = new Input<{ table: string; columns: string }>({
   format: () => ({}),
   upload: async (file) => {

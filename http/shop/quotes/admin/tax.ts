@@ -91,7 +91,10 @@ function countryRow(shop: AppContext, settings: CheckoutSettings, country: strin
   ]
 }
 
-/** Renders the countries that need a decision, each with the two ways to make it. */
+/**
+ * Renders a warning that lists the countries whose tax is not set, each with links to add a rate or to charge
+ * no tax.
+ */
 function gapsHtml(shop: AppContext, settings: CheckoutSettings): Html | '' {
   const { countries, isEuOpen, note } = findTaxGaps(shop)
   if (settings.country === null || (countries.length === 0 && !isEuOpen)) return ''
@@ -270,7 +273,8 @@ const taxFormPages = editPages({
     return rate?.country === requireCountry(visit) ? { value: { taxRate: rate } } : null
   },
   save: ({ taxRate }, visit) => {
-    // If a scheduled rate took the place of the current one, orders would lack their tax until its first day.
+    // If staff give the current rate a first day, add the result as a new, scheduled rate instead of
+    // replacing the current one. Otherwise orders would have no tax until that day.
     const isSuccessor =
       taxRate.firstDay !== '' && visit.stored !== null && isCurrent(visit.stored.value.taxRate)
     if (!isSuccessor) return store.save(taxRate, visit)

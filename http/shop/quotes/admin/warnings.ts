@@ -15,7 +15,10 @@ import { toSubtotals, toWeights, type Range } from '#node/shop/quotes/validation
 import { ascending } from '#util/lists.ts'
 import { countryName, describeCountries } from './places.ts'
 
-/** Returns the smallest number from 0 that no range covers, or Infinity. */
+/**
+ * Returns the smallest whole number, starting at 0, that none of the ranges covers. Returns Infinity if they
+ * cover all numbers.
+ */
 function findGap(ranges: readonly Range[]): number {
   const sorted = ranges.toSorted(ascending((one) => one[0]))
   return sorted.reduce((next, [least, most]) => (least <= next ? Math.max(next, most + 1) : next), 0)
@@ -27,7 +30,8 @@ export function formatWeight({ i18n }: AppContext, grams: number): string {
 }
 
 function describeGap(shop: AppContext, rates: readonly ShippingRate[]): string {
-  // The country's rates are for parts of it.
+  // Report no gap if no rate covers the whole country. Its rates are then deliberately limited to certain
+  // regions or postal codes.
   if (rates.length === 0) return ''
   const grams = findGap(rates.map(toWeights))
   const subtotal = findGap(rates.map(toSubtotals))
@@ -37,7 +41,7 @@ function describeGap(shop: AppContext, rates: readonly ShippingRate[]): string {
   return subtotal < Infinity ? t('an order of {amount}', { amount: formatMoney(shop, subtotal) }) : ''
 }
 
-/** Returns the orders that shoppers can't place for lack of a shipping rate. */
+/** Returns warnings about orders that no shipping rate covers, and that shoppers therefore can't place. */
 export function findShippingWarnings(
   shop: AppContext,
   { country: home, shippingRates }: CheckoutSettings,
@@ -63,7 +67,7 @@ export function findShippingWarnings(
   ]
 }
 
-/** Returns where orders get another tax than the merchant probably means. */
+/** Returns warnings about tax settings that probably charge another tax than the merchant intends. */
 export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings): string[] {
   const { country: home, taxRates, euVat } = settings
   const whole = taxRates.filter((rate) => isCurrent(rate) && !isLocal(rate))

@@ -34,8 +34,8 @@ export async function readTitles(text: string): Promise<readonly string[]> {
 }
 
 /**
- * Returns a table with the `chosen` columns in Souk's order, and each row in its own line. Without any
- * choice, the table stays as it is.
+ * Returns a CSV table with the `chosen` columns rearranged into Souk's order. Each row keeps its line number,
+ * so that errors refer to the original file. If no column is chosen, the table is returned unchanged.
  * @throws `invalid-request`
  */
 export async function arrangeTable(text: string, chosen = ''): Promise<string> {

@@ -46,8 +46,8 @@ export function formatRates(rates: readonly TaxRate[], locale: string): string {
 }
 
 /**
- * Returns the cells of a line, or null if it has too few or too many. Each line has its own delimiter,
- * because rows are pasted below the existing ones.
+ * Returns the cells of a line, or null if it has too few or too many. The delimiter is detected for each
+ * line, because staff may paste rows from a spreadsheet below existing rows that use another delimiter.
  */
 export function splitLine(line: string): string[] | null {
   const delimiter = /[\t,;]/.exec(line)?.[0] ?? ','
@@ -85,7 +85,7 @@ function parseParts(cell: string, rate: string): TaxPart[] {
   })
 }
 
-/** Returns the unchecked rate in the cells of Souk's columns. */
+/** Converts the cells of a line in Souk's columns to a tax rate, without validating it. */
 export function readRate(cells: readonly string[]): TaxRate {
   const [country = '', region = '', postalPrefix = '', taxClass = '', percent = '', rule = ''] = cells
   const [names = '', city = '', reason = '', note = '', deducts = '', firstDay = ''] = cells.slice(6)

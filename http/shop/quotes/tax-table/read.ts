@@ -10,7 +10,7 @@ import { invalidField, toFieldErrors } from '#util/field-errors.ts'
 import { columns, isHead, readRate, splitLine } from './lines.ts'
 import { isWooCommerceLine, PriorityIndex, readWooCommerceLine, type Row } from './woocommerce.ts'
 
-/** Largest table. */
+/** The size limit of a tax table. */
 export const tableSizeBytesMax = 8 * 1024 * 1024
 /** The most rates in a table. The United States have about 41,000 ZIP codes. */
 const rowsMax = 100_000
@@ -32,8 +32,8 @@ export async function forEachInTurns<Item>(
 }
 
 /**
- * Yields the unchecked rows of a table, the error of each line that has none, and null for a line without
- * content.
+ * Parses a table line by line. Yields an unvalidated row, an error message for a line that can't be parsed,
+ * or null for an empty line or a header.
  */
 function* readRows(text: string): Generator<Row | string | null> {
   let line = 0
@@ -70,7 +70,8 @@ function describeMissing({ line }: Row, missing: string): string {
 }
 
 /**
- * Returns the checked rates of a table, and how many of WooCommerce's rows an earlier one overrules.
+ * Returns the validated rates of a table. `repeated` counts the WooCommerce rows that were skipped because an
+ * earlier row has the same place and priority.
  * @param field The field that errors name.
  * @throws `invalid-request` with the first invalid lines
  */

@@ -17,7 +17,10 @@ import { forEachInTurns, readTable } from './read.ts'
 /** Up to this many rates by postal code stay in the settings, where each can be edited. */
 export const editableRatesMax = 1_000
 
-/** What an import did. `repeated` counts the rows that WooCommerce would never apply either. */
+/**
+ * The result of importing a tax table. `repeated` counts the skipped rows that have the place and priority of
+ * an earlier row, which WooCommerce would never apply either.
+ */
 export type ImportResult = { readonly rates: number; readonly postalRates: number; readonly repeated: number }
 
 const toKind = ({
@@ -36,7 +39,8 @@ async function rebuild(
   added: readonly TaxRate[],
   field: string,
 ) {
-  // Sorting by the first characters in steps keeps each sort short.
+  // Group the lines by their first four characters, and sort one group at a time. A single sort of all lines
+  // would block the event loop for too long.
   const groups = new Map<string, string[]>()
   const add = (line: string): void => void groups.getOrInsert(line.slice(0, 4), []).push(line)
   await forEachInTurns(stored.matchAll(/[^\n]+/g), ([line]) => {
@@ -66,9 +70,11 @@ export function pickRates({ taxRates }: CheckoutSettings) {
 }
 
 /**
- * Saves a table. With `revision`, it replaces all editable rates. Without, it is an import, which replaces
- * the rates of the countries, classes and first days that it has, and keeps the merchant's reasons for no
- * tax.
+ * Saves a table of tax rates.
+ *
+ * With `revision`, the table comes from the text editor, and replaces all editable rates. Without, it is an
+ * import: it replaces only the rates with a country, tax class and first day that occur in it, and keeps the
+ * merchant's reasons for charging no tax.
  * @param field The field that errors name.
  * @throws `invalid-request`, `precondition-failed`, `too-large`, `no-primary`, `outcome-unknown`
  */

@@ -15,7 +15,7 @@ export type Row = {
   readonly line: number
   readonly rate: TaxRate
   readonly priority?: number
-  /** Whether it is charged on the taxes of the lower priorities too. */
+  /** Whether this is a compound tax, which is also charged on the taxes of the lower priorities. */
   readonly isCompound?: boolean
 }
 
@@ -31,7 +31,10 @@ export function isWooCommerceLine(cells: readonly string[]): boolean {
   )
 }
 
-/** Returns the fewest starts of postal codes that cover a range of numbers with the same count of digits. */
+/**
+ * Returns the fewest postal code prefixes that cover a numeric range, such as `2598` and `2599` for `25980`
+ * to `25999`. Both ends must have the same number of digits.
+ */
 function coverRange(first: string, last: string, start = ''): string[] {
   const least = start.padEnd(first.length, '0')
   const most = start.padEnd(first.length, '9')
@@ -40,7 +43,10 @@ function coverRange(first: string, last: string, start = ''): string[] {
   return Array.from({ length: 10 }, (_, digit) => coverRange(first, last, `${start}${digit}`)).flat()
 }
 
-/** Spreadsheets drop the leading zeros of a postal code, such as those of New England. */
+/**
+ * Restores the leading zeros that spreadsheets drop from a postal code, such as `02134` for `2134` in New
+ * England.
+ */
 function restoreZeros(country: string, code: string): string {
   if (!/^\d{1,4}$/.test(code) || !/^[A-Z]{2}$/.test(country)) return code
   return [code, `0${code}`, `00${code}`].find((one) => normalizePostalCode(country, one) !== null) ?? code
@@ -52,7 +58,8 @@ function readPostalCodes(country: string, entry: string): string[] {
     .map((code) => restoreZeros(country, code.replace(/[\s-]/g, '')))
   if (last === undefined) return [first]
   const isRange = /^\d{2,20}$/.test(first + last) && first.length === last.length && first <= last
-  // What is no range of numbers stays, and gets the error of a postal code.
+  // Return an entry that is not a valid numeric range unchanged. Validation then rejects it as a wrong postal
+  // code.
   return isRange ? coverRange(first, last) : [entry]
 }
 
@@ -76,7 +83,8 @@ export function readWooCommerceLine(cells: readonly string[], line: number): Row
   const cities = splitList(cityList)
   const entries = splitList(postalCodes)
   const region = state === '*' ? null : state
-  // A range or a wildcard is meant as a start, so it is written in a form that can't be mistaken.
+  // Expand a four-digit prefix such as `2598*` to its ten five-digit codes. It comes from a range or
+  // wildcard, but validation could take it for a code that has lost its leading zero, and reject it.
   const spellOut = (prefix: string): string[] => {
     const start = prefix.replace(/\*$/, '')
     return mayLackZero({ country, region }, start) ? Array.from('0123456789', (end) => start + end) : [prefix]
@@ -112,7 +120,9 @@ function toKey({ taxClass }: TaxRate, ...place: unknown[]): string {
 /** The checked rows of a WooCommerce table, by their places. */
 export class PriorityIndex {
   readonly #rows = new Map<string, Row[]>()
-  /** The priorities that each kind of place has, by country and class. */
+  /**
+   * The priorities that occur for each kind of place (region, city or postal code), by country and tax class.
+   */
   readonly #kinds = new Map<string, Set<number | undefined>>()
 
   /**
@@ -130,7 +140,11 @@ export class PriorityIndex {
     return true
   }
 
-  /** Returns what a row must name so that it can be added to the rows of the other priorities, or null. */
+  /**
+   * Returns the part of a place (`state` or `postal codes`) that a row lacks, but needs in order to be
+   * matched with the rows of other priorities. For example, a city's tax can't be added to its state's unless
+   * the row names the state. Returns null if nothing is missing.
+   */
   findMissing({ rate, priority }: Row): string | null {
     const hasOther = (kind: string): boolean =>
       this.#kinds

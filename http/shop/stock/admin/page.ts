@@ -135,7 +135,8 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
   const id = key === undefined ? undefined : computeCommandId('stock-form', [key, changes])
   const update = () => shop.node.stock.update(changes, id).then(() => done)
   return await attempt(update, (message, error) => {
-    // The form keeps its key, so saving again after an unknown outcome takes effect once.
+    // Render the form again with the same idempotency key. If the outcome was unknown, saving again then
+    // takes effect only once.
     if (error.code !== 'precondition-failed') return stockView(visit, { rows, key, message })
     const quantities = readConflicts(error)
     const shown = withConflicts(rows, quantities)

@@ -1,6 +1,6 @@
 /**
- * The stock in the product form. It has the rows of the stock form, so a sale made meanwhile is never
- * overwritten.
+ * The stock section of the product form. It uses the same rows as the stock page, which save by
+ * compare-and-set, so a sale made in the meantime is never overwritten.
  */
 
 import { html } from 'hono/html'
@@ -23,7 +23,9 @@ import { checkRows, readRows, stockTable, toRow, type StockRow, withConflicts } 
 import { stockHref, timeoutMs } from './summaries.ts'
 
 const variantsShown = 25
-/** The product form has inputs named `quantity` of its own. */
+/**
+ * A prefix for the names of the stock inputs, because the product form has its own inputs named `quantity`.
+ */
 const prefix = 'stock_'
 
 function mayEdit({ staff }: AdminVisit): boolean {
@@ -68,7 +70,10 @@ async function productStock(visit: AdminVisit, product: Product, typed: readonly
   </section>`
 }
 
-/** The stock in the product form. It is saved once per form. */
+/**
+ * Adds the stock section to the product form. Submitting the same form twice saves its stock changes only
+ * once.
+ */
 export const stockSection = productSections.fill({
   read(visit, form) {
     const { rows, changes, errorCount } = readProductStock(visit, form)

@@ -95,7 +95,8 @@ function toChange(row: StockRow, locale: string): StockChange | string | null {
   if (!(Math.abs(quantity) <= stockQuantityMax)) return t('Enter a whole number, such as 12.')
   return {
     variant,
-    // An untouched quantity is not sent, so orders placed meanwhile cause no conflict.
+    // If staff left the quantity unchanged, don't send it, and only require that the variant is still
+    // tracked. Orders placed in the meantime then cause no conflict.
     ...(quantity === seen?.quantity
       ? { mustBeTracked: true }
       : { quantity, expectedQuantity: seen?.quantity ?? null }),
@@ -116,8 +117,8 @@ export function checkRows(given: readonly StockRow[], locale: string) {
 }
 
 /**
- * Returns the row after its stock has changed to `quantity`. It is now relative to that, so saving again
- * overwrites it.
+ * Returns the row with an error that says its stock has changed to `quantity` in the meantime. That becomes
+ * the row's expected quantity, so saving again overwrites it.
  */
 function withConflict(row: StockRow, quantity: number | null): StockRow {
   const seen = row.item.level

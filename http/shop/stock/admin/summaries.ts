@@ -12,7 +12,7 @@ import { canSell, stockChangesMax, type StockLevel } from '#node/shop/stock/stoc
 import { sumBy } from '#util/lists.ts'
 import { stockBadge } from './rows.ts'
 
-/** A list sums up the stock of products with up to this many variants. */
+/** The product list shows the total stock only for products with up to this many variants. */
 const summedVariantsMax = 100
 const soldOutShown = 5
 /** How long another page waits for stock before it renders without it. */

@@ -156,7 +156,10 @@ export class ClusterClient {
   /** The base URLs of the known nodes. Requests go to the first URL, and a failover moves it to the end. */
   #urls: readonly string[]
   readonly #tokenFile: string | null
-  /** Whether the URL is a shop's `--https` port, where reads need the token too. */
+  /**
+   * Whether the node has asked for a token on a read. That happens when the URL is the shop's public
+   * `--https` port.
+   */
   #isRestricted = false
 
   constructor(address: string, tokenFile: string | null = null) {
@@ -194,8 +197,8 @@ export class ClusterClient {
   async fetchStatus(): Promise<ClusterView> {
     const status = await this.getJson<ClusterView>('/api/cluster')
     const others = status.members.filter(({ node }) => node !== status.node).map((member) => member.url)
-    // A shop's domain fails over by itself, and from outside, the members' own URLs may lead to other
-    // servers.
+    // Don't fail over if the URL is the shop's domain. The domain already resolves to several hosts, and the
+    // members' own URLs may be private addresses that lead to unrelated servers from this machine.
     const isDomain = status.certificate?.names.includes(new URL(this.url).hostname) === true
     this.#urls = isDomain ? [this.url] : [this.url, ...others]
     return status

@@ -28,7 +28,7 @@ export type CliCommand<Flags extends FlagTable = FlagTable> = {
   run(call: {
     readonly flags: FlagValues<Flags>
     readonly operands: readonly string[]
-    /** The flags as they were given, and `NODE_EXTRA_CA_CERTS`. */
+    /** The flags as unparsed `SOUK_*` variables, plus `NODE_EXTRA_CA_CERTS`. */
     readonly variables: Variables
     /** Loads all commands, keyed by name. */
     readonly commands: () => Promise<ReadonlyMap<string, CliCommand>>

@@ -11,7 +11,10 @@ export class ConfirmationRequiredError extends CliError {
   override readonly name = 'ConfirmationRequiredError'
 }
 
-/** A restart was not performed because the cluster can't spare the node. `reason` lacks the advice. */
+/**
+ * A restart was not performed because the cluster can't spare the node. `reason` is the message without the
+ * advice to pass `--yes`.
+ */
 export class RestartRefusedError extends ConfirmationRequiredError {
   readonly reason: string
 
@@ -36,7 +39,10 @@ export function getErrorCode(error: unknown): string | undefined {
   return typeof error.code === 'string' ? error.code : undefined
 }
 
-/** Returns whether an error's text says that the caller may not use the files of the service. */
+/**
+ * Returns whether an error message reports denied access to Souk's system directories, such as /etc/souk. The
+ * command then needs sudo.
+ */
 export function needsRoot(text: string): boolean {
   return /EACCES|SQLITE_CANTOPEN/.test(text) && /\/(etc|var\/lib|var\/backups)\/souk/.test(text)
 }

@@ -6,7 +6,10 @@ import type { ClusterClient } from './client.ts'
 
 /** The API path of the join tokens. */
 export const joinTokensPath = '/api/admin/cluster/join-tokens'
-/** A token names this many members, so that it works while one is down. */
+/**
+ * How many member addresses a join token contains. With several, the token still works while one member is
+ * down.
+ */
 const addressesMax = 3
 
 /**

@@ -29,7 +29,8 @@ async function runCommand(name: string, args: readonly string[]): Promise<void> 
   const command = await requireCommand(name)
   for (const warning of await listVariableWarnings(process.env, command.flags))
     process.stderr.write(`souk: ${warning}\n`)
-  // A command that configures a node must not pick up the service's settings, such as its bucket.
+  // Use the installed service's settings as defaults, except for commands that configure a node (those with a
+  // `--p2p` flag). A node started by hand must not inherit the service's backup bucket, for example.
   const environment = 'p2p' in command.flags ? process.env : { ...readCommandDefaults(), ...process.env }
   const call = parseCommandLine(command, args, environment)
   const { NODE_EXTRA_CA_CERTS } = process.env

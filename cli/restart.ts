@@ -1,4 +1,7 @@
-/** Restarts this host's systemd service under the cluster's restart lease (node/ops/restarts). */
+/**
+ * Restarts this host's systemd service while holding the restart lease, the cluster-wide permission that lets
+ * only one node restart at a time (node/ops/restarts).
+ */
 
 import { spawnSync } from 'node:child_process'
 import { seePage } from '#util/pages.ts'
@@ -26,8 +29,8 @@ function systemctl(args: readonly string[], timeoutMs?: number): string {
 const showService = (property: string): string => systemctl(['show', `--property=${property}`, '--value'])
 
 /**
- * Acquires or releases the lease. Returns null, or why that is not possible now. It never fails over, because
- * the lease belongs to the node that gets the request.
+ * Acquires (`PUT`) or releases (`DELETE`) the restart lease. Returns null on success, or the reason why it is
+ * not possible now. It never fails over, because the lease belongs to the node that gets the request.
  */
 async function changeLease(client: ClusterClient, method: 'PUT' | 'DELETE'): Promise<string | null> {
   // Checks that the server is a Souk node before sending it the token.
@@ -47,15 +50,16 @@ async function changeLease(client: ClusterClient, method: 'PUT' | 'DELETE'): Pro
 }
 
 /**
- * Waits until the cluster can spare the client's node.
- * @throws RestartRefusedError, at once if it never can.
+ * Waits until the client's node has acquired the restart lease.
+ * @throws RestartRefusedError on timeout, or immediately if the cluster can never spare this node.
  */
 export async function waitForLease(client: ClusterClient, timeoutMs: number): Promise<void> {
   let blocker = null as string | null
   const tryAcquire = async (): Promise<boolean> => {
     const previous = blocker
     blocker = await changeLease(client, 'PUT')
-    // Whole lines, so that the log of an unattended upgrade has them too.
+    // Print whole lines instead of an in-place progress line, so that they also appear in the log of an
+    // unattended upgrade.
     if (blocker !== null && blocker !== previous) process.stderr.write(`Waiting to restart: ${blocker}\n`)
     return blocker === null
   }
@@ -92,8 +96,8 @@ export async function restartNode(
         `the node has exited after its start. ${logHint}\n${seePage('troubles/does-not-start')}`,
       )
     if (!isReady) return 'The node is starting.'
-    // A forced restart may follow one that failed and still has the lease, but it does not depend on a
-    // quorum.
+    // If this restart took no lease, still try to release it, because an earlier failed restart may have left
+    // it held. Ignore errors, so that a forced restart works without a quorum.
     if (!needsLease) return await changeLease(restarted, 'DELETE').then(ignore, ignore)
     return await changeLease(restarted, 'DELETE')
   }

@@ -2,7 +2,7 @@ import type { BucketStatus } from '#node/ops/backup/bucket/status.ts'
 import type { BackupDate } from '#server/recovery/restore.ts'
 import { formatDuration } from '#util/durations.ts'
 
-/** What tells whether a backup is recent enough. */
+/** The inputs for deciding whether a backup is recent enough. */
 export type Expectation = {
   readonly nowMs: number
   /** `--backup-every`. */
@@ -14,8 +14,10 @@ export type Expectation = {
 }
 
 /**
- * Returns why a backup is stale, or null. An idle shop uploads nothing, so only its nodes know whether an old
- * copy in the bucket is current. A single file is as old as its owner wants it to be.
+ * Returns why a backup is too old, or null if it is recent enough.
+ *
+ * An idle shop uploads nothing, so an old backup in a bucket is still current if a running node confirms
+ * that. A backup file has no age limit unless `--max-age` is given.
  */
 export function findStaleness(date: BackupDate, expected: Expectation): string | null {
   const { nowMs, everyMs, ageMsMax, status } = expected

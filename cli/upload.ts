@@ -37,7 +37,10 @@ export type Upload = {
   readonly deletesVariants?: boolean
   /** Leaves images at other hosts linked, instead of copying them. */
   readonly linksImages?: boolean
-  /** How a CSV file is read, as the API's `kind`, `columns`, `consent` and `wording`. */
+  /**
+   * Options for reading a CSV file, passed to the API as the query parameters `kind`, `columns`, `consent`
+   * and `wording`.
+   */
   readonly choice?: { readonly [name: string]: string | null }
   /** The author shown in the catalog history. Null uses the node's default. */
   readonly by: string | null

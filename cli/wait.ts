@@ -5,7 +5,9 @@ import { Progress } from './terminal.ts'
 const pollIntervalMs = 50
 /** The poll interval for operations that take minutes. */
 export const slowPollIntervalMs = 500
-/** A node opens its HTTP port within ten seconds, once it has loaded. */
+/**
+ * How long to wait for a starting node's HTTP port. A node opens it within ten seconds of loading its code.
+ */
 export const startTimeoutMs = 15_000
 
 /** Calls `check` until it returns true, at least once. Returns false on timeout. */

@@ -26,8 +26,8 @@ import { themeFeature } from '#http/shop/theme/feature.ts'
 import { webhooksFeature } from '#http/shop/webhooks/feature.ts'
 
 /**
- * The features that every shop has. The server adds the optional features to them. The order is that of the
- * API reference and of shared styles.
+ * The features that every shop has. `server/features.ts` adds the optional ones. Their order determines the
+ * order of endpoints in the API reference, and of rules in the bundled stylesheets.
  */
 export const essentialFeatures = [
   catalogFeature,

@@ -1,4 +1,4 @@
-/** Prints what each file in http/i18n/ lacks or has wrong, and fails if there is anything. */
+/** Prints the missing and invalid messages of each file in http/i18n/, and exits with 1 if there are any. */
 
 import { listLanguageProblems } from '#http/core/ui/i18n/check.ts'
 import { languageTags, readLanguage } from '#http/core/ui/i18n/languages.ts'

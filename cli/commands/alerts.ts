@@ -4,7 +4,7 @@ import type { AlertStatus, AlertTest } from '#node/ops/alerts/status.ts'
 import { UsageError } from '#server/flags/command-line.ts'
 import { formatDuration } from '#util/durations.ts'
 
-/** Each recipient may take the SMTP server a minute. */
+/** The timeout of a test alert. It is long, because the SMTP server may take a minute for each recipient. */
 const testTimeoutMs = 10 * 60_000
 const noRecipient = 'Nobody gets alerts. Create an owner’s account, or add an address at /admin/alerts.'
 const noMail =
@@ -52,7 +52,7 @@ function showTest(test: AlertTest): CommandResult {
   return { json: test, text: lines.join('\n'), exitCode: Number(!isRecorded || Boolean(heartbeat?.error)) }
 }
 
-/** `souk alerts`: shows who is told of troubles, or sends a test alert. */
+/** `souk alerts`: shows the open alerts and their recipients, or sends a test alert. */
 export const command = defineCommand({
   summary: 'show who is told of troubles, or send a test alert',
   details:
@@ -71,7 +71,8 @@ export const command = defineCommand({
     await client.fetchStatus()
     const headers = client.adminHeaders()
     if (action === 'status') return showStatus(await client.getJson('/api/admin/alerts', { headers }))
-    // Not `write`, which gives up without a quorum, and repeats a request that takes long.
+    // Send the POST with `getJson`. `client.write` would refuse to run without a quorum, and would retry a
+    // slow request, which sends the test e-mails twice.
     const options = { method: 'POST', headers, timeoutMs: testTimeoutMs }
     return showTest(await client.getJson('/api/admin/alerts/test', options))
   },

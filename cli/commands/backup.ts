@@ -35,7 +35,8 @@ async function verify(source: string | null, flags: FlagValues<typeof flagTable>
       'FILE_OR_URL is missing (or SOUK_BACKUP_TO); with sudo, it is this host’s --backup-to',
     )
   const { createRestorePorts, verifyRestorable } = await import('#server/offline.ts')
-  // First, so that whatever the node reports as uploaded must be in the listing.
+  // For a bucket, fetch the node's backup status before reading the bucket. In this order, every upload that
+  // the node reports is also in the bucket's listing, so the two can be compared.
   const isBucket = source.startsWith('s3:') || isRecoveryFile(source) || statSync(source).isDirectory()
   const view = isBucket ? await ClusterClient.fromFlags(flags).tryFetchStatus() : null
   const ports = createRestorePorts()

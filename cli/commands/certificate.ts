@@ -5,7 +5,10 @@ import { waitWithProgress } from '#cli/wait.ts'
 import type { CertificateStatus } from '#node/ops/certificates/certificates.ts'
 import { UsageError } from '#server/flags/command-line.ts'
 
-/** An order takes seconds, and a node places one at a time. */
+/**
+ * How long to wait for the new certificates. Ordering one certificate takes seconds, and a node orders one at
+ * a time.
+ */
 const timeoutMs = 180_000
 
 /** `souk certificate replace`: orders new certificates before they are due. */

@@ -3,10 +3,13 @@ import { hostFlags, settingFlags } from '#cli/host/flags.ts'
 import { openMachine } from '#cli/host/machine.ts'
 import { configureSocket } from '#cli/host/settings-file.ts'
 
-/** Keeps a signal from leaving the hosts with different settings. Returns what the first Ctrl-C aborts. */
+/**
+ * Handles signals so that they don't kill the command midway, which would leave the hosts with different
+ * settings. Returns an `AbortSignal` that the first SIGINT or SIGTERM aborts.
+ */
 function deferSignals(): AbortSignal {
   const interruption = new AbortController()
-  // Without its terminal, the command goes on to its end.
+  // Ignore SIGHUP and write errors, so that the command finishes even if its terminal closes.
   process.on('SIGHUP', () => undefined)
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined)
   for (const name of ['SIGINT', 'SIGTERM'])

@@ -18,8 +18,9 @@ const productsShownMax = 10
 const types = { csv: 'text/csv', jsonl: 'application/jsonl' } as const
 
 /**
- * Any extension but that of JSON Lines counts as CSV, because the node can tell by the content what else a
- * file is.
+ * Returns the file's format: the value of `--format`, or else the format that its extension suggests. Every
+ * extension except `.jsonl` and `.ndjson` counts as CSV, because the node recognizes other file types by
+ * their content.
  */
 function detectFormat(path: string, given: keyof typeof types | null): keyof typeof types {
   if (given !== null) return given
@@ -44,7 +45,10 @@ function formatWarning({ message, count, products }: ImportWarningResponse): str
   )
 }
 
-/** Lists what the catalog does not get from the file, and the variants that the file does not name. */
+/**
+ * Formats the import report's notes: warnings, ignored columns, side effects such as new redirects, and
+ * existing variants that are missing from the file.
+ */
 function formatNotes(report: ImportResponse, isDryRun: boolean): string[] {
   const { ignoredColumns = [], ignoredValues, warnings = [], variantsKept, variantsDeleted } = report
   const columns = ignoredColumns.map((title) => {
@@ -93,10 +97,10 @@ function formatReport(report: ImportResponse, isDryRun: boolean): string {
   ].join('\n')
 }
 
-/** Says whether images are being copied, and where to watch that. */
+/** Returns a line that links to the progress page if the shop is copying imported images, or else no line. */
 async function describeCopying(client: ClusterClient): Promise<string[]> {
   const options = { headers: client.adminHeaders() }
-  // The import has succeeded even if this request fails.
+  // Ignore errors: the import has already succeeded, and this request only adds a hint.
   const status = await client.getJson<CopyStatus>('/api/admin/remote-images', options).catch(() => null)
   const page = `${client.url}/admin/images`
   if (status === null || status.state === 'idle') return []

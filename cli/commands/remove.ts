@@ -33,7 +33,8 @@ export const command = defineCommand({
     // Checks whether the node to be removed is reachable from here, which a firewall or a loopback URL may
     // prevent. Only that node can confirm that it has handed its carts to other members.
     const isReachable = async (): Promise<boolean> => (await fetchClusterStatus(member.url))?.node === node
-    // A node reports that it drains while it starts, and its HTTP port is closed then.
+    // If the member is alive and draining, wait for its HTTP port to open. A node that is still starting also
+    // reports itself as draining, and doesn't serve HTTP yet.
     const responds = await waitUntil(isReachable, member.alive && member.draining ? startTimeoutMs : 0)
     const canVerifyHandOff = !member.alive || responds
     await retryWhileReplicating(() => removeMember(client, node, flags.yes), flags.wait)

@@ -30,7 +30,8 @@ export const command = defineCommand({
     const facts = await restoreFrom(source, flags, createRestorePorts())
     const currency = flags.data && readCurrency(flags.data)
     if (flags.data !== null) inheritOwner(flags.data)
-    // A restore that was asked for has succeeded, whatever it lacks. An inspection has found a fault.
+    // An incomplete backup gives exit code 1 only when it is inspected (no `--data`). With `--data`, the
+    // restore has succeeded, so the exit code is 0.
     const isFaulty = flags.data === null && facts.some((fact) => fact.startsWith('incomplete:'))
     return { json: { file: source, facts, currency }, text: facts.join('\n'), exitCode: Number(isFaulty) }
   },

@@ -14,7 +14,8 @@ function formatRole({ primary, voter, preferred, draining }: MemberStatus): stri
 }
 
 function formatStatus({ node, condition, members }: ClusterView): string {
-  // Each host that `souk init` or `souk join` has set up serves its API at the same loopback URL.
+  // Show the members' HTTP URLs only if they are all different, and otherwise their p2p addresses. Hosts that
+  // were set up by `souk init` or `souk join` all have the same loopback URL.
   const hasOwnUrls = new Set(members.map(({ url }) => url)).size === members.length
   const rows = members.map((member) => [
     member.node,
@@ -65,8 +66,10 @@ function formatUpgrade({ upgrade }: Partial<ClusterView>): string {
 }
 
 /**
- * Leaves out what no restart affects. A failed command, for example, must not hold up the upgrade that fixes
- * its cause. Neither must a faulty extension. Settings differ until a rolling restart has ended.
+ * Returns the troubles (health problems) that `--wait` must wait for before the next node is restarted.
+ *
+ * It leaves out the kinds marked `allowsRestart`. For example, a failed command or a faulty extension must
+ * not block the upgrade that fixes it, and the nodes' settings differ until a rolling restart has ended.
  */
 function listOngoing({ condition }: ClusterView): ClusterView['condition']['troubles'] {
   return condition.troubles.filter(({ kind }) => !isTroubleKind(kind) || !troubleKinds[kind].allowsRestart)
@@ -99,7 +102,10 @@ async function waitUntilHealthy(client: ClusterClient, timeoutMs: number): Promi
   return view
 }
 
-/** Throws why this host's node has stopped for good, if it has. Starting it would not help. */
+/**
+ * Throws a `CliError` with the reason if this host's node has stopped permanently, so that the operator is
+ * not advised to start it. Only root can read the reason from the data directory.
+ */
 async function explainStop(): Promise<void> {
   if (process.getuid?.() !== 0) return
   const { peekStaleReason } = await import('#server/offline.ts')

@@ -52,7 +52,7 @@ export const command = defineCommand({
             : formatTable([['ID', 'EXPIRES', 'USED BY'], ...rows]),
       }
     }
-    // A mistyped ID must not pass for a revocation.
+    // Look the ID up first, so that a mistyped ID is an error and is not reported as revoked.
     const id = items.find((item) => item.id === given.split('.')[0])?.id
     if (id === undefined) throw new CliError('no valid join token has this ID; see `souk token list`')
     await client.write(`${joinTokensPath}/${id}`, { method: 'DELETE' })

@@ -1,4 +1,4 @@
-/** Changes the settings of one host, and goes back if its node does not start with them. */
+/** Changes the settings of one host, and rolls them back if its node does not start with them. */
 
 import { fetchClusterStatus } from '#cli/client.ts'
 import { CliError, ConfirmationRequiredError, RestartRefusedError } from '#cli/errors.ts'
@@ -22,20 +22,26 @@ import {
 } from './service.ts'
 import { readIfPresent } from './settings-file.ts'
 
-/** How long a node may take to serve again. The restart lease covers this, and the way back. */
+/**
+ * How long a node may take to serve requests again after a change. The restart lease (the cluster-wide
+ * permission to restart one node) lasts long enough for this wait and for a rollback.
+ */
 const serveTimeoutMs = 60_000
-/** How long a node gets to open HTTPS again, however short `--wait` is. */
+/** The minimum time that a node gets to reopen its HTTPS port, even if `--wait` is shorter. */
 const httpsTimeoutMsMin = 10_000
 
-/** How a host is changed. `isUndo` skips all checks, because the host has had these settings before. */
+/**
+ * Options for changing a host. `isUndo` marks a rollback, which skips the preflight checks because the host
+ * has run with these settings before.
+ */
 export type ChangeOptions = Pick<HostCall['flags'], 'skipChecks' | 'yes'> & {
   readonly isUndo?: boolean
   readonly wait?: number
 }
 
-/** A change that a host has made. */
+/** A settings change that has been applied to a host, with the means to roll it back. */
 export type AppliedChange = {
-  /** The changes that take it back. */
+  /** The previous values of the changed settings. Applying them reverts the change. */
   readonly undo: Changes
   /**
    * Restores the previous files, and runs the node with them.
@@ -44,7 +50,10 @@ export type AppliedChange = {
   readonly goBack: () => Promise<void>
 }
 
-/** Returns whether a new cluster secret has none of the host's keys. A malformed file has none to lose. */
+/**
+ * Returns whether the new cluster secret `secret` has no key in common with the host's current secret.
+ * Returns false if either secret is malformed.
+ */
 function dropsAllKeys({ settings }: Host, secret: string): boolean {
   try {
     const current = new Keyring(readIfPresent(settings['SOUK_SECRET_FILE'] ?? '') ?? '')
@@ -55,7 +64,11 @@ function dropsAllKeys({ settings }: Host, secret: string): boolean {
   }
 }
 
-/** Returns the announced address for a new `--p2p`. What NAT maps from another port or IP address stays. */
+/**
+ * Returns the change to `--p2p-public` (the address announced to peers) that goes with a new `--p2p` listen
+ * address. The announced IP address and port each follow the listen address only if they were equal to it. If
+ * they differed, NAT maps them, so they stay.
+ */
 function followListener({ SOUK_P2P = '', SOUK_P2P_PUBLIC }: Variables, p2p: string | undefined): Changes {
   if (p2p === undefined || !SOUK_P2P_PUBLIC) return {}
   const announced = splitHostPort(SOUK_P2P_PUBLIC)
@@ -67,13 +80,14 @@ function followListener({ SOUK_P2P = '', SOUK_P2P_PUBLIC }: Variables, p2p: stri
 }
 
 /**
- * Returns the aliases with the former domain, so that old links keep working after a change of
- * `--public-url`.
+ * If `--public-url` moves the shop to another domain, returns a change that adds the former domain to the
+ * aliases, so that old links keep working.
  */
 function keepFormerDomain(settings: Variables, { SOUK_PUBLIC_URL = '' }: Changes): Changes {
   const former = findDomain(settings)
   const next = URL.parse(SOUK_PUBLIC_URL)?.hostname
-  // The operator's own certificate may not cover it.
+  // Add no alias if the operator supplies the TLS certificate, because that certificate may not cover the
+  // former domain.
   if (former === null || next === undefined || next === former || settings['SOUK_TLS_CERT_FILE']) return {}
   const aliases = new Set([...(settings['SOUK_ALIAS']?.split(',') ?? []), former])
   aliases.delete(next)
@@ -85,7 +99,10 @@ function replacesBackupKey({ stored }: Host, { SOUK_BACKUP_KEY_FILE: key }: Chan
   return old !== null && key?.includes(old.identity) === false
 }
 
-/** Keeps a copy of the recovery file, because `--yes` may have been meant for a restart only. */
+/**
+ * Saves a copy of the recovery file before the backup key is replaced, because only the old key decrypts the
+ * existing backups. The operator has passed `--yes`, but may have meant to confirm only a restart.
+ */
 async function keepRecoveryFile(host: Host): Promise<void> {
   const path = host.stored['SOUK_RECOVERY_FILE'] ?? null
   const code = readRecoveryCode(path)
@@ -94,7 +111,10 @@ async function keepRecoveryFile(host: Host): Promise<void> {
   host.machine.report(`Only the former key reads the existing backups. Keep ${path}.${code}, which has it.`)
 }
 
-/** `isCopy` is null while the node does not say. */
+/**
+ * Validates the changes, and runs the preflight checks that concern them. `isCopy` says whether the shop is a
+ * restored test copy, and is null if the node did not respond.
+ */
 async function check(host: Host, changes: Changes, options: ChangeOptions, isCopy: boolean | null) {
   const { machine } = host
   const current = host.read(Object.keys(changes))
@@ -119,7 +139,8 @@ async function check(host: Host, changes: Changes, options: ChangeOptions, isCop
       'the new cluster secret has none of the current keys, so this host would lose ' +
         'its peers and sessions. First give a file with both keys.',
     )
-  // An outage of a service that is not being changed must not block the command.
+  // Check an external service only if its settings change, so that an outage of an unrelated service can't
+  // block the command.
   if (isChanged(/^SOUK_PUBLIC_URL$/)) await preflight.checkDomain()
   if (isChanged(/^SOUK_ADMIN_URL$/)) await preflight.checkAdminName()
   if (isChanged(/^SOUK_(PUBLIC_URL|ACME_URL|TLS_)/)) await preflight.checkAcme(preview.flags)
@@ -129,19 +150,21 @@ async function check(host: Host, changes: Changes, options: ChangeOptions, isCop
   preflight.finish()
 }
 
-/** Runs the node with the files that were restored after it had failed to start. */
+/** Brings the node back after a failed change, once the previous settings files have been restored. */
 async function recover(host: Host): Promise<void> {
   const { machine, settings, url } = host
   const running = machine.readRunningSettings()
   if (running !== null && !isOutdated(host, running) && (await fetchClusterStatus(url)) !== null)
     await machine.control('reload')
-  // This host still has the restart lease, which the restart releases.
+  // Restart without waiting for the restart lease. This host still holds the lease from the failed attempt,
+  // and the restart releases it.
   else await machine.restart(settings, settings, true)
 }
 
 /**
  * Checks, saves and applies settings on a host that has a shop.
- * @throws CliError or UsageError. The host then has its previous settings, unless its node was down before.
+ * @throws CliError or UsageError. The previous settings are then restored, unless the node was already down
+ * before the change.
  */
 export async function changeHost(host: Host, given: Changes, options: ChangeOptions): Promise<AppliedChange> {
   const { machine, settings } = host
@@ -155,14 +178,16 @@ export async function changeHost(host: Host, given: Changes, options: ChangeOpti
   await check(host, changes, options, view?.isCopy ?? null)
   const undo = host.read(Object.keys(changes))
   const restore = host.snapshot()
-  // A node that takes no orders now may need more than this change, such as the same on other hosts.
+  // Require the node to take orders after the change only if it took orders before. A node that is waiting
+  // for a primary may need more than this change to recover, such as the same change on the other hosts.
   const wasServing = view !== null && view.condition.state !== 'waiting'
   const hadHttps = wasServing && (await servesHttps(running))
   const apply = async (): Promise<void> => {
     await activate(host, options.yes)
     if (wasServing) await waitUntilServing(host, serveTimeoutMs, { waitsForData: false })
     if (!hadHttps || findDomain(host.settings) === null) return
-    // Without a certificate for a new domain, the node is closed to shoppers under the old one too.
+    // Wait until HTTPS is open again, and roll back if it stays closed. A node that gets no certificate for a
+    // new domain keeps the port closed, so shoppers can't use the old domain either.
     const blocker = await waitForCertificate(host, Math.max(httpsTimeoutMsMin, options.wait ?? Infinity))
     if (blocker !== null) throw new CliError(`HTTPS did not open again: ${blocker}`)
   }
@@ -170,7 +195,8 @@ export async function changeHost(host: Host, given: Changes, options: ChangeOpti
     if (options.isUndo !== true && replacesBackupKey(host, changes)) await keepRecoveryFile(host)
     await host.write(changes)
     await apply()
-    // The node's reload still reads the files that it was started with.
+    // Delete the files of removed settings only now. `apply` may first reload the old process, which still
+    // reads the files that it was started with.
     host.deleteFiles(changes)
   } catch (error) {
     if (error instanceof ConfirmationRequiredError) {

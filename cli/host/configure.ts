@@ -21,16 +21,22 @@ import type { Machine } from './machine.ts'
 import { OtherHosts } from './other-hosts.ts'
 import { fetchOwnStatus, settle, toResult, type Outcome } from './service.ts'
 
-/** The members learn of each other's new settings within a few heartbeats. */
+/**
+ * How long to wait until all members report the same settings. They learn of each other's settings within a
+ * few heartbeats.
+ */
 const agreementTimeoutMs = 5_000
 const syncCommand = '`sudo souk configure --sync`'
 
-/** What the operator has asked of `souk configure`. `signal` aborts when the operator interrupts it. */
+/** The arguments of `souk configure`. `signal` aborts when the operator interrupts the command. */
 export type ConfigureCall = HostCall<{ readonly local: boolean; readonly sync: boolean }> & {
   readonly signal?: AbortSignal
 }
 
-/** The other hosts that get a change, and those that can't, with the reason. */
+/**
+ * Which other hosts will get a change (`reachable`), and a sentence with the reason for each host that can't
+ * (`skipped`).
+ */
 type Plan = {
   readonly others: OtherHosts
   readonly reachable: readonly MemberStatus[]
@@ -52,7 +58,11 @@ function selectShared(changes: Changes): Changes {
   return filterVariables(changes, isForAll)
 }
 
-/** Returns null if there are no other members. */
+/**
+ * Probes the other members to find out which of their hosts can be changed. Returns null if there are no
+ * other members.
+ * @throws ConfirmationRequiredError if a host can't be changed and `isConfirmed` is false.
+ */
 async function planOthers(host: Host, changes: Changes, isConfirmed: boolean): Promise<Plan | null> {
   const fetchView = () => fetchOwnStatus(host)
   const view = await fetchView()
@@ -82,7 +92,10 @@ async function planOthers(host: Host, changes: Changes, isConfirmed: boolean): P
   return { others, reachable: members.filter((_, index) => obstacles[index] === null), skipped }
 }
 
-/** Changes this host, and then one other at a time. If one fails, those before it go back, the last first. */
+/**
+ * Changes this host, and then the other hosts one at a time. If a host fails, the hosts that were already
+ * changed are rolled back in reverse order.
+ */
 async function changeAll(host: Host, own: Changes, plan: Plan, { flags, signal }: ConfigureCall) {
   const { machine } = host
   const { goBack } = await changeHost(host, own, flags)

@@ -25,15 +25,18 @@ export const hostFlags = {
   json: { help: 'print JSON', typed: true },
 } as const satisfies FlagTable
 
-/** What the operator has asked of a host command. `variables` are the settings of the node. */
+/**
+ * The arguments of a host command (`init`, `join` or `configure`). `variables` are the node settings that the
+ * operator gave.
+ */
 export type HostCall<Flags = unknown> = {
   readonly flags: Omit<FlagValues<typeof hostFlags>, 'json'> & Flags
   readonly variables: Variables
 }
 
 /**
- * The flags of a node, all optional, except those that the host commands decide. They are read from
- * `variables`.
+ * The node's flags as the host commands accept them: all optional, and without the flags that those commands
+ * set themselves. Commands read their values from `variables`.
  */
 export const settingFlags: object = Object.fromEntries(
   Object.entries(nodeFlags)

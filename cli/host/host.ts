@@ -23,20 +23,20 @@ import { getErrorMessage } from '#util/errors.ts'
 import type { Machine } from './machine.ts'
 import { editSettings, parseSettings, readIfPresent, settingsFileName, toLocalUrl } from './settings-file.ts'
 
-/** The only directory besides its own that the service may write to. */
+/** The only directory that the systemd service may write to, apart from its data directory. */
 export const backupDirectory = '/var/backups/souk'
 /** The longest name of a node. */
 export const nameLengthMax = 63
 
 /**
- * Changes to the settings, with each file's content in the place of its path. An empty value removes a
- * setting.
+ * Changes to a host's settings, keyed by environment variable. A setting that names a file has the file's
+ * content as its value, instead of the path. An empty value removes the setting.
  */
 export type Changes = Variables
 
 /**
- * Returns the operator's flags as changes. The service has neither the operator's directory nor its
- * environment.
+ * Converts the operator's flags to `Changes`. It copies the content of files and the AWS credentials from the
+ * environment, because the service can read neither the operator's directory nor the operator's environment.
  */
 export function toChanges(variables: Variables, environment: NodeJS.ProcessEnv = process.env): Changes {
   const aws = variables['SOUK_BACKUP_TO']?.startsWith('s3:') === true ? environment : {}
@@ -47,7 +47,7 @@ export function toChanges(variables: Variables, environment: NodeJS.ProcessEnv =
     ...(id && secret
       ? { SOUK_S3_CREDENTIALS_FILE: `aws_access_key_id = ${id}\naws_secret_access_key = ${secret}\n` }
       : {}),
-    // An empty file must not count as a removed setting.
+    // Represent an empty file as a line break, because an empty value would remove the setting.
     ...mapFiles(variables, (path) => readFileSync(path, 'utf8') || '\n'),
   }
 }
@@ -87,14 +87,17 @@ export class Host {
     return this.machine.hostName.replace(/^[\W_]+|[^\w.-]/g, '').slice(0, nameLengthMax) || 'host'
   }
 
-  /** The shell command that sets the data aside, in backticks. */
+  /**
+   * The shell command that stops the service and renames the data directory. It is wrapped in backticks for
+   * use in messages.
+   */
   get moveDataCommand(): string {
     const move = `sudo mv ${this.dataDirectory} ${this.dataDirectory}.old-$(date +%s)`
     return `\`sudo systemctl stop souk && ${move}\``
   }
 
   /**
-   * Returns the cluster of the data directory, or null if it has none.
+   * Returns the cluster id stored in the data directory, or null if there is none.
    * @throws StorageError
    */
   readClusterId(): string | null {
@@ -106,14 +109,17 @@ export class Host {
     return readIfPresent(join(this.machine.configDirectory, name))
   }
 
-  /** Returns the changes that give these variables the values that they have now. */
+  /**
+   * Returns the current values of the named settings as `Changes`. Applying them later restores those
+   * settings.
+   */
   read(names: readonly string[]): Changes {
     const { settings } = this
     const values = Object.fromEntries(names.map((name) => [name, settings[name] ?? '']))
     return mapFiles(values, (path) => readIfPresent(path) || '\n')
   }
 
-  /** Returns a function that gives /etc/souk the files that it has now. */
+  /** Reads all files in /etc/souk, and returns a function that restores the directory to this state. */
   snapshot(): () => Promise<void> {
     const toPath = (name: string): string => join(this.machine.configDirectory, name)
     const readAll = (): Map<string, Buffer> => {
@@ -146,8 +152,8 @@ export class Host {
       const settings = this.#withDefaults(
         parseSettings(editSettings(this.readFile(settingsFileName), staged)),
       )
-      // The checks may have yet to find the host's address, so the name that would stand in for it is
-      // arbitrary.
+      // Pass a placeholder as the machine's host name. It only stands in for the host's address, which the
+      // preflight checks may not have determined yet.
       const flags = parseFlags([], settings, 'host')
       if (changes['SOUK_EXTENSION']) for (const file of flags.extensionFiles) this.#checkExtension(file)
       readReloadableConfig(flags)
@@ -164,8 +170,9 @@ export class Host {
   }
 
   /**
-   * Another host can send this setting. So it may name only code that root has put here, and nothing that the
-   * service can write. The service could not read a home directory either.
+   * Requires an extension's file to exist below /etc/souk/extensions, where only root can write. Another host
+   * can send the `--extension` setting, so it must not be able to name code that the unprivileged service has
+   * written. The service could not read a file in a home directory anyway.
    */
   #checkExtension(file: string): void {
     const directory = join(this.machine.configDirectory, 'extensions')
@@ -181,7 +188,10 @@ export class Host {
     this.deleteFiles(changes)
   }
 
-  /** Deletes the files of the settings that the stored changes have removed. */
+  /**
+   * Deletes the files, such as secrets, that belonged to settings which `changes` removed. Call it after
+   * `write`.
+   */
   deleteFiles(changes: Changes): void {
     const { settings, machine } = this
     for (const variable of Object.keys(filterVariables(changes, (name) => !(name in settings)))) {
@@ -191,8 +201,8 @@ export class Host {
   }
 
   /**
-   * Stores the changes, and deletes nothing. The settings file comes after the files that it names, so an
-   * interruption leaves it usable.
+   * Stores the changes without deleting any file. It writes the settings file last, so that after an
+   * interruption the settings never name a missing file.
    */
   async write(changes: Changes): Promise<void> {
     const { configDirectory } = this.machine
@@ -222,7 +232,8 @@ export class Host {
     if (stored['SOUK_BACKUP_KEY_FILE'] === undefined) return { SOUK_RECOVERY_FILE: '' }
     const shared = toPortable(this.#withDefaults(stored))
     const name = toFileName('SOUK_RECOVERY_FILE')!
-    // The settings file may also hold the bucket's key under the names of AWS.
+    // Pass `stored` as the environment, because the settings file may hold the bucket's credentials as
+    // `AWS_*` variables.
     await this.writeFile(name, formatRecoveryFile(toChanges(shared, stored)))
     return { SOUK_RECOVERY_FILE: join(this.machine.configDirectory, name) }
   }

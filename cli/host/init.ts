@@ -36,7 +36,10 @@ const withoutRecoveryFile =
   'in earlier e-mails no longer work, and old ' +
   'hosts don’t stop by themselves. E-mail and online payments are off, unless you give their flags.'
 const joinTokenTtlMs = 3_600_000
-/** The file in /etc/souk by which a repeated `init --restore` recognizes its own work. */
+/**
+ * The file in /etc/souk that records which backup was restored. With it, repeating the same `init --restore`
+ * continues, instead of refusing to replace the shop.
+ */
 const restoreRecordName = 'restored-from'
 
 function describeRestore(host: Host, { restore, to, copy }: InitCall['flags']): string {
@@ -49,13 +52,14 @@ function findRecoveryFile({ restore, recoveryFile }: InitCall['flags']): string 
 }
 
 /**
- * Returns the settings of a first host. What is stored stays, so that no repetition replaces a secret. A
- * takeover gets the settings of its recovery file instead, and a copy none of them.
+ * Returns the settings for the first host of a shop. Stored settings are retained, so repeating `init` never
+ * replaces a secret. With `--take-over`, the shared settings come from the recovery file instead. A `--copy`
+ * takes no settings from that file.
  */
 async function planSettings(host: Host, { flags, variables }: InitCall): Promise<Changes> {
   const createSecret = (encoding: BufferEncoding): string => randomBytes(32).toString(encoding)
   const defaults = {
-    // A member keeps its name when the host gets another.
+    // Store the name explicitly, so that the node keeps its name if the machine's host name changes.
     SOUK_NAME: host.defaultName,
     SOUK_HTTPS: '[::]:443',
     SOUK_HTTP_REDIRECT: '[::]:80',
@@ -92,7 +96,8 @@ async function checkHost(
   await preflight.holdPorts()
   const { own, others } = await preflight.checkDomain()
   const checkPeer = async (address: string): Promise<void> => {
-    // A node behind a firewall, and without a certificate yet, shows only at port 80.
+    // Probe the web ports as well as the p2p port. If a firewall blocks a node's p2p port and the node has no
+    // certificate yet, only port 80 responds.
     const ports = [flags.p2p, settings['SOUK_HTTPS'] ?? ':443', settings['SOUK_HTTP_REDIRECT'] ?? ':80']
     const [isNode, ...web] = await Promise.all(ports.map((port) => canConnect(withPortOf(address, port))))
     if (copy && (isNode || web.includes(true)))
@@ -112,7 +117,8 @@ async function checkHost(
       )
   }
   await Promise.all([
-    // If no address is known to be this host's, one of the others may be.
+    // Check that nothing else serves the domain at its other IP addresses. Skip that if none of the addresses
+    // was recognized as this host's, because one of the "others" may then be this host.
     ...(own.length === 0 || force ? [] : others.map(checkPeer)),
     preflight.checkAdminName(),
     preflight.checkAcme(flags),
@@ -131,7 +137,7 @@ async function restoreShop(
   settings: S3Flags & TakeoverFlags,
 ): Promise<void> {
   const { dataDirectory, machine } = host
-  // A node that started without a cluster has left empty databases.
+  // Delete the empty databases that a node leaves when it starts without joining a cluster.
   if (host.readClusterId() === null)
     for (const name of globSync('{log,shop,local}.db{,-wal,-shm}', { cwd: dataDirectory }))
       rmSync(join(dataDirectory, name))
@@ -148,8 +154,9 @@ async function restoreShop(
 }
 
 /**
- * Returns the settings for the names that DNS allows, because all their addresses are the domain's: that
- * with or without www as an alias, and one for the admin.
+ * Returns settings for two optional host names: the domain with or without `www` as an alias, and
+ * `admin.DOMAIN` for the admin. A name is used only if it resolves, and all of its IP addresses also belong
+ * to the shop's domain.
  */
 export async function findOtherNames(
   machine: Pick<Machine, 'resolve'>,
@@ -186,7 +193,8 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
   const address = await checkHost(host, preview, flags)
   await machine.control('stop')
   if (flags.restore !== null) {
-    // A key that was just created reads no backup.
+    // Decrypt with the recovery file's key, or with a key that was given or stored earlier. Don't use a key
+    // that `planSettings` has just generated, because it can't decrypt any existing backup.
     const hasKey = [call.variables, stored].some((settings) => 'SOUK_BACKUP_KEY_FILE' in settings)
     const backupKeyFile = findRecoveryFile(flags) ?? (hasKey ? preview.flags.backupKeyFile : null)
     const hasSecret = [call.variables, stored].some((settings) => 'SOUK_SECRET_FILE' in settings)

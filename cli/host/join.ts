@@ -20,8 +20,9 @@ import { Preflight, withPortOf, type DomainAddresses } from './preflight.ts'
 import { applySettings, toResult, type Outcome } from './service.ts'
 
 /**
- * Returns this host's IP address in the members' network: that of the domain if they use those, or else as
- * they see it.
+ * Chooses the IP address that this host announces to the members. If the members use addresses from the
+ * shop's DNS records, it is this host's address in those records. Otherwise it is the address from which a
+ * member saw this host connect.
  */
 function chooseAddress({ members, observedHost }: Enrollment, { own, others }: DomainAddresses): string {
   const model = members.map(({ p2p }) => splitHostPort(p2p).host).find((host) => others.includes(host))
@@ -29,8 +30,9 @@ function chooseAddress({ members, observedHost }: Enrollment, { own, others }: D
 }
 
 /**
- * Returns the name of the member that had this address, or else the host's name. Hosts from one image often
- * share theirs.
+ * Chooses the node's name. If a member has this p2p address, it is that member's name. Otherwise it is the
+ * machine's host name, plus the IP address if the name is taken, as is common for machines cloned from one
+ * image.
  */
 function chooseName({ members }: Enrollment, hostName: string, address: string): string {
   const former = members.find(({ p2p }) => p2p === address)
@@ -40,7 +42,10 @@ function chooseName({ members }: Enrollment, hostName: string, address: string):
   return hostName.slice(0, nameLengthMax - suffix.length) + suffix
 }
 
-/** Returns the cluster's settings, which replace all shared ones of an earlier shop on this host. */
+/**
+ * Returns the settings received from the cluster. They replace any shared settings that an earlier shop left
+ * on this host.
+ */
 function planSettings(host: Host, { node, settings, members }: Enrollment): Changes {
   const unknown = Object.keys(settings).filter((name) => !isShared(name))
   if (unknown.length > 0)
@@ -77,7 +82,8 @@ async function enroll(host: Host, token: JoinToken, { flags, variables }: HostCa
       `${name} is a member already, at ${namesake.p2p}. If it has lost its disk, ` +
         `run \`sudo souk replace ${name}\` on another host; otherwise give another --name.`,
     )
-  // The member may lack the other IP version.
+  // Test only this host's addresses of the IP version over which it reached the member. The member connects
+  // back to them, and may not support the other version.
   const own = domain.own.filter((one) => isIPv6(one) === isIPv6(enrollment.observedHost))
   const [outbound, inbound] = await Promise.all([
     findUnreachable(members.flatMap(({ alive, p2p }) => (alive ? [p2p] : []))),

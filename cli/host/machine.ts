@@ -18,10 +18,10 @@ import {
 export type Machine = {
   readonly configDirectory: string
   readonly dataDirectory: string
-  /** Where the node passes on changes from other hosts. */
+  /** The Unix socket to which the node forwards settings changes that it receives from other hosts. */
   readonly configureSocket: string
   readonly hostName: string
-  /** The IP addresses of its network interfaces. */
+  /** The IP addresses of the machine's network interfaces. */
   readonly addresses: readonly string[]
   /** The user and group of the service. */
   readonly owner: { readonly uid: number; readonly gid: number }
@@ -31,20 +31,22 @@ export type Machine = {
   isClockSynchronized(): boolean
   /** Returns the environment of the running node, or null if none runs. */
   readRunningSettings(): Variables | null
-  /** Returns when the running node has started, by the wall clock. */
+  /** Returns the wall-clock time at which the running node started, in milliseconds. */
   readStartMs(): number
-  /** `start` also enables the service, and does not wait. */
+  /**
+   * Starts, stops or reloads the systemd service. `start` also enables the service, and does not wait for it.
+   */
   control(action: 'start' | 'stop' | 'reload'): Promise<void> | void
   /** Returns the end of the service's log if the node has exited, or null while it starts or runs. */
   findFailure(): string | null
   /** Returns the end of the service's log. */
   readLog(): string
   /**
-   * Restarts the node, whose settings change from `running` to `next`, when the others can spare it, like
-   * `souk restart`.
+   * Restarts the node once the cluster can spare it, like `souk restart`. `running` and `next` are its
+   * settings before and after the restart.
    */
   restart(running: Variables, next: Variables, isConfirmed: boolean): Promise<void>
-  /** Tells the operator what is happening. */
+  /** Prints a progress message for the operator. */
   report(line: string): void
 }
 
@@ -60,8 +62,8 @@ function run(program: string, ...args: string[]): string {
 const showService = (property: string): string => run('systemctl', 'show', '--value', '-p', property, 'souk')
 
 /**
- * Prefers DNS to /etc/hosts, where a host that is named like the shop finds only itself, at a loopback
- * address.
+ * Resolves a name to its non-local IP addresses. It asks DNS first, because on a machine that is named like
+ * the shop, /etc/hosts maps that name to a loopback address.
  */
 async function resolve(name: string): Promise<readonly string[]> {
   const resolver = new Resolver({ timeout: 2_000, tries: 2 })
@@ -104,8 +106,8 @@ const toClient = (settings: Variables): ClusterClient =>
   new ClusterClient(toLocalUrl(settings), settings['SOUK_ADMIN_TOKEN_FILE'])
 
 /**
- * Keeps other host commands out until this process ends. The lock belongs to the descriptor, so it outlives
- * `flock`.
+ * Takes a file lock that excludes other host commands until this process exits. The lock belongs to this
+ * process's file descriptor, so it stays held after the `flock` child process has exited.
  */
 function lockHost(waitMs: number): void {
   const descriptor = openSync('/run/souk-host.lock', 'w', 0o600)

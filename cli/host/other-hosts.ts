@@ -12,12 +12,15 @@ import type { ChangeOptions } from './change.ts'
 import type { Changes } from './host.ts'
 import type { Machine } from './machine.ts'
 
-/** How long a host may be silent. It covers the wait for the lease, a start that fails, and the way back. */
+/**
+ * How long a host may go without reporting progress. It is enough to wait for the restart lease, fail to
+ * start, and roll back.
+ */
 const silenceMsMax = 6 * 60_000
-/** How long a host whose node responds may take to begin. */
+/** How long a host may take to begin a submitted change, if its node responds to polls. */
 const beginMsMax = 60_000
 
-/** The hosts of the other members. */
+/** Applies settings changes to the hosts of the other cluster members. */
 export class OtherHosts {
   readonly #machine: Machine
   readonly #client: ChangeClient
@@ -46,8 +49,8 @@ export class OtherHosts {
   }
 
   /**
-   * Changes a member's host, and returns the changes that take that back.
-   * @throws CliError or ConfirmationRequiredError, which name the member.
+   * Changes a member's host, and returns the previous values, with which the change can be rolled back.
+   * @throws CliError or ConfirmationRequiredError, whose message names the member.
    */
   async change(member: MemberStatus, changes: Changes, options: ChangeOptions): Promise<Changes> {
     const { isUndo = false, skipChecks, yes } = options
@@ -64,7 +67,10 @@ export class OtherHosts {
     throw state === 'needs-confirmation' ? new ConfirmationRequiredError(message) : new CliError(message)
   }
 
-  /** Shows a host's progress until it ends. Its node does not respond while it restarts. */
+  /**
+   * Polls and prints the progress of change `id` on a member's host until the change ends. Failed polls are
+   * tolerated, because the member's node does not respond while it restarts.
+   */
   async #follow(member: MemberStatus, id: string): Promise<Progress> {
     let progress = null as Progress | null
     let heardAtMs = performance.now()

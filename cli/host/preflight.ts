@@ -42,7 +42,10 @@ export class Preflight {
   readonly #settings: Variables
   readonly #skipped: readonly CheckName[]
   readonly #problems: string[] = []
-  /** They hold the node's ports during the checks, by flag, and respond with `#nonce`. */
+  /**
+   * Temporary HTTP servers that occupy the node's ports during the checks, keyed by flag name. They respond
+   * with `#nonce`, which lets a probe recognize this host.
+   */
   readonly #servers = new Map<string, Server>()
   readonly #nonce = randomUUID()
 
@@ -54,8 +57,8 @@ export class Preflight {
   }
 
   /**
-   * Records a problem, as what is wrong and what to do. If its check is skipped, the problem is only a
-   * warning.
+   * Records a failed check. `problem` says what is wrong and what to do. If `--skip-checks` names the check,
+   * it only prints a warning.
    */
   fail(check: CheckName, problem: string): void {
     if (this.#skipped.includes(check)) this.#machine.report(`Warning: ${problem}`)
@@ -71,7 +74,10 @@ export class Preflight {
     throw new CliError(['nothing was changed, because a check failed:', ...this.#problems, hint].join('\n'))
   }
 
-  /** Listens at each address of the node, except at the ports that the running node has. */
+  /**
+   * Starts a temporary server on each listen address of the node, and records a problem if that fails. Ports
+   * that the running node already uses are skipped.
+   */
   async holdPorts(): Promise<void> {
     const running = this.#machine.readRunningSettings() ?? {}
     for (const flag of listenFlags) {
@@ -81,7 +87,8 @@ export class Preflight {
       if (running[environmentName(flag)]?.endsWith(`:${port}`) === true) continue
       const server = createServer((_, response) => response.setHeader('souk-preflight', this.#nonce).end())
       try {
-        // Without a host, Node.js falls back to IPv4 where IPv6 is off, as the node does.
+        // For `::`, omit the host. Node.js then falls back to IPv4 if IPv6 is disabled, as it does for the
+        // real node.
         await once(server.listen(port, host === '::' ? undefined : host), 'listening')
         this.#servers.set(flag, server)
       } catch (error) {
@@ -94,7 +101,10 @@ export class Preflight {
     }
   }
 
-  /** Returns the addresses at which others should reach a held port, given this host's IP addresses. */
+  /**
+   * Returns `HOST:PORT` for each of `hosts`, with the port of `flag`. Returns an empty list unless
+   * `holdPorts` is listening on that port.
+   */
   listHeld(flag: string, hosts: readonly string[]): string[] {
     const address = this.#settings[environmentName(flag)]
     return this.#servers.has(flag) ? hosts.map((host) => withPortOf(host, address)) : []
@@ -123,7 +133,10 @@ export class Preflight {
     return { own, others: all.filter((address) => !own.includes(address)) }
   }
 
-  /** Checks that the admin's name resolves, because the shop's own name then serves no admin. */
+  /**
+   * Checks that the host name of `--admin-url` resolves. With that flag the admin is not served under the
+   * shop's domain, so staff would otherwise be locked out.
+   */
   async checkAdminName(): Promise<void> {
     const name = URL.parse(this.#settings['SOUK_ADMIN_URL'] ?? '')?.hostname
     if (name === undefined || findDomain(this.#settings) === null) return
@@ -133,10 +146,12 @@ export class Preflight {
 
   async #isOwn(address: string): Promise<boolean> {
     if (this.#machine.addresses.includes(address)) return true
-    // A running node has the ports that the probe below needs.
+    // Accept the address if it is the configured `--p2p-public`. The probe below can't recognize this host
+    // while a running node occupies the web ports.
     for (const settings of [this.#settings, this.#machine.readRunningSettings()])
       if (splitHostPort(settings?.['SOUK_P2P_PUBLIC'] ?? '').host === address) return true
-    // Behind NAT, as in most clouds, no interface has the public address.
+    // Send a request to the address, and check whether this process's temporary server responds. Behind NAT,
+    // as in most clouds, no local interface has the public address.
     const targets = ['http-redirect', 'https'].flatMap((flag) => this.listHeld(flag, [address]))
     if (targets.length === 0) return false
     const response = await tryFetch(`http://${targets[0]}/`, { method: 'HEAD', timeoutMs: probeTimeoutMs })
@@ -175,8 +190,9 @@ export class Preflight {
   }
 
   /**
-   * Checks that the node can write its backups, and for a new shop, that they would not mix with those of
-   * another. The check writes to the bucket, so `mayWrite` must be false for what may be a copy of the shop.
+   * Checks that the node can write its backups. For a new shop, it also checks that the bucket does not hold
+   * another shop's backups. The check writes to the bucket, so `mayWrite` must be false if this host may run
+   * a test copy of the shop.
    */
   async checkBackups(
     flags: NodeFlags,
@@ -206,7 +222,8 @@ export class Preflight {
 
   /** Checks that each payment provider accepts its secrets and the shop's currency. */
   async checkPayments(flags: NodeFlags): Promise<void> {
-    // This runs as root, so it loads no extension.
+    // Check only the built-in payment gateways. This command runs as root, so it must not load the code of
+    // extensions.
     for (const refusal of await listRefusals(await openGateways(flags, []), flags.nodeConfig.currency))
       this.fail('payments', refusal)
   }

@@ -19,7 +19,10 @@ import { withPortOf } from './preflight.ts'
 
 const readTimeoutMs = 10_000
 const progressFilesMax = 20
-/** A host that is busy must still take a change back. Two new changes must not wait for each other. */
+/**
+ * How long a rollback waits for the host's lock, so that it also succeeds on a busy host. A new change does
+ * not wait at all, because two `souk configure` commands on different hosts would deadlock.
+ */
 const undoLockWaitMs = 300_000
 
 async function readChange(input: Readable): Promise<Change> {
@@ -29,19 +32,22 @@ async function readChange(input: Readable): Promise<Change> {
     if (bytes.length > requestSizeBytesMax.configure) throw new CliError('the change is too large')
   }
   const { data } = changeSchema.safeParse(tryParseJson(bytes.toString()))
-  // The parser's message could quote a secret.
+  // Report a fixed message, because the parser's own message could quote a secret.
   if (data === undefined) throw new CliError('the change is malformed')
   return data
 }
 
-/** Returns the changes for this host. No shared setting names a path that root reads or writes. */
+/**
+ * Validates changes that came from another host, and adapts them to this host. Only shared settings are
+ * accepted, none of which names a path that root reads or writes.
+ */
 function accept({ settings }: Host, changes: Changes): Changes {
   const entries = Object.entries(changes).map(([name, value]) => {
     if (!isShared(name)) throw new CliError(`${JSON.stringify(name)} is not a shared setting of this release`)
     if (toFileName(name) === null && /\p{Cc}/u.test(value))
       throw new CliError(`${name} has a control character`)
     const own = settings[name] ?? ''
-    // A host that listens at one of its IP addresses keeps that, and takes only the port.
+    // If this host listens on a specific IP address, keep that address and take only the new port.
     return [
       name,
       value !== '' && isHostSpecific(name, own) ? withPortOf(splitHostPort(own).host, value) : value,

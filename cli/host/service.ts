@@ -14,17 +14,28 @@ import type { Host } from './host.ts'
 import { findDomain, withPortOf } from './preflight.ts'
 import { toLocalUrl } from './settings-file.ts'
 
-/** An order takes seconds. A longer wait would only delay the error message. */
+/**
+ * How long to wait for a TLS certificate. Issuing one takes seconds, so a longer wait would only delay the
+ * error message.
+ */
 const certificateTimeoutMs = 120_000
-/** A node opens its public ports a moment after it is ready. */
+/** How long to wait for a ready node to open its public ports, which takes a moment. */
 const openTimeoutMs = 5_000
-/** The problems that a new member causes, and that end by themselves. */
+/**
+ * The kinds of health problems that are normal right after a member joins, and that resolve by themselves.
+ */
 const transientKinds: readonly string[] = ['behind', 'few-voters', 'replicating']
 
-/** The files that a reload does not read. */
+/**
+ * The settings whose files the node reads only at startup. Changing such a file requires a restart, not a
+ * reload.
+ */
 const startFiles = ['SOUK_BACKUP_KEY_FILE', 'NODE_EXTRA_CA_CERTS']
 
-/** Returns whether a node must restart to get the settings. It needed `SOUK_EXPECT` only to bootstrap. */
+/**
+ * Returns whether the running node must restart to pick up the stored settings. `SOUK_EXPECT` is ignored,
+ * because it matters only when a cluster is first created.
+ */
 export function isOutdated({ machine, settings }: Host, running: Variables): boolean {
   const isNewer = (path: string): boolean => {
     const writtenMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
@@ -102,7 +113,10 @@ export async function waitUntilServing(
     )
 }
 
-/** What came of a host command. `failure` says why the node runs but does not serve HTTPS. */
+/**
+ * The result of a host command. `notes` are warnings. `failure` says why the node runs but does not serve
+ * HTTPS.
+ */
 export type Outcome = {
   readonly view: ClusterView
   readonly notes: readonly string[]
@@ -129,7 +143,10 @@ export function waitForCertificate({ settings, url }: Host, timeoutMs: number): 
   )
 }
 
-/** Waits for HTTPS, unless the certificate may be waiting for hosts that have not joined. */
+/**
+ * Waits until the node serves HTTPS. If there is no certificate yet and some of the domain's IP addresses
+ * don't respond, it returns a note at once, because no certificate is issued until those hosts have joined.
+ */
 async function waitForHttps(host: Host, timeoutMs: number): Promise<Omit<Outcome, 'view'>> {
   const { machine, settings, url } = host
   const domain = findDomain(settings)
@@ -159,7 +176,8 @@ export async function activate(host: Host, isConfirmed: boolean): Promise<void> 
   const { machine } = host
   const running = machine.readRunningSettings()
   if (running === null) machine.report('Starting the node.')
-  // Even before a restart, because the node must know a new admin token to grant it.
+  // Reload a running node even if it will be restarted. The restart request is authenticated with the stored
+  // admin token, which may be new to the node.
   else if ((await fetchOwnStatus(host)) !== null) await machine.control('reload')
   if (running !== null && isOutdated(host, running)) {
     machine.report('The settings are saved. Restarting the node to apply them.')
@@ -178,7 +196,8 @@ export async function applySettings(host: Host, { wait, yes }: HostCall['flags']
 }
 
 /**
- * Waits like `waitUntilServing`, and then for HTTPS. Returns what needs attention.
+ * Waits like `waitUntilServing`, and then for HTTPS. Returns the cluster status, with warnings for the
+ * operator.
  * @throws CliError
  */
 export async function settle(
@@ -187,7 +206,8 @@ export async function settle(
   options = { waitsForData: true },
 ): Promise<Outcome> {
   await waitUntilServing(host, timeoutMs, options)
-  // With this flag, a node that has lost its disk would bootstrap an empty shop.
+  // Remove `--expect 1` now that the cluster exists. With that flag, a node that has lost its disk would
+  // create a new, empty shop.
   if (host.stored['SOUK_EXPECT'] === '1') await host.save({ SOUK_EXPECT: '' })
   const { notes, failure } = await waitForHttps(host, timeoutMs)
   const view = await fetchClusterStatus(host.url)
@@ -195,7 +215,7 @@ export async function settle(
   return { view, failure, notes: [...notes, ...listWarnings(host, view)] }
 }
 
-/** Returns what keeps the shop from calling for help or from being restored. A copy does neither. */
+/** Returns a warning if the host has no backup destination, and another if it has no way to send alerts. */
 function listMissingSettings(settings: Variables): string[] {
   return [
     ...(settings['SOUK_BACKUP_TO'] ? [] : ['This host makes no backups. See `souk help configure`.']),
@@ -217,7 +237,7 @@ function listWarnings({ machine, settings }: Host, { condition, members, isCopy 
   ]
 }
 
-/** Returns the result of a host command: `headline`, what needs attention, and the next steps. */
+/** Formats the result of a host command: `headline`, the warnings, and the next steps. */
 export function toResult(
   { view, notes, failure }: Outcome,
   headline: string,

@@ -33,7 +33,7 @@ export function parseSettings(text: string | null): Variables {
   return { ...parseEnv(text ?? '') } as Variables
 }
 
-/** Quotes a value so that systemd and Node.js read the same. */
+/** Formats a `NAME=value` line, quoted so that systemd and Node.js parse the same value. */
 function formatLine(name: string, value: string): string {
   if (/^[\w.,:/@[\]-]+$/.test(value)) return `${name}=${value}`
   if (!/['\n\r]/.test(value)) return `${name}='${value}'`
@@ -70,8 +70,9 @@ export function readDataDirectory(): string {
 }
 
 /**
- * Returns what other commands take from the service's settings: its URL and its backups. It also trusts
- * the service's certificate authorities. Only root and the service can read them.
+ * Returns default flags for the other commands, taken from the service's settings: the node's URL, and the
+ * backup settings. As a side effect, this process trusts the service's extra certificate authorities. Returns
+ * nothing unless the caller may read the settings, which only root and the service may.
  */
 export function readCommandDefaults(): Variables {
   const text = readIfPresent(`${configDirectory}/${settingsFileName}`, ['ENOENT', 'EACCES'])

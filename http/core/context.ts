@@ -45,7 +45,9 @@ export type HttpOptions = {
   readonly version: string
   /** The shop's external base URL, equal on all nodes. Null if it is not configured. */
   readonly publicUrl: string | null
-  /** The base of links that leave the shop. By default it is `publicUrl`, or else the node's own URL. */
+  /**
+   * The base URL for absolute links, as in e-mails. It defaults to `publicUrl`, or else the node's own URL.
+   */
   readonly shopUrl?: string
   /** The admin's own base URL, equal on all nodes. By default the admin shares the storefront's host. */
   readonly adminUrl?: string | null
@@ -74,11 +76,11 @@ export type HttpOptions = {
 /** The services that all ports of a node share. */
 export type Services = Readonly<ReturnType<typeof createServices>>
 
-/** What happens to a request that has no page. */
+/** Hooks that redirect URLs which have no page, such as those of a shop's previous platform. */
 export type OldUrls = {
-  /** Returns whether a shared page's URL means something else by its query, such as WordPress's `/?p=12`. */
+  /** Returns whether the query turns a cached page's URL into a legacy URL, such as WordPress's `/?p=12`. */
   readonly isOld: (shop: SharedContext, context: Context) => boolean
-  /** Returns where a local URL without a page leads, or null if it leads nowhere. */
+  /** Returns the redirect target for a local URL that has no page, or null if there is none. */
   readonly findLocation: (request: AppRequest, href: string) => Promise<string | null>
   /** Returns the redirect, or null for a 404. */
   readonly redirect: (shop: AppContext, context: Context) => Promise<Response | null>
@@ -87,7 +89,7 @@ export type OldUrls = {
 /** What every handler receives. */
 export type AppContext = Services & {
   readonly audience: Audience
-  /** Null except at the `--https` port. */
+  /** The settings of the public `--https` port. Null for an app that serves any other port. */
   readonly publicAccess: PublicAccess | null
   readonly app: OpenAPIHono
   readonly routes: ServedRoute[]
@@ -101,8 +103,9 @@ export type AppContext = Services & {
 }
 
 /**
- * The part of `AppContext` from which a response can be cached. Everything in it is constant, or reads its
- * data through `trackReads` (`util/read-set.ts`). Track a read before you add it here.
+ * The part of `AppContext` that handlers of cached responses may use. Everything in it is constant, or
+ * records its reads through `trackReads` (`util/read-set.ts`), so that the cache notices changes. Wrap a
+ * method in `trackReads` before you add it here.
  */
 export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | 'fills'> & {
   readonly branding: Look
@@ -121,17 +124,24 @@ export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | '
     readonly gateways: Pick<NodeApi['gateways'], 'listBrands'>
     readonly settings: Pick<NodeApi['settings'], 'read'>
     readonly quotes: Pick<NodeApi['quotes'], 'settings' | 'homeTaxRate'>
-    /** These two read only records and settings. */
+    /**
+     * `collections` and `content` are safe to expose whole, because they read only records and settings,
+     * which are tracked.
+     */
     readonly collections: NodeApi['collections']
     readonly content: NodeApi['content']
   }
 }
 
-/** What the handlers of pages and endpoints have in common. Actions that both call take it. */
+/**
+ * The arguments common to page and endpoint handlers. Functions that both kinds of handler call take this
+ * type.
+ */
 export type AppRequest = { readonly shop: AppContext; readonly context: Context }
 
 /**
- * Returns whether the shop serves a path, as a route declares it. Ask before you link to an optional feature.
+ * Returns whether the shop has a route with this path pattern. Call it before linking to a page of an
+ * optional feature.
  */
 export function hasRoute({ routes }: AppContext, path: string): boolean {
   return routes.some(({ spec }) => spec.path === path)
@@ -200,11 +210,14 @@ export function createServices(
     publicUrl,
     signer,
     ...createAuthServices(options, clientIps, hosts),
-    /** The base of links that leave the shop. */
+    /** The base URL for absolute links, as in e-mails. */
     shopUrl,
     /** The base of links to the admin and the console. */
     adminUrl: hosts.adminUrl ?? shopUrl,
-    /** Whether snippets run at the admin's origin. */
+    /**
+     * Whether the admin has the same origin as the storefront, where the merchant's HTML snippets
+     * (third-party scripts) run.
+     */
     isAdminOriginShared: hosts.adminUrl === null && options.hasAdminPort !== true,
     hosts,
     readRecoveryCode: options.readRecoveryCode ?? (() => null),
@@ -225,7 +238,7 @@ export function createServices(
     loadShedder: new LoadShedder({ node, metrics, clientIps, logger }),
     timeouts,
     fills,
-    /** The services of features, by the function that creates them. */
+    /** The instances created by `defineService`, keyed by their factory function. */
     instances: new Map<object, unknown>(),
   }
 }

@@ -1,4 +1,7 @@
-/** The JSON of events, as the feed and webhooks deliver it. Each feature supplies the `data` of its own. */
+/**
+ * Defines the JSON of shop events, as the event feed and webhooks deliver it. Each feature supplies the
+ * `data` field of its own events.
+ */
 
 import { z } from '@hono/zod-openapi'
 import { type ShopEvent, essentialEventTypes } from '#node/api.ts'
@@ -6,11 +9,16 @@ import type { Currency } from '#util/currencies.ts'
 import { PasswordLinks } from './auth/password-links.ts'
 import { responseObject } from './routes/response-schemas.ts'
 
-/** The `data` of all events about one kind of subject. An optional feature names its own `Event`. */
+/**
+ * Describes the `data` field of all events about one kind of subject, such as orders. An optional feature
+ * passes its own event type as `Event`.
+ */
 export type EventFormat<Event = ShopEvent> = {
-  /** The first part of their types: `order` for `order.placed`. */
+  /** The prefix of the events' type names, such as `order` for `order.placed`. */
   readonly subject: string
-  /** The types of these events, if an optional module appends them. */
+  /**
+   * The events' type names. Only optional features list them, because the essential types are already known.
+   */
   readonly types?: readonly string[]
   /**
    * The schemas of the fields that `serialize` returns. They are optional, because all events share one
@@ -18,8 +26,9 @@ export type EventFormat<Event = ShopEvent> = {
    */
   readonly fields: { readonly [name: string]: z.ZodOptional }
   /**
-   * `links` is null for a consumer who may not get password reset links, which grant access to accounts. One
-   * that `isReadOnly` may get no link that changes anything.
+   * Returns an event's `data`. `links` is null if the recipient must not get password reset links, which
+   * grant access to accounts. If `isReadOnly` is true, the result must contain no link that can change
+   * anything.
    */
   readonly serialize: (
     event: Event,
@@ -42,7 +51,8 @@ export function combineEventFormats(formats: readonly EventFormat[]) {
       data: z.object(Object.fromEntries(formats.flatMap(({ fields }) => Object.entries(fields)))),
     }),
     serialize: (event: ShopEvent, currency: Currency, links: PasswordLinks | null, isReadOnly = false) => {
-      // A webhook's test has no format. Neither has an event of a newer release, or of a removed feature.
+      // Use empty `data` if no format matches. That happens for a webhook's test event, and for events from a
+      // newer release or a removed feature.
       const data = findFormat(event.type)?.serialize(event, currency, links, isReadOnly) ?? {}
       return { id: String(event.number), type: event.type, timestamp: event.at, data }
     },

@@ -1,4 +1,8 @@
-/** A feature is a folder of `http/shop/` or `http/ops/`. It declares its parts here, and nowhere else. */
+/**
+ * Defines features. A feature is a folder of `http/shop/`, `http/ops/` or `features/` that contributes
+ * routes, menu items, assets and other parts to the web application, all declared in one `defineFeature`
+ * call.
+ */
 
 import { existsSync } from 'node:fs'
 import type { z } from 'zod'
@@ -18,27 +22,32 @@ import { fontAssets } from './ui/theme/fonts.ts'
 
 /** The parts of a feature. */
 export type Feature = {
-  /** The features whose files it imports. None of them may need it in turn. */
+  /** The features whose files this feature imports. The dependencies must not form a cycle. */
   readonly needs?: readonly Feature[]
-  /** Its pages and endpoints, in any order. An endpoint that is not only for staff must be `tagged`. */
+  /**
+   * The feature's pages and endpoints, in any order. An endpoint that is not only for staff must be `tagged`.
+   */
   readonly routes: readonly (Page | TaggedEndpoint)[]
-  /** Its links in the admin. Staff see those whose page they may open. */
+  /** The feature's links in the admin menu. Staff see only the links to pages that they may open. */
   readonly menu?: readonly MenuItem[]
-  /** Its styles and scripts, from `defineAsset` or `appendTo`. */
+  /** The feature's styles and scripts, from `defineAsset` or `appendTo`. */
   readonly assets?: readonly AssetSource[]
-  /** The JSON of the events that its module in `node/shop/` appends. */
+  /** The JSON format of the events that the feature's module emits. */
   readonly events?: EventFormat
-  /** Which event makes which e-mail, and for whom. */
+  /** The rules for which event triggers which e-mail, and to whom. */
   readonly mails?: readonly MailRule[]
-  /** The fields that its errors add to a problem, for the OpenAPI document. */
+  /** The extra fields in the feature's error responses, for the OpenAPI document. */
   readonly problemFields?: { readonly [name: string]: z.ZodOptional }
-  /** Its parts of other features' pages, and of the layout, from the `fill` of each slot. */
+  /**
+   * What the feature inserts into the slots (extension points) of other features' pages and of the layout.
+   * Create each entry with the slot's `fill` method.
+   */
   readonly fills?: readonly Fill[]
-  /** Returns the handler that replaces that of a page, of any feature. */
+  /** Wraps the handler of every page of every feature. It returns the handler to use instead. */
   readonly wrapPage?: (page: Page) => Page['respond']
-  /** Redirects the URLs that have no page. Only one feature has it. */
+  /** Redirects URLs that have no page. At most one feature may set this. */
   readonly oldUrls?: OldUrls
-  /** Ends its background work when the node stops. */
+  /** Ends the feature's background work when the node stops. */
   readonly stop?: (shop: AppContext) => Promise<void>
 }
 
@@ -105,7 +114,8 @@ function joinParts(features: readonly Feature[]) {
   for (const file of names.file) assert(existsSync(new URL(file)), `${file} exists`)
   for (const { path, permission, cost } of routes) {
     assert(cost !== undefined, `${path} has a cost`)
-    // The path decides which ports serve a route, and whether browsers send the admin cookie.
+    // Require staff routes to be below an admin path, because the path decides which ports serve a route and
+    // whether browsers send the admin cookie.
     if (permission !== undefined && cost === 'free')
       assert(isForOperators(path), `the staff route ${path} is below /admin or /api/admin`)
   }

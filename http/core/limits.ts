@@ -5,7 +5,10 @@ export const jsonSizeBytesMax = 64 * 1024
  * change.
  */
 export const largeJsonSizeBytesMax = 2 * 1024 * 1024
-/** The options of a route that takes such a body as a form. Percent-encoding can triple its size. */
+/**
+ * The route options for a form that carries a large body, such as a product. Percent-encoding can triple its
+ * size.
+ */
 export const largeForm = { bodySizeBytesMax: 3 * largeJsonSizeBytesMax }
 /** The largest page size of a list. */
 export const listLimitMax = 200

@@ -1,18 +1,21 @@
 /**
- * A page offers slots, and the features above it fill them. So a page names none of the features that extend
- * it. Source: the widget zones of Medusa, and the page blocks of Vendure.
+ * Slots are extension points. A page defines a slot, and other features fill it with parts, so the page does
+ * not have to know the features that extend it. Source: the widget zones of Medusa, and the page blocks of
+ * Vendure.
  */
 
-/** A part for a slot. List it in the `fills` of a feature. */
+/** One feature's contribution to a slot. List it in the feature's `fills`. */
 export type Fill = { readonly slot: object; readonly position: number; readonly part: object }
 
 /** Where a part goes. Lower positions come first, and a part without one comes last. */
 type Placement = { readonly position?: number }
 
-/** Has the parts of all features, by their slot and in order. */
+/** An object that holds the parts of all features, grouped by slot and sorted by position. */
 export type Filled = { readonly fills: ReadonlyMap<object, readonly object[]> }
 
-/** A place for any number of parts. */
+/**
+ * An extension point that takes any number of parts. `fill` declares a part, and `list` returns all parts.
+ */
 export type Slot<Part> = {
   readonly fill: (part: Part & Placement) => Fill
   readonly list: (shop: Filled) => readonly Part[]

@@ -29,8 +29,9 @@ function toZip64End(end: Buffer, entries: number): Buffer {
 }
 
 /**
- * Streams an uncompressed ZIP archive, and asks for each entry only when the one before it has been read. If
- * `entries` throws, so does the stream, before the directory that makes an archive readable.
+ * Streams an uncompressed ZIP archive. Each entry is requested only after the previous one has been read. If
+ * `entries` throws, the stream fails before the central directory is written, so a truncated archive is never
+ * readable.
  */
 export async function* streamZip(entries: AsyncIterable<ZipEntry>): AsyncGenerator<Uint8Array> {
   const { makeZip } = await import('client-zip')
@@ -43,19 +44,21 @@ export async function* streamZip(entries: AsyncIterable<ZipEntry>): AsyncGenerat
   }
   const pieces: Uint8Array[] = []
   let length = 0
-  // Canceling would throw into `entries`. They hold nothing, and stop when nobody reads.
+  // Don't cancel the ZIP stream if the reader stops early, because that would throw an error into `entries`.
+  // No cleanup is needed: `entries` holds no resources, and pauses when nobody reads.
   for await (const piece of makeZip(counted()).values({ preventCancel: true })) {
     pieces.push(piece)
     length += piece.length
-    // The last two pieces stay, because they may be the end records.
+    // Hold back the last two pieces, because they may be the archive's end records, which the code below
+    // inspects.
     if (length < chunkLengthMin || pieces.length <= 2) continue
     const chunk = Buffer.concat(pieces.splice(0, pieces.length - 2))
     length -= chunk.length
     yield chunk
     await nextTurn()
   }
-  // client-zip turns to ZIP64 for the size of an archive, but not for its number of entries:
-  // findings/client-zip-many-entries.sh.
+  // Insert a ZIP64 end record if there are too many entries for the classic one. client-zip switches to ZIP64
+  // for a large archive, but not for a large number of entries: findings/client-zip-many-entries.sh.
   if (count >= classicEntriesMax && pieces.at(-2)!.length !== zip64EndLength)
     pieces.splice(-1, 0, toZip64End(Buffer.from(pieces.at(-1)!), count))
   yield Buffer.concat(pieces)

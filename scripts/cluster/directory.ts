@@ -40,8 +40,8 @@ const recordSchema = z.object({
    */
   initialised: z.boolean(),
   /**
-   * The state of the sample shop, so that the next `up` resumes an interrupted one. `imported` has only its
-   * catalog.
+   * How far the sample shop has been loaded, so that the next `up` can resume after an interruption.
+   * `imported` means that only its catalog is loaded.
    */
   sample: z.enum(['wanted', 'imported', 'loaded', 'none']),
 })
@@ -58,8 +58,8 @@ const ownEntry =
   /^(n\d+|n\d+\.(log|log\.1|pid)|cluster\.json(\.new)?|cluster-secret|admin-token|launcher\.lock(-journal)?)$/
 
 /**
- * The files in which the merchant may put secrets, each for the flag `--NAME-file`. The launcher never writes
- * or deletes them.
+ * The optional secret files that the user may put into the data directory. Each is passed to the nodes as
+ * `--NAME-file`. The launcher never writes or deletes them.
  */
 export const merchantEntries: readonly string[] = ['smtp-url', 'stripe-key', 'paypal-credentials']
 
@@ -112,8 +112,8 @@ export function claimDirectory(directory: string): void {
 }
 
 /**
- * Changes nothing.
- * @throws StorageError if a node's data has a format that this release can't use.
+ * Checks that this release can use the data of every node, without changing anything.
+ * @throws StorageError if a node's data has an unsupported format.
  */
 export function checkFormat(directory: string): void {
   if (readRecord(directory) === null) return

@@ -50,7 +50,8 @@ async function report(options: Options): Promise<void> {
   }
   const status = await clusterStatus(directory, record)
   console.log(options.json ? statusJson(directory, record, status) : statusTable(directory, record, status))
-  // Scripts that kill nodes read their states from the JSON, and rely on its exit code 0.
+  // `status` exits with 1 if a node is not ready, except with `--json`. Scripts that kill nodes read their
+  // states from the JSON, and rely on exit code 0.
   if (command.kind === 'status' && !options.json && status.nodes.some(({ state }) => state !== 'ready'))
     process.exitCode = 1
 }

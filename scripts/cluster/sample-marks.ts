@@ -1,4 +1,7 @@
-/** Tells the shop which of its contents are the sample's, so that the dashboard can flag and remove them. */
+/**
+ * Marks the sample's products and settings as sample data, so that the dashboard can point them out and
+ * remove them.
+ */
 
 import { parse } from 'csv-parse/sync'
 import type { ClusterClient } from '#cli/client.ts'
@@ -19,7 +22,8 @@ export async function markSampleProducts(client: ClusterClient): Promise<void> {
 }
 
 /**
- * Marks everything else, except settings that the merchant entered before an interrupted launch was resumed.
+ * Marks the sample's discount code, collections and settings. It skips settings that the merchant entered
+ * before an interrupted launch was resumed.
  * @throws CliError
  */
 export async function markSampleSettings(client: ClusterClient): Promise<void> {

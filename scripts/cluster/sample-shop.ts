@@ -17,7 +17,9 @@ export const sampleCode = 'WELCOME10'
 /** The name of the sample's seller and of its bank account. */
 export const sampleName = 'Souk Sample Shop'
 
-/** Quantities by SKU. The products that the documents' examples order are not tracked. */
+/**
+ * The sample's stock, by SKU. The products that the documentation's examples order have no stock tracking.
+ */
 const quantities = {
   'JWL-ANK-AMB-SIL': 24,
   'JWL-ANK-AMB-GPL': 12,

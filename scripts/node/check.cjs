@@ -4,14 +4,15 @@
 const { dirname } = require('path')
 
 /**
- * What a build or its configuration can leave out, each with a probe that returns a falsy value or throws
- * without it.
+ * The features that Souk needs and that a Node.js build or configuration can lack. Each probe returns a falsy
+ * value or throws if its feature is missing.
  */
 const requirements = {
   'Node.js 26 or newer': () => parseInt(process.versions.node) >= 26,
   // The type stripper is a WebAssembly module, and so is the HTTP parser of fetch.
   'type stripping and WebAssembly': () => process.features.typescript && WebAssembly,
-  // Small ICU has only English, and none of the code pages of imported files.
+  // A Node.js built with small ICU has only English locale data, and lacks the code pages that imported CSV
+  // files may use.
   'the full ICU data': () => Intl.NumberFormat.supportedLocalesOf('de').length > 0 && new TextDecoder('gbk'),
   // The first three secure the connections between nodes, and scrypt hashes passwords. FIPS mode forbids
   // some.

@@ -34,7 +34,7 @@ function copyRuntime(prefix: string, target: string): void {
       throw new Error(`${node} needs ${path}; pass --node with an unpacked release from nodejs.org`)
   }
   if (existsSync(join(prefix, 'LICENSE'))) cpSync(join(prefix, 'LICENSE'), join(target, 'LICENSE'))
-  // conda keeps the licenses in its package cache.
+  // If this Node.js comes from conda, copy the licenses from conda's package cache.
   for (const file of globSync('conda-meta/*.json', { cwd: prefix })) {
     const record = JSON.parse(readFileSync(join(prefix, file), 'utf8')) as { extracted_package_dir?: string }
     const licenses = `${record.extracted_package_dir}/info/licenses`
@@ -42,7 +42,7 @@ function copyRuntime(prefix: string, target: string): void {
       cpSync(licenses, join(target, 'licenses', basename(file, '.json')), { recursive: true })
   }
   run(join(target, 'bin/node'), join(root, 'scripts/node/check.cjs'))
-  // The service reports to systemd through this module, which a build can leave out.
+  // Check that this Node.js has `node:ffi`, which a build can omit. The service uses it to notify systemd.
   run(join(target, 'bin/node'), '--no-warnings', '--eval', 'require("node:ffi")')
 }
 
@@ -89,13 +89,14 @@ export function writeDeb(out: string, { program, nodePrefix, version, compressio
   write('usr/share/bash-completion/completions/souk', run(join(installed, 'bin/souk'), 'completion', 'bash'))
   write('usr/share/zsh/vendor-completions/_souk', read('deploy/debian/completion.zsh'))
   write('usr/share/doc/souk/copyright', `${read('LICENSE')}\n${read('deploy/debian/copyright')}`)
-  // Messages name these pages, so they are not in /usr/share/doc, which minimal systems leave out.
+  // Install the guides in /usr/share/souk. Error messages refer to these pages, and minimal systems don't
+  // install /usr/share/doc.
   const guides = ['CHANGELOG.md', 'docs/**/*.md', 'examples/extensions/*.ts', 'deploy/*.*']
   for (const path of globSync(guides, { cwd: root })) write(`usr/share/souk/${path}`, read(path))
 
   const contents = createHash('sha256').update(formatChecksums(tree)).digest('hex')
   const values: Record<string, string> = {
-    // A tilde sorts a prerelease before its release.
+    // Write `1.0.0-rc.1` as `1.0.0~rc.1`, because Debian sorts a version with a tilde before the release.
     VERSION: version.replaceAll('-', '~'),
     ARCHITECTURE: run('dpkg', '--print-architecture').trim(),
     SIZE: String(Number.parseInt(run('du', '-sk', tree))),

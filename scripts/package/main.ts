@@ -50,14 +50,16 @@ for (const name of ['LICENSE', 'README.md']) cpSync(join(root, name), join(progr
 copyNativePackages(program)
 mkdirSync(join(program, 'types'))
 for (const path of typings) {
-  // These files have only types, and import only each other.
+  // Turn each file into a declaration file by rewriting its imports. That is enough, because these files have
+  // only types, and import only each other.
   const text = readFileSync(join(root, path), 'utf8').replaceAll(/'[.#][\w/]*\/(\w+)\.ts'/g, "'./$1.js'")
   writeFileSync(join(program, 'types', `${basename(path, '.ts')}.d.ts`), text)
 }
 console.log(program)
 
 if (flags.tarball) {
-  // The Debian package and the image have them beside the documentation.
+  // Add the example extensions only to the npm tarball. The Debian package and the container image have them
+  // next to the documentation.
   cpSync(join(root, 'examples/extensions'), join(program, 'examples/extensions'), { recursive: true })
   execFileSync('npm', ['pack', '--loglevel=error', '--pack-destination', out], { cwd: program })
   rmSync(join(program, 'examples'), { recursive: true })

@@ -15,7 +15,10 @@ export type LineTable = {
   readonly lines: readonly string[]
 }
 
-/** The references are weak, so that an occasional error costs no memory for long. */
+/**
+ * The loaded line tables. The references are weak, so that the tables loaded for an occasional error can be
+ * garbage collected.
+ */
 const tables = new Map<string, WeakRef<LineTable>>()
 
 function loadTable(url: string): LineTable | null {
@@ -25,7 +28,8 @@ function loadTable(url: string): LineTable | null {
     tables.set(url, new WeakRef(table))
     return table
   } catch {
-    // The file is no chunk, or no descriptor is free. The frame keeps its position.
+    // The file is not a bundle chunk, or the process is out of file descriptors. The stack frame then keeps
+    // its position in the bundle.
     return null
   }
 }
@@ -38,7 +42,8 @@ function toSourcePosition(position: string, url: string, line: string, column: s
 }
 
 const formatStack = Error.prepareStackTrace.bind(Error)
-// Only frames are rewritten, because a message may hold a client's input.
+// Rewrite only the stack frames and not the message, which may contain a client's input that looks like a
+// frame.
 Error.prepareStackTrace = (error, frames) =>
   [
     formatStack(error, []),

@@ -11,7 +11,10 @@ import { ThrottledLog } from '#util/throttled-log.ts'
 import { actingAs } from './actor.ts'
 import type { Staff } from './roles.ts'
 
-/** The most entries that a node writes in a day, for each staff member and for all unknown ones together. */
+/**
+ * The most audit log entries of each action that a node writes per day. Each staff member has these limits,
+ * and all unidentified clients share one more set.
+ */
 export const entriesPerDayMax = {
   'login.succeeded': 100,
   'login.confirmed': 100,
@@ -19,26 +22,35 @@ export const entriesPerDayMax = {
   'session.ended': 100,
   'request.refused': 50,
 } as const
-/** For how long a failure or a refusal is only counted, after an equal one was recorded. */
+/**
+ * After a failed login or a refused request is recorded, identical events within this window are only
+ * counted.
+ */
 const repeatWindowMs = 5 * minuteMs
-/** More than there can be actions times staff members. */
+/**
+ * The size limit of `#omitted`, which has one key per action and staff member. No real shop has this many.
+ */
 const budgetsMax = 5_000
 
 type Action = keyof typeof entriesPerDayMax
 type Known = Pick<Staff, 'kind' | 'id' | 'name'>
-/** What somebody has logged in with. */
+/** The kind of credential used for a login. */
 export type LoginMethod = 'password' | 'passkey' | 'token'
 type Dependencies = { readonly node: NodeApi; readonly clientIps: ClientIpResolver; readonly logger: Logger }
 
 /**
- * Records logins and refusals in the audit log, with the client's address. No request waits for it. What the
- * audit log does not get, because of a limit or without a primary, goes to the node's log.
+ * Records logins and refused requests in the audit log, with the client's IP address. Requests don't wait for
+ * the write. An event that can't be recorded, because of a limit or because there is no primary, goes to the
+ * node's log instead.
  */
 export class AccessLog {
   readonly #deps: Dependencies
   readonly #entries = new WindowCounter(dayMs)
   readonly #repeats = new WindowCounter(repeatWindowMs)
-  /** The events since each budget's last entry. Its next entry has their number. */
+  /**
+   * How many events were left out since the last entry, per action and staff member. The next entry reports
+   * this count.
+   */
   readonly #omitted = new LruMap<string, number>(budgetsMax)
   readonly #log: ThrottledLog
 
@@ -47,12 +59,15 @@ export class AccessLog {
     this.#log = new ThrottledLog(deps.logger, throttledLogIntervalMs, () => performance.now())
   }
 
-  /** Records a login, or with `login.confirmed` its repetition within a session. */
+  /**
+   * Records a successful login. `login.confirmed` means that a logged-in staff member has authenticated
+   * again.
+   */
   loggedIn(context: Context, staff: Known, method: LoginMethod, action: Action = 'login.succeeded'): void {
     this.#record(context, action, staff, '', { method })
   }
 
-  /** Records a wrong credential. What was typed stays out, because it may be somebody's password. */
+  /** Records a failed login. The typed input is not recorded, because it may be somebody's password. */
   failed(context: Context, target: Omit<Known, 'kind'> | null, method: LoginMethod): void {
     const actor = { kind: 'anonymous', name: 'anonymous' }
     this.#record(context, 'login.failed', actor, target?.name ?? '', { method }, target?.id)
@@ -63,7 +78,10 @@ export class AccessLog {
     this.#record(context, 'session.ended', staff, holder, {})
   }
 
-  /** Records a 403. It names the route, because a URL may name a customer. */
+  /**
+   * Records a request that was refused with 403. It stores the route pattern and not the URL, which may
+   * identify a customer.
+   */
   refused(context: Context, staff: Known): void {
     this.#record(context, 'request.refused', staff, `${context.req.method} ${context.req.routePath}`, {})
   }

@@ -1,4 +1,7 @@
-/** Tells the node who is behind the commands that it proposes, for the audit log. */
+/**
+ * Tracks which staff member the current request belongs to, so that the audit log can attribute the commands
+ * that the request proposes.
+ */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Actor } from '#util/actor.ts'
@@ -11,8 +14,8 @@ export function currentActor(): Actor | undefined {
 }
 
 /**
- * Runs a request in the name of `actor`. A timer that it starts inherits its context, so the name ends with
- * the request.
+ * Runs `work` with `actor` as the current actor. The actor is cleared when `work` ends, because a timer
+ * started by `work` inherits the async context and must not act in that person's name later.
  */
 export async function actingAs<Result>(actor: Actor, work: () => Result): Promise<Awaited<Result>> {
   const request: { actor: Actor | undefined } = { actor }

@@ -25,7 +25,8 @@ const adminGuessWindowMs = 60_000
 /** The name of the cookie that holds a shopper's session token. */
 export const sessionCookie = 'souk_session'
 /**
- * The name of the cookie from which `shop.js` shows the account's name on shared pages. It grants nothing.
+ * The name of the cookie that holds the shopper's display name, which `shop.js` inserts into cached pages. It
+ * grants no access.
  */
 const nameCookie = 'souk_account'
 /** The name of the cookie that holds the session token of a staff member. */
@@ -196,7 +197,8 @@ export class Authenticator {
    * @throws `forbidden` for a cross-site write that relies on the cookie (CSRF).
    */
   authenticate(context: Context): Credentials {
-    // Only a request that this process makes has it.
+    // An in-process request carries its staff identity in `context.env`. A request from the network can't set
+    // that field.
     const own = (context.env as { readonly staff?: Staff } | undefined)?.staff
     if (own !== undefined) return { kind: 'staff', staff: own }
     const token = readBearerToken(context)
@@ -279,7 +281,7 @@ export class Authenticator {
     throw new SoukError('unauthorized', 'this key is unknown, revoked or expired')
   }
 
-  /** Like the function `requireRole`, and records a refusal. */
+  /** Like `requireRole`, but also records a refusal in the audit log. */
   authorize(context: Context, staff: Staff, allowed: readonly Role[]): Staff {
     if (!allowed.includes(staff.role)) this.accessLog.refused(context, staff)
     return requireRole(staff, allowed)
@@ -297,15 +299,19 @@ export class Authenticator {
       throw new SoukError('unauthorized', 'this requires an API key or the admin token')
   }
 
-  /** Returns the token in the admin's cookie. It is empty without one, and at the storefront's own host. */
+  /**
+   * Returns the staff session token from the admin cookie. Returns '' if there is no such cookie, or if the
+   * admin has its own host name and the request went to the storefront's.
+   */
   readStaffToken(context: Context): string {
     const { hosts, cookies } = this.#deps
     return hosts.findSide(context) === 'storefront' ? '' : (cookies.read(context, adminCookie) ?? '')
   }
 
   /**
-   * Returns the role of the admin's session. Somebody who must first add a passkey has none.
-   * @throws `behind`
+   * Returns the role of the staff session in the cookie. Returns undefined without a valid session, and for a
+   * person who must first register a passkey.
+   * @throws `behind` if this node may have missed a revocation.
    */
   #findCookieRole(context: Context): Role | undefined {
     const session = this.staffSessions.find(this.readStaffToken(context))

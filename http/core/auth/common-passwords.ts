@@ -2,9 +2,12 @@ import type { SoukError } from '#util/errors.ts'
 import { getFieldErrors, invalidField } from '#util/field-errors.ts'
 import { foldPassword, isAnyLeaked } from './leaked-passwords.ts'
 
-/** The digits and signs that people append to a word, such as a year. */
+/** Matches the digits and symbols that people append to a word, such as a year. */
 const suffix = /\P{L}{1,6}$/u
-/** A repeated part must have this length, like the shortest password. */
+/**
+ * The minimum length of the repeated unit, if a password is a repetition such as `abcdabcd`. It equals the
+ * minimum length of a password.
+ */
 const partLengthMin = 8
 const refusal = 'this password is too easy to guess; choose another one'
 

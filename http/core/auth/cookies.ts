@@ -7,9 +7,9 @@ import type { ClientIpResolver } from '#http/core/server/client-ip.ts'
 const hostPrefix = '__Host-'
 
 /**
- * Reads and creates all cookies. Over HTTPS, their names have the prefix `__Host-`, and no other counts.
- * Browsers accept such a cookie only from this host and for the path `/`, so neither another host of the
- * domain nor a longer path can override it. Names are given without the prefix.
+ * Reads and creates all cookies. Callers pass names without a prefix. Over HTTPS, this class adds the prefix
+ * `__Host-`, and ignores cookies that lack it. Browsers accept a `__Host-` cookie only from this exact host
+ * and for the path `/`, so neither a sibling subdomain nor a longer path can override it.
  */
 export class Cookies {
   readonly #clientIps: ClientIpResolver

@@ -32,11 +32,11 @@ export const rolesByPermission = {
   'catalog:write': [...managers, 'catalog'],
   'stock:read': roles,
   'stock:write': [...managers, 'catalog', 'packer'],
-  // Whoever reads a code can spend it.
+  // Packers may not read discount codes, because anybody who sees a code can redeem it.
   'discounts:read': [...managers, 'catalog', 'accountant', 'orders', 'reader'],
   'discounts:write': [...managers, 'catalog'],
-  // What the shop states as the seller: checkout settings, legal settings and content pages. Orders, emails
-  // and invoices repeat it.
+  // The settings permissions cover the seller's official statements: checkout settings, legal settings and
+  // content pages. Orders, emails and invoices quote them.
   'settings:read': roles,
   'settings:write': managers,
   'orders:read': [...managers, 'packer', 'accountant', 'orders', 'reader'],
@@ -46,14 +46,14 @@ export const rolesByPermission = {
   'shipments:write': [...managers, 'packer', 'orders'],
   // Record payments, refunds and credits, and issue invoices.
   'payments:write': [...managers, 'accountant', 'orders'],
-  // Invoices, sales figures, previews of refunds, the month-end and the export of orders.
+  // Read invoices, sales figures, refund previews, the month-end report and the export of orders.
   'finances:read': [...managers, 'accountant', 'orders', 'reader'],
-  // Customers, their carts, withdrawals and emails, and the event feed.
+  // Read customers, their carts, withdrawals and emails, and the event feed.
   'customers:read': [...managers, 'accountant', 'orders', 'reader'],
   'customers:write': [...managers, 'orders'],
   'customers:erase': owners,
   'audit:read': owners,
-  // One's own name, password and passkeys.
+  // Change one's own name, password and passkeys.
   profile: roles,
   system: owners,
 } as const satisfies { readonly [permission: string]: readonly Role[] }
@@ -69,7 +69,7 @@ export function hasPermission({ role }: Pick<Staff, 'role'>, permission: Permiss
   return rolesByPermission[permission].some((allowed) => allowed === role)
 }
 
-/** The permissions of the forms on the pages that need a read permission. */
+/** For each read permission, the write permissions that the forms on its pages require. */
 const writePermissions: { readonly [permission in Permission]?: readonly Permission[] } = {
   'catalog:read': ['catalog:write'],
   'stock:read': ['stock:write'],

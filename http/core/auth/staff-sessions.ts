@@ -14,9 +14,14 @@ import type { TokenSigner } from './tokens.ts'
 /** How long a login to the admin lasts, in cluster time. */
 export const staffSessionLifetimeMs = 7 * dayMs
 
-/** For how long after a login, or its confirmation, a session may use the routes with `isSensitive`. */
+/**
+ * For how long after logging in or authenticating again a session may use the routes marked `isSensitive`.
+ */
 export const freshLoginMs = 15 * minuteMs
-/** How long a session lasts without a request. A packer's outlasts the night between two shifts. */
+/**
+ * How long a session lasts without a request, by role. A packer's session lasts a day, so that it survives
+ * the night between two shifts.
+ */
 export const idleTimeoutsMs: { readonly [role in Role]: number } = {
   owner: 2 * hourMs,
   operator: 2 * hourMs,
@@ -32,7 +37,8 @@ const browserLengthMax = 200
 const subjectSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('person'), id: z.string(), version: z.int() }),
   z.object({ kind: z.literal('key'), id: z.string() }),
-  // The proof is a signature of the admin token, so the cookie does not help to guess it.
+  // `proof` is a keyed signature of the admin token's hash, so a stolen cookie can't be used to guess the
+  // admin token offline.
   z.object({ kind: z.literal('admin-token'), name: z.string(), proof: z.array(z.string()).readonly() }),
 ])
 const claimsSchema = z.object({
@@ -40,8 +46,8 @@ const claimsSchema = z.object({
   loggedInAtMs: z.number(),
   issuedAtMs: z.number(),
   /**
-   * The timeout of the person's role at login. A later role with a longer timeout must not revive a session
-   * that has expired.
+   * The idle timeout of the role at login. It is stored in the token, so that a later change to a role with a
+   * longer timeout can't revive an expired session.
    */
   idleTimeoutMs: z.number(),
   cluster: z.string(),
@@ -55,7 +61,7 @@ export type StaffSession = {
   readonly id: string
   readonly staff: Staff
   readonly person: Person | null
-  /** In cluster time. */
+  /** The time of the login, in cluster time. */
   readonly loggedInAtMs: number
 }
 
@@ -75,12 +81,15 @@ type Dependencies = {
   readonly apiKeys: ApiKeys
 }
 
-/** Returns the identity of whoever has the key. */
+/** Returns the staff identity of a client that authenticates with this API key. */
 export function toKeyStaff({ id, name, role, ends }: ApiKey): Staff {
   return { kind: 'key', id, name, role, ends }
 }
 
-/** @throws `behind` if this node may have missed that a person was removed or a key revoked */
+/**
+ * Requires this node's copy of the staff credentials to be up to date.
+ * @throws `behind` if this node may have missed that a person was removed or a key revoked.
+ */
 export function requireCurrent({ records }: NodeApi): void {
   if (records.isCurrent()) return
   const message =
@@ -89,8 +98,8 @@ export function requireCurrent({ records }: NodeApi): void {
 }
 
 /**
- * The sessions of the admin. A token names who logged in. Their role, and whether they still exist, is read
- * at each request.
+ * Issues and verifies staff sessions in the admin. A session token only identifies who logged in. Each
+ * request looks up whether that person or key still exists, and its current role.
  */
 export class StaffSessions {
   readonly #deps: Dependencies
@@ -102,20 +111,23 @@ export class StaffSessions {
   }
 
   /**
-   * Returns the token of a person's session. Pass `loggedInAtMs` to continue a login at the person's new
-   * version.
+   * Returns a session token for a person. A token is valid for one `version` of the person. To reissue it for
+   * a new version without extending the login, pass the original `loggedInAtMs`.
    */
   issueForPerson({ id, version, role }: Person, loggedInAtMs?: number): string {
     return this.#issue({ kind: 'person', id, version }, role, loggedInAtMs)
   }
 
-  /** Returns the token of a session for somebody who has shown an API key or the admin token. */
+  /** Returns a session token for somebody who has logged in with an API key or the admin token. */
   issueForKey({ kind, id, name, role }: Staff): string {
     if (kind !== 'admin-token') return this.#issue({ kind: 'key', id }, role)
     return this.#issue({ kind, name, proof: this.proveAdminToken() }, role)
   }
 
-  /** Returns a value for a token that must end when the admin token is replaced. */
+  /**
+   * Returns a signature of the current admin token. A token that embeds it becomes invalid when the admin
+   * token is replaced.
+   */
   proveAdminToken(): readonly string[] {
     return this.#deps.signer.sign('staff', this.#getAdminHash())
   }
@@ -126,8 +138,10 @@ export class StaffSessions {
   }
 
   /**
-   * Returns the session, or null if it has ended. This does not count as a use.
-   * @throws `behind`, but never for the admin token
+   * Returns the session for a token, or null if it has ended. Unlike `use`, it does not reset the idle
+   * timeout.
+   * @throws `behind` if this node may have missed a revocation. Never thrown for a session of the admin
+   * token.
    */
   find(token: string): StaffSession | null {
     const claims = this.#read(token)
@@ -136,7 +150,10 @@ export class StaffSessions {
     return this.#resolve(claims)
   }
 
-  /** Like `find`, and keeps the session from becoming idle, unless the request is a page's polling. */
+  /**
+   * Like `find`, but also resets the session's idle timeout, unless the request is a page's automatic
+   * polling.
+   */
   use(context: Context, token: string): StaffSession | null {
     const { node, apiKeys, clientIps } = this.#deps
     const session = this.find(token)
@@ -208,7 +225,8 @@ export class StaffSessions {
     const { users, clusterTime } = this.#deps.node
     if (cluster !== users.cluster() || loggedInAtMs + staffSessionLifetimeMs <= clusterTime.nowMs())
       return false
-    // No shopper has this user id, so only the revocation of the session's own id counts.
+    // Reuse the revocation list of shoppers' sessions, with a dummy user id. No shopper has the id `staff`,
+    // so only a revocation of this session id can match.
     return !users.isRevoked({ id, user: 'staff' as UserId, since: 0 })
   }
 

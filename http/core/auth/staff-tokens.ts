@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { NodeApi, People } from '#node/api.ts'
 import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
-/** What a token is for. One never counts as another. */
+/** What a staff token is for. A token signed for one purpose is rejected for any other. */
 type Purpose = 'session' | 'confirmation' | 'link' | 'second-factor' | 'challenge'
 
 const envelopeSchema = z.object({
@@ -13,7 +13,8 @@ const envelopeSchema = z.object({
 })
 
 /**
- * Signs the tokens of staff. None is valid after a restore or recovery, which may have lost its revocation.
+ * Signs and verifies staff tokens. Tokens are bound to the cluster id, so all become invalid after a restore
+ * or recovery, which may have lost their revocations.
  */
 export class StaffTokens {
   readonly #node: NodeApi
@@ -39,7 +40,10 @@ export class StaffTokens {
     return envelope?.for === purpose ? (schema.safeParse(envelope.data).data ?? null) : null
   }
 
-  /** Waits briefly until this node knows the people that the token's issuer knew. */
+  /**
+   * Waits briefly until this node's staff records are at least as new as those of the node that issued the
+   * token.
+   */
   async catchUp(token: string): Promise<void> {
     const revision = this.#open(token)?.revision ?? 0
     if (revision > this.#people.revision()) await this.#node.records.waitForRevision(revision)

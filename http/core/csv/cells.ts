@@ -1,17 +1,24 @@
 /**
- * Cells as spreadsheet programs write and read them. A leading apostrophe marks a cell as text, which keeps a
- * program from running it as a formula (CSV injection) or rounding it as a number.
+ * Escapes and parses CSV cells for spreadsheet programs. A leading apostrophe marks a cell as text, which
+ * keeps a program from running it as a formula (CSV injection) or rounding it as a number.
  */
 
 /**
- * Text that needs the mark: a formula, or digits that a number would lose. Apostrophes before it need one
- * more.
+ * Matches text that needs a leading apostrophe: a formula, or digits that would be lost in a number (a
+ * leading zero, or 12 or more digits). Such text also matches if it already starts with apostrophes, so that
+ * unescaping is unambiguous.
  */
 const unsafeText = /^'*(?:[=+\-@\t\r＝＋－＠]|0\d+$|\d{12,}$)/
-/** A code that needs the mark: a formula, a number, a date, or one that begins with an apostrophe itself. */
+/**
+ * Matches a SKU or barcode that needs a leading apostrophe: one that looks like a formula, a number or a
+ * date, or that itself begins with an apostrophe.
+ */
 const unsafeCode = /^(?:['=+\-@＝＋－＠]|[\d.][\d.,/:eE+ -]*$)/
 
-/** Text that is read as a percentage, as money, or as a date, such as the discount code DEC-25. */
+/**
+ * This pattern and the next match text that a spreadsheet program would read as a percentage, as money or as
+ * a date, such as the discount code DEC-25.
+ */
 const formattedNumber = /^(?:[$€£(][\d.,]+\)?|[\d.,]+ ?[%€])$/
 const monthAndNumber = new RegExp(
   String.raw`^(?=.*\d)\d{0,2}[ -]?` +
@@ -21,7 +28,7 @@ const monthAndNumber = new RegExp(
   'i',
 )
 
-/** Marks text that a spreadsheet program would change. */
+/** Prefixes an apostrophe to text that a spreadsheet program would otherwise change. */
 export function escapeText(text: string): string {
   return unsafeText.test(text) ? `'${text}` : text
 }
@@ -31,14 +38,17 @@ export function unescapeText(cell: string): string {
   return cell.startsWith("'") && unsafeText.test(cell) ? cell.slice(1) : cell
 }
 
-/** Marks a SKU or barcode that a spreadsheet program would change, as Shopify's export does. */
+/**
+ * Prefixes an apostrophe to a SKU or barcode that a spreadsheet program would otherwise change, as Shopify's
+ * export does.
+ */
 export function escapeCode(code: string): string {
   return unsafeCode.test(code) ? `'${code}` : code
 }
 
 /**
- * Marks text that may be a code, such as a postal code or a tracking number. A short integer survives as a
- * number.
+ * Escapes text that may be a code, such as a postal code or a tracking number. An integer of up to 11 digits
+ * is left as it is, because spreadsheet programs don't change it.
  */
 export function escapeCell(text: string): string {
   if (formattedNumber.test(text) || (text.length < 20 && monthAndNumber.test(text))) return `'${text}`
@@ -64,8 +74,8 @@ const shortDate = new RegExp(
 )
 
 /**
- * Returns whether a cell is what a spreadsheet program makes of text: #NAME? of "- soft", or 4-Mar of the
- * size "3-4".
+ * Returns whether a cell looks like text that a spreadsheet program has mangled. For example, "- soft"
+ * becomes #NAME?, and the size "3-4" becomes 4-Mar.
  */
 export function looksConverted(cell: string | null | undefined): boolean {
   return typeof cell === 'string' && cell.length < 16 && (errorValue.test(cell) || shortDate.test(cell))
@@ -82,12 +92,12 @@ const booleans = new Map(
   booleanWords.flatMap((words, index) => words.split(' ').map((word) => [word, index === 0] as const)),
 )
 
-/** Returns undefined for text that is not a truth value. */
+/** Parses a boolean in any language of `booleanWords`. Returns undefined for other text. */
 export function parseBoolean(text: string): boolean | undefined {
   return booleans.get(text.toLowerCase())
 }
 
-/** Shortens text from a file for use in a message. */
+/** Quotes text from a file for an error message, truncated to 60 characters. */
 export function quote(text: string): string {
   return `"${text.length > 60 ? `${text.slice(0, 60).toWellFormed()}…` : text}"`
 }

@@ -1,6 +1,6 @@
 /**
- * The columns that staff choose for a file whose titles Souk does not know. Every import names its fields,
- * and takes the same text in its preview and in the API: `order=Bestelnummer,tracking=3`.
+ * Lets staff map the columns of a CSV file to import fields when Souk does not recognize the column titles.
+ * The preview page and the API use the same syntax for the mapping, such as `order=Bestelnummer,tracking=3`.
  */
 
 import { z } from 'zod'
@@ -9,18 +9,24 @@ import { withValues } from '#util/message.ts'
 import { quote } from './cells.ts'
 import { normalizeTitle, type Column, type Header } from './table.ts'
 
-/** What a column can hold. `label` is an admin text, and `titles` are those by which it is found. */
+/**
+ * A field that an import can read from a column. `label` is its name in the admin, and `titles` are the
+ * column titles that are recognized automatically.
+ */
 type ColumnField = { readonly label: string; readonly titles: readonly string[] }
 /** The fields of one kind of file, by their names in the API. */
 export type ColumnFields = { readonly [name: string]: ColumnField }
 
-/** The titles of a file, and the column of each field that has one, counted from 1. */
+/** A file's column titles, and the 1-based column number of each field that has a column. */
 export type ColumnMap = { readonly titles: string[]; readonly fields: { [name: string]: number } }
 
-/** The most columns that a preview offers. */
+/** The most columns that the import preview offers for mapping. */
 const offeredMax = 300
 
-/** Returns the schema of the chosen columns. `names` says which fields there are. */
+/**
+ * Returns the schema of the `columns` parameter. `names` lists the valid field names, for the API
+ * documentation.
+ */
 export function createColumnsSchema(names: string) {
   return z
     .string()
@@ -42,7 +48,7 @@ function findChosen({ titles }: Header, text: string): Column {
   throw invalidField('columns', message, message)
 }
 
-/** Returns the fields that a text of chosen columns names, each with the title or number of its column. */
+/** Parses a mapping such as `sku=Nr,price=3` into a map from field name to column title or number. */
 export function parseChoices(text = ''): Map<string, string> {
   const entries = text.split(',').filter((entry) => entry.trim() !== '')
   return new Map(
@@ -54,7 +60,8 @@ export function parseChoices(text = ''): Map<string, string> {
 }
 
 /**
- * Returns the header in which the titles of each chosen field find its column.
+ * Applies the column mapping in `text`. In the returned header, looking up a mapped field by its usual titles
+ * finds the chosen column.
  * @throws `invalid-request` for an unknown field or column
  */
 export function chooseColumns(header: Header, fields: ColumnFields, text = ''): Header {
@@ -67,7 +74,7 @@ export function chooseColumns(header: Header, fields: ColumnFields, text = ''): 
   return header.withColumns(chosen)
 }
 
-/** Returns where a header has each field. */
+/** Returns the column in which each field is found, with the header's titles. */
 export function mapColumns(header: Header, fields: ColumnFields): ColumnMap {
   const found = Object.entries(fields).flatMap(([name, { titles }]) => {
     const column = header.find(...titles)

@@ -12,7 +12,10 @@ export type ByteSource = () => AsyncIterable<Buffer>
 /** A file converted to UTF-8. */
 export type DecodedFile = {
   readonly read: ByteSource
-  /** The code page that was assumed, and a word as it reads in it. Null for Unicode. */
+  /**
+   * The guessed code page, and a sample word decoded with it, so that the user can check the guess. Null for
+   * a Unicode file.
+   */
   readonly guess: { readonly encoding: string; readonly example: string } | null
   /** True for UTF-8 with invalid bytes, which read as U+FFFD. */
   readonly isDamaged: boolean
@@ -20,7 +23,7 @@ export type DecodedFile = {
 
 /** How much of a file's start is examined for its type and its delimiter. */
 const headSizeBytes = 64 * 1024
-/** How many words with non-ASCII bytes decide the code page, and how many bytes of each. */
+/** The code page is guessed from this many words with non-ASCII bytes, each cut to `wordSizeBytesMax`. */
 const sampleWordsMax = 500
 const wordSizeBytesMax = 100
 
@@ -30,8 +33,9 @@ export async function readHead(read: ByteSource): Promise<Buffer> {
 }
 
 /**
- * Matches a word of a language that adds a few letters to the Latin alphabet. No capital of those follows a
- * small letter.
+ * Returns a pattern for plausible words of a language that adds `letters` to the Latin alphabet. It rejects
+ * typical signs of a wrong code page: a long run of those letters, or a non-ASCII capital after a lowercase
+ * letter.
  */
 function latin(letters: string): RegExp {
   const all = `${letters}${letters.toUpperCase()}`
@@ -39,8 +43,9 @@ function latin(letters: string): RegExp {
 }
 
 /**
- * Matches a word of the common ideographs of a Chinese code page, which are those in a range of bytes. With
- * the rare ones, almost any text in another code page would look Chinese.
+ * Returns a pattern for words made of a Chinese code page's common ideographs, which occupy the given byte
+ * ranges. Rare ideographs are excluded, because with them almost any text in another code page would look
+ * Chinese.
  */
 function chinese(encoding: string, leadMin: number, leadMax: number, trailMin: number): RegExp {
   const bytes: number[] = []
@@ -51,7 +56,10 @@ function chinese(encoding: string, leadMin: number, leadMax: number, trailMin: n
   return new RegExp(`^[a-zA-Z${ideographs}]+$`)
 }
 
-/** Code pages with the words of a language that uses them. Of equally good ones, the first is chosen. */
+/**
+ * Returns the candidate code pages, each with a pattern for the words of a language that uses it. In a tie,
+ * the earlier candidate wins.
+ */
 const listLanguages = (): (readonly [encoding: string, word: RegExp])[] => [
   ['windows-1252', latin('äöüßé')],
   ['windows-1252', latin('àâæçéèêëîïôœùûü')],
@@ -100,7 +108,8 @@ function guessCodePage(sample: Buffer): NonNullable<DecodedFile['guess']> {
 }
 
 /**
- * Returns the first words that have non-ASCII bytes. No code page uses a byte below 0x40 inside a character.
+ * Returns the file's first words that contain non-ASCII bytes. Splitting at bytes below 0x40 is safe, because
+ * no supported code page uses them inside a multibyte character.
  */
 async function sampleWords(read: ByteSource): Promise<Buffer[]> {
   const sample: Buffer[] = []

@@ -47,8 +47,8 @@ const parseErrors: { readonly [code: string]: Message } = {
 type Dialect = { readonly delimiter: string; readonly headerLine: number; readonly allowsQuotes?: boolean }
 
 /**
- * Finds the header and its delimiter. Excel's `sep=;`, empty lines, and the table name from Numbers may
- * precede it.
+ * Finds the header line and its delimiter. The header may be preceded by Excel's `sep=;` line, by empty
+ * lines, or by the table name that Apple Numbers writes.
  */
 function detectDialect(head: string): Dialect {
   const lines = head.split(/\r\n|\n|\r/, 20)
@@ -154,8 +154,8 @@ class RowParser {
 }
 
 /**
- * Returns whether a program that expects semicolons has opened a comma-separated file and saved it. It then
- * pads the lines with semicolons, and encloses in quotes those that have any.
+ * Detects a comma-separated file that was opened and saved by a spreadsheet program that expects semicolons.
+ * Such a program pads the lines with semicolons, and wraps whole lines in quotes.
  */
 function isWrapped(head: string): boolean {
   const lines = head.split(/\r\n|\n|\r/)
@@ -166,7 +166,7 @@ function isWrapped(head: string): boolean {
   return header.endsWith(';') || lines.some(isEnclosed)
 }
 
-/** Restores the lines of a file for which `isWrapped` holds, each at its line number. */
+/** Undoes the damage that `isWrapped` detects. Each restored line keeps its original line number. */
 function unwrap(file: DecodedFile): DecodedFile {
   async function* read(): AsyncGenerator<Buffer> {
     let next = 1

@@ -7,12 +7,12 @@ import { stringify } from 'csv-stringify/sync'
 import { escapeCell } from './cells.ts'
 
 /**
- * Text, or a `value` or `code`, which are written unescaped. A value is a number with a decimal point, or a
- * date.
+ * A cell to export. A string is escaped. A `value` (a number with a decimal point, or a date) and a `code`
+ * are written without escaping.
  */
 export type Cell = string | { readonly value: string } | { readonly code: string } | null | undefined
 
-/** The cell of each column, by the column's title. */
+/** An export's columns: for each title, the function that returns a row's cell. */
 export type Columns<Row> = { readonly [title: string]: (row: Row) => Cell }
 
 /** With `comma`, semicolons separate the cells, as spreadsheet programs expect where people write 9,50. */
@@ -25,7 +25,8 @@ function formatLines(lines: readonly (readonly Cell[])[], decimalMark: DecimalMa
     if (cell && 'code' in cell) return cell.code
     return cell?.value.replace('.', hasCommas ? ',' : '.') ?? ''
   }
-  // LibreOffice starts a cell at every unquoted comma, semicolon and tab, unless the user says otherwise.
+  // Quote every cell that contains a comma, semicolon or tab, because by default LibreOffice treats all three
+  // as delimiters.
   const options = { bom, delimiter: hasCommas ? ';' : ',', quoted_match: /[\r\n,;\t]/ }
   return stringify(
     lines.map((cells) => cells.map(format)),

@@ -45,7 +45,10 @@ export function normalizeTitle(title: string): string {
     .replace(/[^\p{L}\p{N}]/gu, '')
 }
 
-/** The header row. It records which columns a reader keeps, so that all others can be reported. */
+/**
+ * The header row of a CSV file. It records which columns the importer reads (see `keep`), so that the other
+ * columns can be reported as ignored.
+ */
 export class Header {
   readonly titles: readonly string[]
   readonly line: number
@@ -62,8 +65,8 @@ export class Header {
   }
 
   /**
-   * Returns a header in which each list of titles finds the given column, or none. A column that gets a new
-   * meaning loses its own name.
+   * Returns a copy of the header with remapped columns. For each pair in `chosen`, looking up `titles` finds
+   * `column`, or nothing if `column` is undefined. A remapped column is no longer found under its own title.
    */
   withColumns(chosen: readonly (readonly [titles: readonly string[], column: Column])[]): Header {
     const changed = chosen.filter(
@@ -88,8 +91,8 @@ export class Header {
   }
 
   /**
-   * Like `find`, for a column whose values reach the catalog.
-   * @throws `invalid-request` if the file has it twice
+   * Like `find`, but also marks the column as imported.
+   * @throws `invalid-request` if the file has the column twice
    */
   keep(...titles: readonly string[]): Column {
     const [, second] = this.#findAll(titles)

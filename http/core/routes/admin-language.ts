@@ -6,7 +6,7 @@ import { descending } from '#util/lists.ts'
 /** The cookie that holds the language that a staff member chose. */
 export const languageCookie = 'souk_admin_language'
 
-/** Returns the first language of the admin among language tags, such as `de` for `de-AT`. */
+/** Returns the first of `tags` that the admin is translated into, such as `de` for `de-AT`, or else `en`. */
 function findLanguage(tags: readonly string[]): AdminLanguage {
   const languages = tags.map((tag) => tag.toLowerCase().split('-')[0] ?? '')
   return languages.find((name): name is AdminLanguage => Object.hasOwn(adminLanguages, name)) ?? 'en'

@@ -1,4 +1,4 @@
-/** Authentication for the admin UI. A cookie holds the session that a login has started. */
+/** Defines admin pages, which authenticate staff by the session cookie that a login sets. */
 
 import type { Context } from 'hono'
 import { html } from 'hono/html'
@@ -29,7 +29,7 @@ import {
 } from './page.ts'
 import { waitForVersion } from './versions.ts'
 
-/** The page on which people manage their own login. */
+/** The path of the page on which staff manage their own password and passkeys. */
 export const profilePath = '/admin/profile'
 /** The cookie that holds the catalog version that the browser last saw, for read-your-writes across nodes. */
 const versionCookie = 'souk_admin_version'
@@ -95,8 +95,8 @@ export function adminPage(permission: Permission) {
 }
 
 /**
- * Returns `page` for staff only. A browser that is not logged in is sent to the login page, if this port has
- * one.
+ * Wraps a page so that only staff can open it. A browser that is not logged in is redirected to the login
+ * page, if this port serves the admin.
  */
 export function restrictPage(page: Page): Page {
   const respond: Page['respond'] = async (shop, context) => {
@@ -114,12 +114,13 @@ export function restrictPage(page: Page): Page {
   return { ...page, respond: asPage(respond) }
 }
 
-/** Enough fields to tell the forms of a page apart. */
+/** The most field names that `describeRefused` lists. That is enough to tell the forms of a page apart. */
 const refusedFieldsMax = 50
 
 /**
- * Tells unsaved.js which form a page has not saved: the names of its filled fields, or `*` for any form of
- * this URL, as for an upload and for the prompt of a fresh login. It is empty if nothing was refused.
+ * Identifies the form whose submission was rejected, so that unsaved.js can treat it as still unsaved.
+ * Returns the names of its non-empty fields, or '' if nothing was rejected. For an upload or a request to log
+ * in again, it returns `*`, which means any form that posts to this URL.
  */
 function describeRefused(context: Context, { status = 200 }: View): string {
   if (context.req.method !== 'POST' || status < 400) return ''
@@ -163,7 +164,8 @@ async function runAuthorized(
 
 /**
  * Redirects to the login page. A GET is resumed after login; a form submission is lost, and the login page
- * says so. The service worker gets a 401 instead, and keeps the form on the screen.
+ * says so. A request from the admin's service worker gets a 401 instead, so that the browser keeps the
+ * filled-in form on the screen.
  */
 function redirectToLogin(shop: AppContext, context: Context, hadSession: boolean): Response {
   const { method, path } = context.req

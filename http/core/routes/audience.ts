@@ -5,7 +5,7 @@ export type Audience = 'everybody' | 'shoppers'
 
 /** What the `--https` port shows to anonymous clients. */
 export type PublicAccess = {
-  /** The origin of the public URL, which stands in for the URLs of the nodes. */
+  /** The origin of `--public-url`. Responses show it in place of the nodes' own URLs. */
   readonly origin: string
   /** The value of `--public-paths`. */
   readonly publicPaths: readonly string[]

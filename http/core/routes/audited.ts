@@ -11,8 +11,8 @@ import { reportingChanges } from './sensitive.ts'
 const download = /\/admin\/(?:(?<name>.+)\/(?:export|documents)|.+\/(?<name>addresses)|backup)$/
 
 /**
- * Records a download before its first byte. Its filters stay out of the log, because they may name a
- * customer.
+ * Records a download in the audit log before its first byte is sent. The query's filters are not recorded,
+ * because they may identify a customer.
  */
 async function recordDownload({ shop, context }: AppRequest, staff: Staff): Promise<void> {
   const match = download.exec(context.req.routePath)
@@ -22,15 +22,16 @@ async function recordDownload({ shop, context }: AppRequest, staff: Staff): Prom
     await shop.node.audit.record(name === undefined ? 'backup.downloaded' : 'export.downloaded', name)
   } catch (error) {
     if (!isSoukError(error)) throw error
-    // A cluster that has lost its quorum is when its data is needed most.
+    // Log a warning and allow the download anyway. The audit log can't be written without a quorum, and that
+    // is when operators need backups and exports most.
     const fields = { by: staff.name, path: context.req.routePath, reason: error.message }
     shop.logger.warn(fields, 'a download is missing from the audit log')
   }
 }
 
 /**
- * Runs the handler of a staff route, so that the audit log has who made its changes, took its download, or
- * was refused.
+ * Runs the handler of a staff route with auditing. The audit log attributes the handler's changes to the
+ * staff member, and records downloads and 403 responses.
  */
 export function runAudited<Result>(visit: AppRequest & { readonly staff: Staff }, run: () => Result) {
   const { shop, context, staff } = visit
@@ -39,7 +40,8 @@ export function runAudited<Result>(visit: AppRequest & { readonly staff: Staff }
       if (hasErrorCode(error, 'forbidden')) shop.auth.accessLog.refused(context, staff)
       throw error
     })
-    // A form shows its refusal as a view.
+    // Also record a 403 that the handler returned instead of throwing, as form handlers do when they render
+    // the error.
     if ((result as { status?: unknown } | null | undefined)?.status === 403)
       shop.auth.accessLog.refused(context, staff)
     if (result instanceof Response && result.ok) await recordDownload(visit, staff)

@@ -27,8 +27,9 @@ import type { HeaderList } from './responses.ts'
 import type { Route } from './serve.ts'
 
 /**
- * A JSON body with headers, and optionally a status. For a shopper it is cheaper than a Response: adding
- * Souk-Home to a finished Response converts all its headers to a Headers object and back.
+ * A handler's JSON result with extra headers, and optionally a status. On shoppers' endpoints it is cheaper
+ * than returning a Response, because adding the Souk-Home header to a finished Response converts all its
+ * headers to a Headers object and back.
  */
 export class JsonResult {
   readonly value: unknown
@@ -56,16 +57,16 @@ export type EndpointSpec = {
   /** The handler reads the body itself, as it does in a route with `uploadSizeBytesMax`. */
   readonly isBodyRaw?: boolean
   /**
-   * The successful responses by status. A string describes one without a body, and a function one that
-   * depends on all features.
+   * The successful responses by status. A string is the description of a response without a body. A function
+   * returns schemas that depend on which features are installed.
    */
   readonly responses: {
     readonly [status: number]: z.ZodType | Media | string | ((shop: AppContext) => Media)
   }
   readonly responseHeaders?: z.ZodObject
   /**
-   * The problems besides those of every endpoint. By default `not-found` with a path parameter, and
-   * `writeProblems` unless it is a GET.
+   * The error codes to document, besides those common to all endpoints. The default is `not-found` if the
+   * path has a parameter, plus `writeProblems` unless the method is GET.
    */
   readonly problems?: readonly ErrorCode[]
 }
@@ -157,8 +158,9 @@ function toResponse(
 }
 
 /**
- * Returns the functions that define endpoints with the `shared` fields. Unless those have a cost, each
- * endpoint needs one.
+ * Returns `get`, `post`, `put`, `patch` and `delete` functions that define endpoints. All of these endpoints
+ * get the `shared` fields, and call `authenticate` first. Unless `shared` has a rate limit `cost`, each
+ * endpoint must declare one.
  */
 function createEndpointBuilder<Identity extends Caller, const Shared extends Pick<Endpoint, 'caller'>>(
   shared: Shared,

@@ -115,7 +115,7 @@ export type StreamKind = keyof typeof streamsMax
 export type StreamClient = {
   readonly kind: StreamKind
   readonly address: string
-  /** What the stream is about: a user id, or a name such as `cluster` or `feed`. */
+  /** The stream's topic: a user id, or a name such as `cluster` or `feed`. */
   readonly subject: string
   /** Polled every `sessionCheckMs`. The stream closes when it returns false. */
   readonly isAuthorized: () => boolean

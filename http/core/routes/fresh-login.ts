@@ -1,6 +1,7 @@
 /**
- * Asks for the credentials again before a sensitive change. The page that asks holds the submitted form, and
- * sends it to the same route, so nothing that was typed is lost and no node stores it.
+ * Makes staff authenticate again before a sensitive change, if their login is not recent. The prompt page
+ * carries the submitted form in hidden fields and posts it to the same route, so no input is lost and no node
+ * has to store it.
  */
 
 import type { Context } from 'hono'
@@ -21,41 +22,56 @@ import { getRouteOptions } from './options.ts'
 import { readForm, replaceForm, seeOther, type PageResult } from './page.ts'
 import { markSensitive } from './sensitive.ts'
 
-/** The cookie that holds the last confirmation of a login. A stolen session cookie does not gain from it. */
+/**
+ * The cookie that proves a recent re-authentication. It is separate from the session cookie, so that a stolen
+ * session cookie does not become fresh when its owner authenticates again.
+ */
 const confirmationCookie = 'souk_admin_confirmed'
-/** The cookie that tells the page after the prompt that its upload was not kept. */
+/**
+ * The cookie that makes the page after the prompt say that an uploaded file was discarded and must be sent
+ * again.
+ */
 const uploadCookie = 'souk_admin_upload'
 const uploadCookieMaxAgeSeconds = 60
-/** Marks the prompt's URL and its form. In the form it is `form`, or `page` if the prompt holds none. */
+/**
+ * The name of both the query parameter and the form field that identify a submitted prompt. The field's value
+ * is `form` if the prompt carries the original form, and `page` if it does not.
+ */
 const parameter = 'confirming'
-/** The prefix of the held fields. */
+/** The prefix of the hidden fields in which the prompt carries the original form. */
 const prefix = 'form.'
 /**
- * How long a prompt can be answered. Otherwise somebody could leave one on a forgotten screen, and its owner
- * would later confirm a change that they never saw.
+ * How long a prompt can be submitted. Without a limit, somebody could leave a prompt on an unattended screen,
+ * and the session's owner would later confirm a change that they never saw.
  */
 export const promptLifetimeMs = 3 * minuteMs
 
-/** A request of a session. */
+/** A request with its staff session. */
 export type SessionRequest = AppRequest & { readonly session: StaffSession }
 /** A form that sends the hidden `fields` to `action`, together with credentials. */
 export type Prompt = { readonly action: string; readonly fields: FormValues; readonly message: Content }
 
-/** How a login is confirmed. One feature fills it. */
+/**
+ * The slot (extension point) for rendering the prompt and verifying the credentials. One feature fills it.
+ */
 export const loginConfirmation = defineSlot<{
   readonly render: (request: SessionRequest, prompt: Prompt) => View
   /** Throws a SoukError unless `typed` has the credentials of the session's holder. */
   readonly verify: (request: SessionRequest, typed: FormValues) => Promise<void>
 }>()
 
-/** The page requests whose login is not fresh, and whether their handler has needed one. */
+/**
+ * The page requests whose login is not recent. `isNeeded` becomes true if the handler calls
+ * `requireFreshLogin`.
+ */
 const stale = new WeakMap<Context, { isNeeded: boolean }>()
 const issuedCookies = new WeakMap<Context, string>()
 
 /**
- * Gives one request what `isSensitive` gives a route, for a handler whose need depends on the body. Call it
- * before any change. On a page, the prompt then replaces whatever the handler makes of the error.
- * @throws `unauthorized` on a page without a fresh login, and like `markSensitive`
+ * Treats this one request as if its route had `isSensitive`. Use it where the body decides whether a change
+ * is sensitive, and call it before changing anything. On a page, the prompt replaces the handler's response,
+ * even if the handler catches the error.
+ * @throws `unauthorized` on a page without a recent login; `forbidden` as `markSensitive` does
  */
 export function requireFreshLogin(visit: AppRequest & { readonly staff: Staff }): void {
   markSensitive(visit)
@@ -65,12 +81,15 @@ export function requireFreshLogin(visit: AppRequest & { readonly staff: Staff })
   throw new SoukError('unauthorized', 'this needs a fresh login')
 }
 
-/** Returns the Set-Cookie value of the confirmation that this request has made, if any. */
+/** Returns the Set-Cookie value that proves a re-authentication, if this request has performed one. */
 export function findConfirmationCookie(context: Context): string | undefined {
   return issuedCookies.get(context)
 }
 
-/** Says on the first page after a prompt that the upload which led to it has had no effect. */
+/**
+ * If an upload was interrupted by the prompt, adds a notice to the next page that the file must be sent
+ * again.
+ */
 export function withUploadNotice({ shop, context }: AppRequest, view: View): View {
   if (context.req.method !== 'GET' || shop.cookies.read(context, uploadCookie) !== 'true') return view
   const text = t(
@@ -86,7 +105,10 @@ function getConfirmation({ shop }: AppRequest) {
   return confirmation
 }
 
-/** Renders the prompt. `held` is null for an upload, whose file no page can hold. */
+/**
+ * Renders the prompt. `held` is the original form, which the prompt carries in hidden fields. It is null for
+ * an upload, because hidden fields can't carry a file.
+ */
 function promptView(request: SessionRequest, held: FormValues | null, message: Content = ''): View {
   const { pathname, searchParams } = new URL(request.context.req.url)
   searchParams.set(parameter, 'true')
@@ -108,14 +130,17 @@ async function ask(request: SessionRequest): Promise<View> {
   return promptView(request, hasForm(request.context) ? await readForm(request.context) : null)
 }
 
-/** The URL alone does not tell, because a form that is shown after the prompt may post to it again. */
+/**
+ * Returns whether the request is a submitted prompt. It checks the form as well as the URL, because a form
+ * shown after the prompt may post to the same URL.
+ */
 async function isPrompt(context: Context): Promise<boolean> {
   return (
     context.req.query(parameter) !== undefined && hasForm(context) && parameter in (await readForm(context))
   )
 }
 
-/** Checks the submitted prompt, and runs the handler with the form that it held. */
+/** Verifies the credentials in a submitted prompt, and then runs the handler with the original form. */
 async function confirm(request: SessionRequest, run: () => PageResult): Promise<View | Response> {
   const { shop, context, session } = request
   const typed = await readForm(context)
@@ -146,7 +171,10 @@ async function confirm(request: SessionRequest, run: () => PageResult): Promise<
   return await run()
 }
 
-/** Runs a page's handler, or asks for the credentials if it needs a fresher login than the session has. */
+/**
+ * Runs a page's handler. If the request is sensitive and the login is not recent, it asks for the credentials
+ * instead.
+ */
 export async function withFreshLogin(
   request: SessionRequest,
   run: () => PageResult,

@@ -50,7 +50,8 @@ export function check<S extends z.ZodType>(schema: S, value: unknown, what: stri
   const parsed = schema.safeParse(value)
   if (parsed.success) return parsed.data
   const errors = listFieldErrors(parsed.error)
-  // A well-formed value that breaks a rule of this shop gets the same error as from the node.
+  // If the only problems are violated shop rules, such as a wrong currency, throw the same error that the
+  // node's own validation would.
   if (parsed.error.issues.every((issue) => issue.code === 'custom' && issue.params?.['isShopRule'] === true))
     requireValid(errors)
   const first = errors[0]

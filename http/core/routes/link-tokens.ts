@@ -1,8 +1,10 @@
 /**
- * Moves the token of a link out of the address bar. `?token=` redirects to `?link=`, which names the cookie
- * that now has the token. Neither half opens the page alone: the URL is worthless in another browser, and a
- * snippet, whose requests carry the cookie, does not know the URL. Nothing is used up, so a mail scanner
- * changes nothing, and each link has its own cookie, so tabs don't interfere.
+ * Moves the secret token of a link, such as an order link, out of the address bar and into a cookie. A
+ * request with `?token=` is redirected to `?link=ID`, where ID names the cookie that holds the token.
+ *
+ * Opening the page takes both halves. The URL is useless in another browser, and a third-party script on
+ * another page sends the cookie but does not know the URL. The token is not consumed, so a mail scanner that
+ * follows the link does no harm. Each link has its own cookie, so tabs don't interfere.
  */
 
 import { hash } from 'node:crypto'
@@ -14,15 +16,19 @@ import { admit, type Handler } from '#http/core/server/rate-limits/metering.ts'
 
 const cookieStart = 'souk_link_'
 const cookieMaxAgeSeconds = 86_400
-/** How many links a browser keeps. */
+/** The most link cookies that a browser retains. The oldest are deleted first. */
 export const linksMax = 6
-/** Their tokens take at most half of a proxy's usual 8 kB. A token grows with each key of the cluster. */
+/**
+ * The limit on the total length of the tokens in link cookies: under half of the 8 kB that proxies usually
+ * allow for headers. A token has one signature per cluster key, so its length varies.
+ */
 const totalLengthMax = 3_600
 const tokenPattern = /^[\w.-]+$/
 const idPattern = /^[\w-]{22}$/
 
 function createCookie({ shop, context }: AppRequest, name: string, token: string): string {
-  // `Strict` would withhold it from the redirect, if the link was on another site.
+  // Use `Lax`, because with `Strict` the browser would not send the cookie after the redirect if the link was
+  // clicked on another site.
   const options = { sameSite: 'Lax', maxAge: token === '' ? 0 : cookieMaxAgeSeconds } as const
   return shop.cookies.create(context, name, token, options)
 }
@@ -61,15 +67,17 @@ function redirect(request: AppRequest, token: string): Response {
 /** Wraps the handler of a route with the option `hasLinkToken`. */
 export function withoutLinkToken(shop: AppContext, handler: Handler): Handler {
   return (context: Context) => {
-    // A site that sends the visitor back may set `token` itself, so a URL that it gets uses the other name.
+    // Also accept the token as `link_token`. Return URLs given to other sites, such as payment providers, use
+    // that name, because those sites may append a `token` parameter of their own.
     const token = context.req.query('link_token') ?? context.req.query('token')
     return token === undefined ? handler(context) : redirect({ shop, context }, token)
   }
 }
 
 /**
- * Returns the link by which a page was opened, or null. Pass `id` on to other pages as the parameter `link`.
- * `token` is not verified, and is empty if this browser does not have it.
+ * Returns the id and token of the link that opened this page, or null if the URL has no `link` parameter.
+ * Pass `id` on to other pages as `link`. `token` is not verified, and is empty if this browser lacks the
+ * cookie.
  */
 export function readLink({ shop, context }: AppRequest): { id: string; token: string } | null {
   const id = context.req.query('link')

@@ -1,6 +1,6 @@
 /**
- * Amounts of money and percentages in the API. The node has minor units, and the codecs here convert both
- * ways.
+ * Amounts of money and percentages in the API. Internally, an amount is an integer in minor units, such as
+ * cents. The codecs here convert it to and from the API's `{ amount, currency, digits }`.
  */
 
 import { z } from '@hono/zod-openapi'
@@ -9,7 +9,8 @@ import { assert } from '#util/errors.ts'
 import { normalizePercent, currencySchema, priceAmountMax } from '#util/money.ts'
 
 /**
- * An amount that the shop has stored or summed up. It has no limit, so that no row can make a response fail.
+ * The schema of an amount that the shop has stored or summed up. It has no range limit, so that an unusually
+ * large value can't make a response fail validation.
  */
 const storedAmount = z.number().openapi({ type: 'integer' })
 
@@ -19,7 +20,10 @@ const moneySchema = z.object({
   digits: z.int().describe('Decimal places: the value is `amount` / 10^`digits`. Constant for a shop'),
 })
 
-/** A price in a request, not decoded. A product stores it with its currency, which the node checks. */
+/**
+ * The schema of a price in a request that keeps its currency instead of being decoded to minor units.
+ * Products store prices in this form, and the node checks the currency.
+ */
 export const priceBody = z.strictObject({
   amount: z.int().min(0).max(priceAmountMax),
   currency: currencySchema,
@@ -88,7 +92,8 @@ export const optionalMoneyResponse = z.union([moneyResponse, z.null()])
 
 /**
  * Serializes a value by its response schema: converts its amounts, and drops the fields that the schema
- * lacks. It costs several times as much as `serializeMoney`, which products, carts and orders therefore use.
+ * lacks. It is several times slower than `serializeMoney`, so responses with products, carts and orders use
+ * that function instead.
  */
 export function encode<Schema extends z.ZodType>(
   schema: Schema,

@@ -1,4 +1,4 @@
-/** What a route declares about itself, and the server enforces. */
+/** The options that a route declares and the server enforces, such as size limits and rate limit costs. */
 
 import type { Context } from 'hono'
 import type { Permission } from '#http/core/auth/roles.ts'
@@ -18,22 +18,30 @@ export type RouteOptions = {
    */
   readonly search?: 'exact' | 'nearest' | 'either'
   /**
-   * Whether a request waits behind carts, orders and consensus while the node is busy. Set it for a public
-   * page that a crawler may ask for in many variations. Shared pages and endpoints have it.
+   * Whether requests are queued behind cart, order and consensus work while the node is busy. Set it for a
+   * public page that a crawler may request in many variations. Shared (cached) pages and endpoints set it
+   * automatically.
    */
   readonly isDeferrable?: boolean
-  /** Whether a link opens the page with a secret in `?token=`. The handler gets it from `readLink`. */
+  /**
+   * Whether the page is opened by a link with a secret in `?token=`. The handler gets the secret from
+   * `readLink`.
+   */
   readonly hasLinkToken?: boolean
   /**
-   * Whether a staff route gives lasting access, or redirects money or data. A page then needs a fresh login,
-   * all owners are told of the change, and an API key can't make it until a restored staff list is confirmed.
+   * Whether a staff route grants lasting access, or redirects money or data. If so, a page requires a recent
+   * login, and all owners are notified of the change. After a restore, API keys can't use the route until an
+   * owner has confirmed the staff list.
    */
   readonly isSensitive?: boolean
   /** Whether an admin page belongs to no menu item. */
   readonly isUnlisted?: boolean
 }
 
-/** The options of a route that needs no API key. It must say what a request is charged. */
+/**
+ * The options of a route that needs no staff credentials. It must declare the `cost` that each request is
+ * charged against the rate limit.
+ */
 export type PublicRouteOptions = RouteOptions & { readonly cost: Cost | 'free' }
 
 /** A route without its handler. */

@@ -32,7 +32,8 @@ type PageHandler<Visit> = (visit: Visit) => PageResult
 
 /**
  * Returns `get` and `post` functions that define pages. `wrap` authenticates, calls the handler and applies
- * the layout. `Options` is what a page passes between its path and its handler.
+ * the layout. `Options` is the type of the route options argument, which goes between the path and the
+ * handler.
  */
 export function createPageBuilder<Visit, Options extends [RouteOptions] | [] = [PublicRouteOptions]>(
   wrap: (shop: AppContext, context: Context, handler: PageHandler<Visit>) => Promise<Response>,
@@ -101,8 +102,8 @@ export async function renderStorefront(visit: Visit, result: View | Response): P
 }
 
 /**
- * Renders a view with the visitor's name in its header. It corrects the name's cookie, as after a logout on
- * another device.
+ * Renders a view with the visitor's name in the page header. It also updates the cookie that shows the name
+ * on cached pages if that is out of date, for example after a logout on another device.
  */
 async function renderForVisitor({ shop, context, shopper }: Visit, view: View): Promise<Response> {
   const profile = hasAccount(shopper)
@@ -110,7 +111,8 @@ async function renderForVisitor({ shop, context, shopper }: Visit, view: View): 
     : null
   const name = profile === null ? null : nameAccount(shop, profile)
   const response = await render(shop, view, storefrontLayout(shop, name, view))
-  // A profile that has not loaded is empty, and must not replace the name on all shared pages.
+  // Don't update the name cookie if the profile failed to load in time. The profile is then empty, and cached
+  // pages would show a generic label instead of the name.
   const isKnown = profile === null || profile.email !== undefined
   if (isKnown && !shop.auth.hasNameCookie(context, name))
     response.headers.append('Set-Cookie', shop.auth.createNameCookie(context, shopper, name))
@@ -138,7 +140,7 @@ export function toProfile({ name, email }: Profile): Profile {
   }
 }
 
-/** Returns what the header calls an account. */
+/** Returns the label of an account in the page header: its name, its e-mail address, or a generic title. */
 export function nameAccount({ i18n }: AppContext, { name, email }: Profile): string {
   return name ?? email ?? i18n.t('account.title')
 }
@@ -153,7 +155,9 @@ export async function loadProfile(
   return toProfile((await bestEffort(node.users.describe(shopper.claims.user), timeoutMs))?.user ?? {})
 }
 
-/** Returns a policy that forbids inline scripts and styles, to limit cross-site scripting. */
+/**
+ * Returns a Content-Security-Policy that forbids inline scripts and styles, to limit cross-site scripting.
+ */
 function createPolicy(imageSources: string): string {
   return [
     "default-src 'none'",
@@ -171,13 +175,14 @@ function createPolicy(imageSources: string): string {
 
 /** The headers of a private page of the storefront. */
 export const securityHeaders = {
-  // A theme's CSS could tell another origin what the page shows, by the images that it loads.
+  // Allow no images from other origins. A theme's CSS could otherwise leak the page's content through the
+  // image URLs that it loads.
   'Content-Security-Policy': createPolicy("'self' data:"),
   'Cross-Origin-Opener-Policy': 'same-origin',
   'Cross-Origin-Resource-Policy': 'same-origin',
   'Origin-Agent-Cluster': '?1',
-  // With `no-referrer`, browsers send `Origin: null`, which can fail the CSRF check. Only a read-only page
-  // sets it.
+  // Don't use `no-referrer` here: browsers would then send `Origin: null`, which can fail the CSRF check.
+  // Only a read-only page may override this with `no-referrer`.
   'Referrer-Policy': 'same-origin',
   'X-DNS-Prefetch-Control': 'off',
   'X-Download-Options': 'noopen',
@@ -186,7 +191,10 @@ export const securityHeaders = {
   'X-XSS-Protection': '0',
 }
 
-/** The headers of shared pages, which show nothing private, and of the admin, which loads no theme. */
+/**
+ * Like `securityHeaders`, but allows images from other origins. It is for shared (cached) pages, which show
+ * nothing private, and for the admin, which loads no theme.
+ */
 export const remoteImageHeaders = {
   ...securityHeaders,
   'Content-Security-Policy': createPolicy("'self' data: https: http:"),
@@ -273,8 +281,8 @@ export function findReadForm(context: Context): Readonly<Record<string, string>>
 }
 
 /**
- * Reads a URL-encoded form. CR LF becomes LF, because browsers count it as one character for `maxlength`.
- * It may be called again.
+ * Reads a URL-encoded form, and caches it for later calls. CR LF becomes LF, because browsers count a line
+ * break as one character for `maxlength`.
  *
  * @throws `unsupported-type`, `too-large` or `invalid-request`.
  */

@@ -258,7 +258,7 @@ export const problemKinds = {
 export type Problem = {
   readonly code: ErrorCode
   readonly status: (typeof problemKinds)[ErrorCode]['status']
-  /** The source of `body.detail`, which the admin translates. */
+  /** The untranslated message from which `body.detail` was formatted. The admin translates it. */
   readonly message: Message
   readonly body: { readonly detail: string; readonly [name: string]: unknown }
   readonly headers: { readonly [name: string]: string }
@@ -298,8 +298,9 @@ export function toProblem({ code, message, source, data, retryAfterSeconds }: So
 const internalMessage = 'The server failed unexpectedly.'
 
 /**
- * Converts any error to a problem. An unexpected error is logged with the fields of `about` and a request id,
- * and the client sees only that id. One with `isLogged` in its data gets neither.
+ * Converts any error to a problem. An unexpected error is logged with the fields of `about` and a new request
+ * id, and the client sees only that id. An error with `isLogged` in its data is not logged again, and gets no
+ * id.
  */
 export function toProblemOrInternal(logger: Logger, error: unknown, about: object): Problem {
   if (isSoukError(error) && error.code !== 'internal') return toProblem(error)
@@ -309,5 +310,5 @@ export function toProblemOrInternal(logger: Logger, error: unknown, about: objec
   return problem('internal', internalMessage, { requestId })
 }
 
-/** The problems of a command in the replicated log. */
+/** The errors that any write to the replicated log can return. */
 export const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const

@@ -1,4 +1,7 @@
-/** The admin API of a kind of records. A record's revision is its ETag. */
+/**
+ * Generates the admin API (list, get, put and delete) for one kind of record. A record's revision is its
+ * ETag.
+ */
 
 import { z } from '@hono/zod-openapi'
 import type { Permission } from '#http/core/auth/roles.ts'
@@ -80,7 +83,8 @@ export function recordEndpoints<Value>(path: string, kind: RecordKind<Value>, op
         const value = { ...inPath, ...body } as Value
         const written = await node.records.write((batch) => {
           const isAbsent = batch.get(kind, previousId) === undefined
-          // The retry of a rename finds only the new id.
+          // Treat the record as new only if neither id exists. If only the id in the body exists, this may be
+          // the retry of a rename that has already succeeded.
           if (isAbsent && batch.get(kind, getId(kind, value)) === undefined) {
             requireSameAsPath(idField, previousId, getId(kind, value))
             if (readHeader(context, 'if-match') !== undefined)

@@ -38,5 +38,8 @@ export function pickFields({ shape }: z.ZodObject, record: Fields): Fields {
   return body
 }
 
-/** The metadata of an object in a response. It is absent if there is none. */
+/**
+ * The schema of an object's `metadata` field in a response. The field is omitted if the object has no
+ * metadata.
+ */
 export const metadataResponse = z.record(z.string(), z.string()).optional()

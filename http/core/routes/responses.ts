@@ -14,7 +14,10 @@ export type FileFormat = keyof typeof fileTypes
 /** Smaller pieces of a download are joined into chunks of at least this length. */
 const chunkLengthMin = 16 * 1024
 
-/** Joins texts into chunks. It asks for them in time slices, so their producer need not yield. */
+/**
+ * Joins texts into chunks of at least `chunkLengthMin`. It yields to the event loop regularly, so the
+ * producer of `texts` does not have to.
+ */
 async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Array> {
   const slice = createTimeSlice()
   let waiting = ''
@@ -28,7 +31,9 @@ async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Arra
   if (waiting !== '') yield Buffer.from(waiting)
 }
 
-/** A list with more items is streamed. A shorter one is sent whole, so that it can be compressed. */
+/**
+ * The longest list that `jsonList` sends in one piece, which allows compression. Longer lists are streamed.
+ */
 const wholeListLengthMax = 50
 
 async function* serializeList(field: string, items: readonly unknown[], others: object) {
@@ -65,8 +70,8 @@ export class ResponseFactory {
   }
 
   /**
-   * Creates a text response. A large one is marked for compression, unless it has an ETag, which is per
-   * encoding.
+   * Creates a text response, and marks a large one for compression. A response with an ETag is not
+   * compressed, because each encoding would need its own ETag.
    */
   #text(text: string, status: number, headers: HeaderList): Response {
     if ('ETag' in headers || !isWorthCompressing(text)) return this.raw(text, status, headers)

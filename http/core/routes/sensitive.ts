@@ -1,4 +1,7 @@
-/** Enforces `isSensitive`: who may make such a change, and who is told of it. */
+/**
+ * Enforces the route option `isSensitive`: restricts who may make a sensitive change, and reports each such
+ * change.
+ */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Context } from 'hono'
@@ -13,10 +16,13 @@ import { getRouteOptions } from './options.ts'
 type Visit = AppRequest & { readonly staff: Staff }
 type Write = { readonly changes: readonly unknown[]; readonly audit: readonly Audited[] }
 
-/** A sensitive request that has taken effect. `entries` are those of its records and settings. */
+/**
+ * A sensitive request that has taken effect. `entries` are the audit log entries of the records and settings
+ * that it changed.
+ */
 export type SensitiveChange = Visit & {
   readonly entries: readonly Audited[]
-  /** The staff as it was before the request. */
+  /** The list of staff members before the request. */
   readonly peopleBefore: readonly Person[]
 }
 
@@ -25,7 +31,7 @@ export const sensitiveChanges = defineSlot<{ readonly report: (change: Sensitive
 
 const marked = new WeakSet<Context>()
 
-/** Collects the writes of each request. */
+/** Returns the async context that collects the record writes made during the current request. */
 const getWrites = defineService(({ node }) => {
   const writes = new AsyncLocalStorage<Write[]>()
   node.records.written.on((write) => void writes.getStore()?.push(write))
@@ -33,8 +39,9 @@ const getWrites = defineService(({ node }) => {
 })
 
 /**
- * Has the request's changes reported as sensitive.
- * @throws `forbidden` for an API key's change while a restored staff list is unconfirmed
+ * Marks the request as sensitive, so that its changes are reported to `sensitiveChanges`.
+ * @throws `forbidden` if an API key or extension writes after a restore, before the staff list has been
+ * confirmed
  */
 export function markSensitive({ shop, context, staff }: Visit): void {
   const isProgram = staff.kind === 'key' || staff.kind === 'extension'
@@ -46,7 +53,10 @@ export function markSensitive({ shop, context, staff }: Visit): void {
   marked.add(context)
 }
 
-/** Runs the handler of a staff route, and reports what it has changed if that is sensitive. */
+/**
+ * Runs the handler of a staff route. If the request is sensitive and has changed something, it notifies
+ * `sensitiveChanges`.
+ */
 export async function reportingChanges<Result>(visit: Visit, run: () => Result): Promise<Awaited<Result>> {
   const { shop, context } = visit
   const { isSensitive = false } = getRouteOptions(context)
@@ -61,8 +71,9 @@ export async function reportingChanges<Result>(visit: Visit, run: () => Result):
     hasSucceeded = isSaved || context.req.path.startsWith('/api/')
     return result
   } finally {
-    // An endpoint that writes no record, such as that of join tokens, has had its effect if it returns.
-    // So has a form that asked for a fresh login itself, such as that of the seller, if it redirects.
+    // Decide whether the request changed anything. If it wrote records, their changes tell. Otherwise go by
+    // success: an API endpoint returned without an error (such as creating a join token), or a form that
+    // called `requireFreshLogin` redirected (such as the seller's details).
     const hasEffect = writes.length === 0 ? hasSucceeded : writes.some(({ changes }) => changes.length > 0)
     if (hasEffect && marked.has(context))
       for (const { report } of sensitiveChanges.list(shop))

@@ -20,7 +20,10 @@ export type RequestEnv = { readonly incoming?: Incoming; route?: ServedRoute }
 /** A route with its options and its handler. */
 export type Route = RouteSpec & {
   readonly respond: (shop: AppContext, context: Context) => Response | Promise<Response>
-  /** Tells redirects whether there is a page for the parameters of the path, if they can't know that. */
+  /**
+   * Returns whether a page exists for these path parameters. The redirects feature calls it for routes that
+   * it can't check by itself.
+   */
   readonly hasPage?: (shop: AppContext, params: { readonly [name: string]: string }) => boolean
 }
 
@@ -33,7 +36,8 @@ const versionWaitCost: Cost = { budget: 'shop', ms: 10 }
  * Registers routes, and enforces their options. A literal segment of a path takes precedence over a parameter.
  */
 export function serveRoutes(shop: AppContext, routes: readonly Route[]): void {
-  // `~` sorts after every character of a literal segment.
+  // Sort literal segments before parameters, by replacing each parameter with `~`, which sorts after every
+  // character of a literal segment.
   const ranked = routes.map((route) => ({ route, rank: toRouterPath(route.path).replace(/:\w+/g, '~') }))
   for (const { route } of ranked.sort(ascending(({ rank }) => rank))) serve(shop, route)
 }
@@ -55,7 +59,8 @@ function serve(shop: AppContext, spec: Route): void {
   const mayList =
     spec.search !== undefined || (cost === 'free' ? permission !== undefined : cost.budget === 'search')
   const prepared = mayList ? afterListsPrepared(shop, spec, charged) : charged
-  // The rate limit applies after the wait, because its error page is rendered too.
+  // Put the render queue (`deferred`) outside the rate limit check, so that rendering a 429 page also waits
+  // in the queue.
   const current = atVersion(shop, spec.isDeferrable === true ? deferred(shop, prepared) : prepared)
   const respond = atOwnHost(shop, spec.hasLinkToken === true ? withoutLinkToken(shop, current) : current)
   shop.routes.push(route)
@@ -65,19 +70,26 @@ function serve(shop: AppContext, spec: Route): void {
   })
 }
 
-/** Wraps a handler, so that it redirects the requests that belong to the other host. */
+/**
+ * Wraps a handler for use with `--admin-url`. It redirects admin requests that arrive at the storefront's
+ * host name, and storefront requests that arrive at the admin's.
+ */
 export function atOwnHost({ hosts, responses }: AppContext, handler: Handler): Handler {
   if (hosts.adminUrl === null) return handler
   return (context) => {
     const url = hosts.findRedirect(context)
-    // Browsers would keep a permanent redirect after `--admin-url` has changed.
+    // Use a temporary redirect, because browsers would cache a permanent one even after `--admin-url` has
+    // changed.
     return url === null
       ? handler(context)
       : responses.empty(303, { Location: url, 'Cache-Control': 'no-store' })
   }
 }
 
-/** Wraps a handler, so that it yields to all other work, and is skipped if the client leaves meanwhile. */
+/**
+ * Wraps a handler so that, while the node is busy, it waits behind all other work. The handler is skipped if
+ * the client disconnects during the wait.
+ */
 export function deferred({ loadShedder }: AppContext, handler: Handler): Handler {
   return (context) => loadShedder.defer(context, handler)
 }
@@ -101,7 +113,7 @@ export function atVersion(shop: AppContext, handler: Handler): Handler {
  */
 function afterListsPrepared(shop: AppContext, { search }: Route, handler: Handler): Handler {
   return (context) => {
-    // All values of a repeated parameter count, whichever of them the handler uses.
+    // Join the values of a repeated parameter, so that the check covers whichever value the handler uses.
     const read = (name: string): string | undefined => context.req.queries(name)?.join()
     const q = search === undefined ? '' : read('q')
     const isNearest =
@@ -109,7 +121,7 @@ function afterListsPrepared(shop: AppContext, { search }: Route, handler: Handle
     const prepare = (): Promise<void> | null => shop.node.search.preparingLists(q, isNearest)
     const preparing = prepare()
     if (preparing === null) return handler(context)
-    // Products may change while the request waits for its turn, so it checks once more.
+    // Call `prepare` again after waiting for a turn, because products may have changed in the meantime.
     const ready = preparing.then(() => waitForTurn(shop)).then(prepare)
     return limitWait(ready).then(() => handler(context))
   }

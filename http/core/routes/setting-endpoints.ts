@@ -1,4 +1,7 @@
-/** GET and PUT for what the merchant sets, with its revision as the ETag (RFC 9110, section 13.1.1). */
+/**
+ * Generates GET and PUT endpoints for the merchant's settings. A setting's revision is its ETag (RFC 9110,
+ * section 13.1.1).
+ */
 
 import { z } from '@hono/zod-openapi'
 import type { Permission, Staff } from '#http/core/auth/roles.ts'
@@ -16,7 +19,7 @@ type Operation = Pick<EndpointSpec, 'summary' | 'problems'> &
 type Operations = {
   readonly get: Operation
   readonly put: Operation
-  /** The field of the JSON with a list that may be long. `GET` streams it. */
+  /** The name of a JSON field that holds a list which may be long. `GET` streams that list. */
   readonly listField?: string | undefined
 }
 
@@ -33,7 +36,10 @@ type Singleton<Stored, Body extends z.ZodType> = Operations & {
   readonly serialize?: (stored: Stored, shop: AppContext) => unknown
 }
 
-/** Returns the endpoints of a resource that exists once, and that a service of the node stores. */
+/**
+ * Returns GET and PUT endpoints for a resource with a single instance, such as the checkout settings. The
+ * caller supplies the functions that read and write it.
+ */
 export function singletonEndpoints<Stored extends SettingValue<unknown>, Body extends z.ZodType>(
   path: string,
   singleton: Singleton<Stored, Body>,
@@ -69,11 +75,11 @@ type Conversion<Value, Json> = {
 }
 
 type SettingOptions<Value, Shape extends z.ZodRawShape> = Operations & {
-  /** The name of its schema in the OpenAPI document. */
+  /** The name of the setting's schema in the OpenAPI document. */
   readonly name: string
   /**
-   * The fields of its JSON, besides `revision`. Unless they are those of the value, it needs `fromJson` and
-   * `toJson`.
+   * The fields of the setting's JSON, besides `revision`. If they differ from the stored value's fields, also
+   * pass `fromJson` and `toJson`.
    */
   readonly fields: Shape
   /** Replaces `settings.write`, for a setting with rules beyond its schema. */
@@ -85,7 +91,10 @@ const revisionField = z
   .min(0)
   .describe('The revision that you last read; initially 0. A request needs this field or If-Match')
 
-/** Where a value with a revision is stored. A null `revision` replaces any. `write` returns the new one. */
+/**
+ * Reads and writes a value that has a revision. `write` takes the expected revision, or null to overwrite
+ * unconditionally, and returns the new revision.
+ */
 type Store<Value> = {
   readonly read: (shop: AppContext) => SettingValue<Value> | Promise<SettingValue<Value>>
   readonly write: (shop: AppContext, value: Value, revision: number | null, staff: Staff) => Promise<number>
@@ -94,9 +103,9 @@ type Converting<Value, Shape extends z.ZodRawShape> =
   Fields<Shape> extends Value ? unknown : Conversion<Value, Fields<Shape>>
 
 /**
- * Returns the endpoints of a value with a revision, such as a whole list of records. A PUT names the revision
- * that it replaces, by If-Match or by `revision` in its body. If it has both, both must hold. `If-Match: *`
- * alone replaces any revision.
+ * Returns GET and PUT endpoints for a value with a revision, such as a whole list of records. A PUT names the
+ * revision that it replaces, in If-Match or in the body's `revision`. If it has both, both must match.
+ * `If-Match: *` alone replaces any revision.
  */
 export function revisedEndpoints<Value, Shape extends z.ZodRawShape>(
   path: string,

@@ -1,6 +1,7 @@
 /**
- * Defines the routes whose response is the same for everybody. The node caches them, and a CDN may. Their
- * handlers can't see the visitor, and can read only what the cache tracks.
+ * Defines shared routes: those whose response is the same for every visitor. The node caches their responses,
+ * and a CDN may too. Their handlers can't see the request's cookies or headers, and can read only data whose
+ * changes the cache tracks.
  */
 
 import type { z } from '@hono/zod-openapi'
@@ -33,13 +34,13 @@ function toVisit(shop: AppContext, { req }: Context): SharedVisit {
 }
 
 /**
- * Every cache may keep a page, but must revalidate it, so that its prices are never older than the node's.
- * nginx keeps nothing that is `no-cache`, unless X-Accel-Expires precedes Cache-Control. `@1` is a time in
- * the past.
+ * The headers of a cached page. Any cache may store the page but must revalidate it, so it never shows
+ * outdated prices. nginx stores a `no-cache` response only if X-Accel-Expires precedes Cache-Control. `@1` is
+ * a time in the past, so nginx revalidates too.
  */
 const pageHeaders = { ...remoteImageHeaders, 'X-Accel-Expires': '@1', 'Cache-Control': 'public, no-cache' }
 
-/** Returns HTML as a representation. */
+/** Wraps rendered HTML as a `Representation`, the form in which the response cache takes a response. */
 export function toHtmlRepresentation(content: Html, headers: HeaderList): Representation {
   assert(
     !(content instanceof Promise),
@@ -50,20 +51,23 @@ export function toHtmlRepresentation(content: Html, headers: HeaderList): Repres
 
 type SharedPageOptions = PublicRouteOptions & {
   /**
-   * Does slow work in steps before the page is rendered. Returns null if there is none, so that the rendering
-   * is metered.
+   * Does slow work asynchronously before the page is rendered. It must return null if there is nothing to do,
+   * because the rate limiter measures only rendering that starts synchronously.
    */
   readonly prepare?: (visit: SharedVisit) => Promise<void> | null
 }
 
-/** Returns a view for the layout, or a fragment. */
+/** Returns a view, which is rendered in the layout, or a finished fragment. */
 type SharedHandler = (visit: SharedVisit) => View | Representation
-/** A shared page with its parts, from which a preview renders it in another look. */
+/**
+ * A shared page that also exposes its handler, so that a theme preview can render the page with another
+ * theme.
+ */
 export type SharedPage = Page & Pick<SharedPageOptions, 'prepare'> & { readonly handler: SharedHandler }
 
 /**
- * Defines a storefront page. The merchant's snippets run on its view, so it must not ask for a password or an
- * address.
+ * Defines a storefront page that is the same for every visitor, and is cached. The merchant's snippets
+ * (third-party scripts) run on such pages, so the page must not ask for a password or an address.
  */
 export function sharedPage(path: string, options: SharedPageOptions, handler: SharedHandler): SharedPage {
   const { prepare } = options
@@ -92,7 +96,10 @@ export function sharedPage(path: string, options: SharedPageOptions, handler: Sh
   }
 }
 
-/** Looks for a redirect only once a page is not found, so a live page always wins. */
+/**
+ * Wraps a page's handler so that a 404 falls back to the shop's redirects. An existing page therefore always
+ * takes precedence over a redirect.
+ */
 function orRedirect(respond: Page['respond']): Page['respond'] {
   return async (shop, context) => {
     try {
@@ -111,8 +118,8 @@ function withHeaders(defaults: Readonly<HeaderList>, representation: Representat
 }
 
 /**
- * Defines a file. `encoding` is the best that the client accepts. Only the reads before the first `await` are
- * tracked, so what the handler loads after it must never change.
+ * Defines a cached file route. `encoding` is the best compression that the client accepts. The cache tracks
+ * only the reads before the handler's first `await`, so anything loaded after that must be immutable.
  */
 export function sharedFile(
   path: string,

@@ -12,13 +12,13 @@ export const ifMatchHeader = z.object({
   'If-Match': z.string().optional().describe('The `ETag` that you last read'),
 })
 
-/** The `headers` and `problems` of an endpoint that replaces a resource if If-Match holds. */
+/** The `headers` and `problems` of an endpoint that replaces a resource only if If-Match matches. */
 export const replaceSpec = {
   headers: ifMatchHeader,
   problems: ['precondition-failed', ...writeProblems],
 } as const
 
-/** A revision that no resource has. */
+/** A revision number that never matches, used to make a precondition fail. */
 export const unmatchedRevision = Number.MAX_SAFE_INTEGER
 
 /** Returns the ETag header for a revision. */

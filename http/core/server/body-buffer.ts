@@ -25,8 +25,8 @@ type PendingBody = {
 }
 
 /**
- * Receives complete requests. `isUpload` tells those that are held to a minimum throughput instead of a fixed
- * timeout.
+ * Handles requests once their body has arrived. `isUpload` identifies the requests that must sustain a
+ * minimum throughput instead of meeting a fixed timeout.
  */
 type Receiver = {
   readonly handler: (request: IncomingMessage, response: ServerResponse) => void
@@ -82,7 +82,8 @@ export class BodyBuffer {
 
   /** Calls the receiver when the body is complete or fills the stream's buffer. */
   receive(request: IncomingMessage, response: ServerResponse, receiver: Receiver): void {
-    // Most bodies come together with the headers: Node has parsed them by the next tick.
+    // Wait one tick before checking for the body. Most bodies arrive together with the headers, and Node has
+    // parsed them by then.
     process.nextTick(() => {
       if (isComplete(request)) receiver.handler(request, response)
       else if (!request.destroyed) this.#wait(request, response, receiver)

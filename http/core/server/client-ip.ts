@@ -46,17 +46,22 @@ function toNetwork(address: string): string {
   return `${[first, second, third, fourth & 0xff00].map((part) => part.toString(16)).join(':')}::/56`
 }
 
-/** Widens an IPv6 /56 to its /48, which tunnel brokers give away. An IPv4 address is unchanged. */
+/**
+ * Widens an IPv6 /56 to its /48, because tunnel brokers give a whole /48 to anybody for free. An IPv4 address
+ * is unchanged.
+ */
 export function toSite(network: string): string {
   return network.replace(/[^:]+::\/56$/, ':/48')
 }
 
 /**
- * Returns the id under which the log counts what a client gets for free. Sessions, accounts and e-mail
- * addresses cost nothing, so it is a keyed hash of the address from `ClientIpResolver`. IPv6 counts by /48.
+ * Returns a pseudonymous id for a client's network, under which the cluster limits things that cost the
+ * client nothing, such as unpaid orders. It is a keyed hash of the IPv4 address or IPv6 /48, because an
+ * attacker can create any number of sessions, accounts and e-mail addresses.
  */
 export function computeClientId(signer: TokenSigner, network: string): string {
-  // Nodes may list their keys in any order.
+  // `sign` returns one signature per cluster key. Take the smallest, so that the id is the same on nodes that
+  // list their keys in different orders.
   return signer.sign('client', toSite(network)).toSorted()[0]!.slice(0, clientIdLength)
 }
 
@@ -65,7 +70,8 @@ export class ClientIpResolver {
   readonly #options: ClientOptions
   readonly #logger: Logger
   /**
-   * Whether recent addresses are trusted proxies. `BlockList.check` creates a native object for each call.
+   * Caches whether an address is a trusted proxy, because `BlockList.check` creates a native object for each
+   * call.
    */
   readonly #verdicts = new LruMap<string, boolean>(1_000)
   #hasWarned = false

@@ -5,17 +5,22 @@ import type { AppContext } from '#http/core/context.ts'
 
 const policyName = 'Content-Security-Policy'
 const noFraming = "frame-ancestors 'none'"
-/** A year. The shop's domain may have subdomains without HTTPS, which Souk can't know of. */
+/**
+ * HSTS for one year. It omits `includeSubDomains`, because the shop's domain may have subdomains without
+ * HTTPS.
+ */
 const transportSecurity = 'max-age=31536000'
 const adminTransportSecurity = `${transportSecurity}; includeSubDomains`
 
-/** The headers for a response to input that is no request, as lines. */
+/** The common headers as raw lines, for the response to input that can't be parsed as an HTTP request. */
 export const commonHeaderLines = ['X-Content-Type-Options: nosniff', `${policyName}: ${noFraming}`]
 
 /**
  * Returns a copy of `headers` with `nosniff`, `frame-ancestors` and, over HTTPS, Strict-Transport-Security.
- * No other part of the server sets the first or the last. The default policy restricts nothing else, because
- * that of a script's response also governs the service worker that it starts.
+ * Only this function sets `nosniff` and Strict-Transport-Security.
+ *
+ * The default Content-Security-Policy forbids only framing, because the policy sent with a service worker's
+ * script also restricts that worker.
  */
 export function withCommonHeaders(
   { clientIps, hosts }: AppContext,
@@ -23,7 +28,7 @@ export function withCommonHeaders(
   headers: OutgoingHttpHeaders | undefined,
 ): OutgoingHttpHeaders {
   const all: OutgoingHttpHeaders = { ...headers, 'X-Content-Type-Options': 'nosniff' }
-  // The names of a `Headers` object are in lower case.
+  // Look for the lowercase name too, because headers copied from a `Headers` object are in lower case.
   const name = 'content-security-policy' in all ? 'content-security-policy' : policyName
   const policy = all[name]?.toString()
   if (policy === undefined) all[name] = noFraming

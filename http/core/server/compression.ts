@@ -9,9 +9,9 @@ export type Encoding = 'br' | 'gzip'
  */
 const lengthMin = 1_200
 /**
- * A finished Brotli compressor keeps its input and its last output chunk until the next full garbage
- * collection (findings/node-brotli-retains-buffers.sh). So chunks are small, and texts share one input
- * buffer.
+ * A finished Brotli compressor retains its input and its last output chunk until the next full garbage
+ * collection (findings/node-brotli-retains-buffers.sh). To limit that memory, output chunks are small, and
+ * all texts reuse one input buffer.
  */
 const chunkSize = 4_096
 const input = Buffer.allocUnsafeSlow(256 * 1024)
@@ -60,7 +60,8 @@ export function compressFast(
   encoding: Encoding,
   use: keyof typeof levels,
 ): Buffer<ArrayBuffer> {
-  // A UTF-16 code unit takes at most three bytes.
+  // Use the shared input buffer if the text is sure to fit. A UTF-16 code unit takes at most three bytes in
+  // UTF-8.
   const fits = 3 * text.length <= input.length
   const bytes = fits ? input.subarray(0, input.write(text)) : text
   const level = levels[use]

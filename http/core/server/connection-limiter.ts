@@ -7,7 +7,10 @@ import type { ClientIpResolver } from './client-ip.ts'
 
 /** The limit of open HTTP connections per node. Each takes about 10 kB of memory. */
 export const connectionsMax = 10_000
-/** Connections from this machine that are never closed for new ones, and that proxies can't take. */
+/**
+ * How many connections are reserved for operators on this machine. They are never closed to make room for new
+ * connections, and proxies can't use them.
+ */
 const operatorConnectionsMax = 100
 const loopbackAddresses = ['127.0.0.1', '::ffff:127.0.0.1', '::1']
 
@@ -32,8 +35,8 @@ function addTraffic({ receivedBytes, sentBytes }: Traffic, socket: Socket): Traf
 }
 
 /**
- * Limits open connections per IP address and per node, and closes connections whose client stops reading. A
- * full node frees capacity at the cost of the address that holds the most.
+ * Limits open connections per IP address and per node, and closes connections whose client stops reading.
+ * When the node is at its limit, it closes a connection of the IP address that has the most.
  */
 export class ConnectionLimiter {
   readonly #clientIps: ClientIpResolver
@@ -41,7 +44,7 @@ export class ConnectionLimiter {
   readonly #timeouts: Timeouts
   readonly #monotonicMs: () => number
   readonly #open = new Set<Socket>()
-  /** By address. All trusted proxies are one holder, under the empty key. */
+  /** The connections by IP address. All trusted proxies share one entry, under the empty key. */
   readonly #holders = new Map<string, Holder>()
   readonly #ofOperator = new Set<Socket>()
   readonly #output = new Map<Socket, SendProgress>()
@@ -82,7 +85,9 @@ export class ConnectionLimiter {
     const holder = this.#holders.get(key) ?? { count: 0, closable: new Set() }
     const isAtLimit =
       holder.count >= (isProxy ? connectionsMax - operatorConnectionsMax : this.#perAddressMax)
-    // A proxy on this machine has the operator's address. Only a request tells them apart, in `admit`.
+    // Give a loopback connection one of the operator's reserved slots. If loopback is also a trusted proxy,
+    // do so only when the proxies' slots are used up. Such a connection may still come from the proxy, which
+    // `admit` detects at its first request.
     const isOperator =
       loopbackAddresses.includes(remoteAddress) &&
       this.#ofOperator.size < operatorConnectionsMax &&
@@ -91,7 +96,7 @@ export class ConnectionLimiter {
     this.#holders.set(key, holder)
     holder.count += 1
     if (isOperator) this.#ofOperator.add(socket)
-    // A proxy's connection carries the requests of many shoppers.
+    // Never close a proxy's connection to make room, because it carries the requests of many shoppers.
     else if (!isProxy) holder.closable.add(socket)
     this.#open.add(socket)
     this.watchOutput(socket)
@@ -99,7 +104,10 @@ export class ConnectionLimiter {
     if (this.#open.size > connectionsMax) this.#makeRoom()
   }
 
-  /** Returns whether to serve a request. Closes a connection of the operator that a proxy has taken. */
+  /**
+   * Returns whether to serve a request. If a proxied request arrives on a connection reserved for operators,
+   * it closes that connection and returns false.
+   */
   admit({ socket, headers }: IncomingMessage): boolean {
     if (!this.#ofOperator.has(socket) || headers['x-forwarded-for'] === undefined) return true
     const { remoteAddress = '' } = socket
@@ -115,7 +123,8 @@ export class ConnectionLimiter {
   }
 
   /**
-   * Closes the oldest connection of the address that has the most. Proxies and the operator never have all.
+   * Closes the oldest connection of the IP address that has the most. A closable connection always exists,
+   * because proxies and operators together can't exceed the node's limit.
    */
   #makeRoom(): void {
     let largest = { address: '', connections: 0 }
@@ -123,7 +132,8 @@ export class ConnectionLimiter {
       if (closable.size > largest.connections) largest = { address, connections: closable.size }
     const [oldest] = this.#holders.get(largest.address)!.closable
     this.#log.log('warn', largest, 'closed connections to make room: the node is at its limit')
-    // The event `close` comes later, when more connections may have been accepted.
+    // Stop counting the connection now. Its `close` event comes later, and more connections may be accepted
+    // before then.
     this.#forget(oldest!, largest.address)
     oldest!.destroy()
   }
@@ -139,8 +149,8 @@ export class ConnectionLimiter {
   }
 
   /**
-   * Includes a socket in `sweep`. A TLS socket needs this call, because its output does not show in the
-   * connection below it.
+   * Makes `sweep` monitor a socket's output. Call it for a TLS socket too, because its pending output is not
+   * visible on the underlying TCP socket.
    */
   watchOutput(socket: Socket): void {
     this.#output.set(socket, { sentBytes: 0, sinceMs: this.#monotonicMs() })

@@ -22,8 +22,8 @@ export const idleAfterMs = 250
 const pollIntervalMs = 25
 
 /**
- * Stops listening once the accept queue is empty, as the kernel would reset queued connections. Closes no
- * others.
+ * Stops listening once the accept queue is empty, because the kernel would reset queued connections.
+ * Established connections stay open.
  */
 export async function closePort(listener: Listener): Promise<void> {
   let accepted = 0

@@ -1,17 +1,21 @@
-/** Tells the admin's host (`--admin-url`) from the storefront's. */
+/** Distinguishes requests to the admin's host name (`--admin-url`) from requests to the storefront's. */
 
 import type { Context } from 'hono'
 import { getIncoming } from '#http/core/routes/input.ts'
 
 /**
- * Where a request has arrived. `both` is any host of a shop without `--admin-url`, and a node's own address,
- * which stays open for operators in case the admin's name or certificate fails.
+ * Which site a request's host name belongs to. `both` applies to every request if there is no `--admin-url`.
+ * It also applies to a node's own address, where operators can still reach the admin if its DNS name or
+ * certificate fails.
  */
 type Side = 'admin' | 'storefront' | 'both'
 
 const adminPages = /^\/admin(\/|$)/
 const consolePage = /^\/cluster$/
-/** What the admin's pages and tools use. None of it runs a merchant's script. */
+/**
+ * The paths outside /admin that are also served at the admin's host, because admin pages and tools need them.
+ * None of them runs a merchant's script.
+ */
 const usedByAdmin = /^\/(api|assets|pictures|drawings|cluster|metrics|docs|problems)(\/|$)/
 const systemFiles = /^\/(openapi\.json|healthz|readyz|statusz)$/
 
@@ -47,7 +51,8 @@ export class Hosts {
     if (this.#adminName === null) return 'both'
     const name = toName(new URL(context.req.url).host)
     if (name === this.#adminName) return 'admin'
-    // Any other name under which a proxy or `--https` serves shoppers runs snippets too.
+    // Treat any other name as the storefront if the request came over TLS or through a proxy. Shoppers can
+    // use such a name, so the merchant's third-party scripts run there, and it must not serve the admin.
     const isPublic =
       name === this.#shopName ||
       getIncoming(context)?.socket.encrypted === true ||
@@ -55,13 +60,17 @@ export class Hosts {
     return isPublic ? 'storefront' : 'both'
   }
 
-  /** Returns the URL at the other host if this one does not serve the request, or else null. */
+  /**
+   * Returns the URL to redirect to if the request belongs to the other host (admin or storefront), or else
+   * null.
+   */
   findRedirect(context: Context): string | null {
     const side = this.findSide(context)
     if (side === 'both') return null
     const { path, method, url } = context.req
     const { pathname, search } = new URL(url)
-    // A form is never passed on, so the other host acts on nothing that this one has sent.
+    // Redirect only reads to the same path. A form submission is redirected to the other host's start page,
+    // so that one host can never trigger an action on the other.
     const isRead = method === 'GET' || method === 'HEAD'
     if (side === 'storefront') {
       const isConsole = consolePage.test(path) && context.req.header('authorization') === undefined

@@ -34,14 +34,14 @@ const overloaded = new StaticError(
   'Try again in a moment.',
 )
 
-/** The status that metrics and logs show for a request whose client has left, as in nginx. */
+/** The status that metrics and logs show for a request whose client has disconnected, as in nginx. */
 const abandonedStatus = 499
 
 type Dependencies = StaticErrorContext & { readonly clientIps: ClientIpResolver; readonly logger: Logger }
 
 /**
- * Keeps the requests that matter most fast: it defers rendering behind them, and rejects excess requests with
- * 503 `overloaded`.
+ * Protects an overloaded node. It queues page rendering behind carts and orders, and rejects excess requests
+ * with 503 `overloaded`.
  */
 export class LoadShedder {
   readonly #deps: Dependencies
@@ -53,7 +53,7 @@ export class LoadShedder {
   #requestsInTick = 0
   #inFlight = 0
 
-  /** `nowMs` is monotonic. */
+  /** @param nowMs A monotonic clock, in milliseconds. */
   constructor(deps: Dependencies, nowMs = () => performance.now()) {
     this.#deps = deps
     this.#renders = new RenderQueue(nowMs)

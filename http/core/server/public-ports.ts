@@ -35,7 +35,10 @@ type KeyPair = { readonly chain: string; readonly key: string }
 
 const challengePath = '/.well-known/acme-challenge/'
 
-/** Only AEAD with forward secrecy. Node.js's default for TLS 1.2 also has CBC and RSA key exchange. */
+/**
+ * The allowed TLS ciphers: only AEAD with forward secrecy. Node.js's default for TLS 1.2 also has CBC and RSA
+ * key exchange.
+ */
 const ciphers = [
   'TLS_AES_256_GCM_SHA384',
   'TLS_CHACHA20_POLY1305_SHA256',
@@ -45,7 +48,7 @@ const ciphers = [
 ].join(':')
 
 function toTlsOptions({ chain, key }: KeyPair): SecureContextOptions {
-  // Renegotiation would let a client repeat handshakes without the rate limit.
+  // Disable renegotiation, which would let a client repeat handshakes without the rate limit.
   return {
     cert: chain,
     key,
@@ -65,8 +68,8 @@ function limitHandshakes({ clientIps, limiter }: AppContext, log: ThrottledLog, 
 }
 
 /**
- * Returns what chooses the certificate of an alias or the admin during a handshake. Any other name gets the
- * domain's.
+ * Returns the SNI callback, which selects the certificate of an alias or of the admin's host name. Any other
+ * name gets the certificate of the shop's domain.
  */
 function createContextChooser({ node, hosts }: AppContext, aliases: readonly string[]) {
   const contexts = new Map<string, { readonly chain: string; readonly context: SecureContext }>()
@@ -103,14 +106,16 @@ function createTlsServer(
       createHttpsServer({ ...options, ...tls })
         .on('connection', (socket) => limitHandshakes(shop, log, socket as Socket))
         .on('secureConnection', (socket) => shop.connections.watchOutput(socket))
-        // Without a handshake, the response to a client error could never be sent.
+        // Destroy the socket after a failed TLS handshake. Otherwise the `clientError` handler would write a
+        // 400 response that can never be sent.
         .prependListener('tlsClientError', (_error, socket) => socket.destroy()),
   })
 }
 
 /**
- * Returns the handler of port 80 and of the aliases. The Host header only chooses between the shop and the
- * admin, so it can't be made to redirect elsewhere.
+ * Returns the handler for port 80 and for alias domains, which answers ACME challenges and redirects
+ * everything else to HTTPS. The Host header only selects the shop's or the admin's configured URL, so a
+ * forged header can't redirect elsewhere.
  */
 function createRedirector({ node, hosts, adminUrl }: AppContext, origin: string): RequestListener {
   return ({ url = '', headers: { host } }, response) => {
@@ -129,7 +134,10 @@ function createRedirector({ node, hosts, adminUrl }: AppContext, origin: string)
   }
 }
 
-/** Opens and closes the public ports as the node's `portGate` says. HTTPS also waits for a certificate. */
+/**
+ * Opens the public ports while the node's `portGate` says that it can serve shoppers, and closes them
+ * otherwise. The HTTPS port also needs a certificate.
+ */
 export class PublicPorts {
   readonly #shop: AppContext
   readonly #addresses: PublicAddresses
@@ -170,7 +178,10 @@ export class PublicPorts {
     ]
   }
 
-  /** Begins a graceful shutdown. The last node in service keeps its ports open until `close`. */
+  /**
+   * Begins a graceful shutdown. The ports close at once if another node is serving shoppers. Otherwise they
+   * stay open until `close`.
+   */
   leave(): void {
     if (!this.#isStopped && this.#shop.node.portGate.hasPeerInService()) void this.close()
     this.#isStopped = true
@@ -207,7 +218,7 @@ export class PublicPorts {
       else this.#release(address)
   }
 
-  /** Serves new connections with `certificate`. Open connections stay. */
+  /** Serves new connections with `certificate`. Established connections are not affected. */
   #useCertificate(certificate: KeyPair): void {
     const { logger, node } = this.#shop
     this.#chain = certificate.chain

@@ -1,24 +1,39 @@
 /**
- * Schedules the rendering that any visitor can ask for behind all other work of the event loop. An order
- * takes many ticks, and waits in each for whatever is rendered in it.
+ * Queues the rendering of public pages behind all other work on the event loop, and runs it in short time
+ * slices. Placing an order takes many event loop ticks, and any rendering in those ticks would delay it.
  */
 
 import { setImmediate } from 'node:timers/promises'
 
-/** The most waiting requests. It is well below `requestsInFlightMax`, so crawlers get no order shed. */
+/**
+ * The most queued requests. It is well below `requestsInFlightMax`, so that a crawler that fills the queue
+ * can't cause orders to be rejected.
+ */
 export const waitingMax = 512
-/** A request that has waited longer than this is rejected when it is next. */
+/** A request that has waited longer than this is rejected when its turn comes. */
 export const waitMsMax = 10_000
-/** Between two slices, other work gets this many ticks. One that has nothing to do takes microseconds. */
+/**
+ * How many event loop ticks are left to other work between two rendering slices. An idle tick takes only
+ * microseconds.
+ */
 export const yieldTicks = 8
-/** Once other work has taken this long, the next slice waits for no further tick. */
+/**
+ * The next rendering slice starts early, before `yieldTicks` have passed, once other work has taken this
+ * long.
+ */
 const yieldMsMax = 5
-/** The length of a slice, relative to the other work before it. A busy node thus still shows its catalog. */
+/**
+ * The length of a rendering slice, as a fraction of the time that other work took before it. Rendering thus
+ * gets a share of the time even on a busy node.
+ */
 const sliceShare = 0.5
-/** The limits of a slice. Its last request may overrun. */
+/** The minimum and maximum length of a rendering slice. The last request of a slice may run past its end. */
 const sliceMs = { min: 1, max: 50 }
 
-/** What becomes of a request: it may be rendered now, it is shed, or its client has left. */
+/**
+ * The outcome of waiting in the queue: the request may be rendered now, it is rejected, or its client has
+ * disconnected.
+ */
 export type Admission = 'admitted' | 'overloaded' | 'abandoned'
 
 type Waiter = {
@@ -40,7 +55,7 @@ export class RenderQueue {
   #size = 0
   #isRunning = false
 
-  /** `nowMs` is monotonic. */
+  /** @param nowMs A monotonic clock, in milliseconds. */
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
   }
@@ -51,8 +66,9 @@ export class RenderQueue {
   }
 
   /**
-   * Queues a request, or returns null if it may be rendered at once. A full queue sheds the newest request of
-   * the client that has the most. All that the caller does before it next waits for I/O counts to the slice.
+   * Queues a request, or returns null if it may be rendered at once. A full queue rejects the newest request
+   * of the client that has the most. After admission, all the caller's work until it next waits for I/O
+   * counts toward the time slice.
    */
   enter(client: string, hasLeft: () => boolean): Promise<Admission> | null {
     if (!this.#isRunning) {

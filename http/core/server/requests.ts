@@ -26,7 +26,8 @@ function logResponse(
  * router.
  */
 export function serveCached(shop: AppContext, request: IncomingMessage, response: ServerResponse): boolean {
-  // The cache is keyed by path, and the router decides what the admin's host may serve.
+  // Skip the fast path for the admin's host name. The cache is keyed by path alone, and only the router knows
+  // which paths that host may serve.
   if (shop.hosts.isAdmin(request.headers.host)) return false
   const beganMs = performance.now()
   const route = shop.cache.serve(request, response)

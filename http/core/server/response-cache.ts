@@ -1,4 +1,7 @@
-/** Keeps the responses that are the same for everybody, for as long as what they have read stays the same. */
+/**
+ * Caches the responses that are the same for every visitor. An entry stays valid as long as the data that it
+ * was rendered from is unchanged.
+ */
 
 import { hash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -22,19 +25,24 @@ const entryOverheadBytes = 3_000
 /** The memory that each of an entry's reads adds. */
 const readSizeBytes = 100
 /**
- * Responses for longer URLs are not cached, because such URLs are rarely requested twice. The host counts
- * too: a read whose key is a substring of the URL keeps all of it in memory.
+ * Responses for longer URLs are not cached, because such URLs are rarely requested twice. The length includes
+ * the host, because a recorded read whose key is a substring of the URL keeps the whole URL string in memory.
  */
 const urlLengthMax = 512
-/** How many URLs are remembered that a full cache has turned away. */
+/**
+ * How many URLs a full cache remembers as requested once, so that it can admit them on their second request.
+ */
 const refusedMax = 8_192
 
 /** A successful response that depends only on its URL and on tracked reads (RFC 9110, section 3.2). */
 export type Representation = {
   readonly type: string
-  /** A text without an ETag in `headers` gets one, and is compressed. Bytes are sent as they are. */
+  /**
+   * A string body is compressed and gets an ETag, unless `headers` already has an ETag. Bytes are sent as
+   * they are.
+   */
   readonly body: string | Uint8Array<ArrayBuffer>
-  /** The encoding in which `body` already is. */
+  /** The content encoding of `body`, if it is already compressed. */
   readonly encoding?: Encoding | null
   /** The default Cache-Control is the route's. */
   readonly headers?: Readonly<HeaderList>
@@ -50,7 +58,8 @@ type Entry = {
   readonly route: ServedRoute
   readonly reads: ReadSet
   /**
-   * A text becomes bytes only when it is cached, because buffers make V8 run full garbage collections sooner.
+   * The body. A string is converted to bytes only if the entry is stored, because allocating buffers makes V8
+   * run full garbage collections sooner.
    */
   readonly body: Representation['body']
   /** The headers that describe the body, which a 304 omits. */
@@ -74,7 +83,8 @@ function toEntry(
   headers['Cache-Control'] ??= route.spec.cacheControl ?? 'no-store'
   let { body, encoding = null } = given
   if (typeof body === 'string' && headers['ETag'] === undefined) {
-    // A weak hash of the text is the same at every node, and for every encoding (RFC 9110, section 8.8.1).
+    // Use a hash of the uncompressed text as a weak ETag, so that it is the same on every node and for every
+    // encoding (RFC 9110, section 8.8.1).
     headers['ETag'] = `W/"${hash('sha256', body, 'base64url').slice(0, 22)}"`
     if (isWorthCompressing(body)) {
       headers['Vary'] = 'Accept-Encoding'
@@ -97,8 +107,8 @@ export class ResponseCache {
   readonly #deps: Dependencies
   readonly #rendered = new LruMap<string, Entry>(cacheSizeBytesMax)
   /**
-   * The routes on the `files` budget have their own limit, so that photos and cheap requests can't evict
-   * pages.
+   * A separate cache for files (the routes on the `files` rate limit), so that photos and other cheap
+   * responses can't evict pages.
    */
   readonly #files = new LruMap<string, Entry>(cacheSizeBytesMax)
   readonly #refused = new LruMap<string, true>(refusedMax)
@@ -112,8 +122,8 @@ export class ResponseCache {
   }
 
   /**
-   * Serves a request without the router, if its response is cached and none of its sources has changed.
-   * Returns the route, or null if the request is left to the router.
+   * Serves a request without the router, if its response is cached and none of the data sources that it read
+   * has changed. Returns the route, or null if the request is left to the router.
    */
   serve(request: IncomingMessage, response: ServerResponse): ServedRoute | null {
     const { node, clientIps, limiter } = this.#deps
@@ -125,8 +135,8 @@ export class ResponseCache {
     const wanted = headers['souk-catalog-version']
     if (wanted !== undefined && !(/^\d+$/.test(String(wanted)) && Number(wanted) <= node.catalog.version()))
       return null
-    // A hit costs as little as a file, whatever its route. So a client that has used up its searches still
-    // gets cached pages.
+    // Charge a cache hit to the `files` rate limit, whatever its route, because it is as cheap as a file. A
+    // client that has used up its search budget then still gets cached pages.
     const client = { address: clientIps.resolve(request) }
     if (limiter.waitMs('files', client) > 0) return null
     const { cost } = entry.route.spec
@@ -138,8 +148,8 @@ export class ResponseCache {
   }
 
   /**
-   * Responds from the cache if all that the response has read is still the same. Otherwise renders it, and
-   * caches it.
+   * Responds from the cache if repeating the entry's recorded reads gives the same results. Otherwise it
+   * renders the response, and caches it.
    */
   respond(context: Context, render: Render): Response | Promise<Response> {
     const encoding = negotiateEncoding(readHeader(context, 'accept-encoding'))
@@ -184,7 +194,7 @@ export class ResponseCache {
     if (entries.size + sizeBytes > cacheSizeBytesMax && this.#refused.get(key) === undefined)
       return this.#refused.set(key, true)
     const bytes = typeof entry.body === 'string' ? Buffer.from(entry.body) : entry.body
-    // A part of a larger buffer would keep all of it in memory.
+    // Copy the bytes if they are a slice of a larger buffer, which the cache would otherwise keep in memory.
     const body = bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)
     entries.set(key, { ...entry, body }, sizeBytes)
   }

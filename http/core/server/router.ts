@@ -2,8 +2,8 @@ import type { Result } from 'hono/router'
 import { TrieRouter } from 'hono/router/trie-router'
 
 /**
- * Hono's trie router, which searches only once for each route without parameters. Hono's faster RegExpRouter
- * rejects a literal path that a route with parameters also matches.
+ * Hono's trie router, with a cache of the match for each route without parameters. Hono's faster RegExpRouter
+ * is not usable, because it rejects a literal path that a route with parameters also matches.
  */
 export class CachingRouter<Handler> extends TrieRouter<Handler> {
   /**

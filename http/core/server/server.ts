@@ -91,7 +91,7 @@ function handleAdapterError({ responses, logger }: AppContext, error: unknown): 
   return responses.problem(toProblemOrInternal(logger, reported, {}))
 }
 
-/** Returns a test for requests to the staff routes that take large bodies. */
+/** Returns a function that tells whether a request goes to a staff route that accepts large bodies. */
 function createUploadTest({ routes }: AppContext): (request: IncomingMessage) => boolean {
   const uploads = new TrieRouter<null>()
   for (const { spec, recorder } of routes)
@@ -234,8 +234,8 @@ export function rejectAll(
 }
 
 /**
- * Binds all addresses together and releases them again, for ports that open later. That also finds two that
- * collide.
+ * Checks that all addresses can be bound at the same time, and releases them again. It reveals conflicts at
+ * startup for ports that open later.
  * @throws The system's error, such as EADDRINUSE.
  */
 export async function checkBindable(addresses: readonly Address[]): Promise<void> {

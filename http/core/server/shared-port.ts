@@ -47,7 +47,7 @@ export class SharedPort {
     this.#polling = this.#poll()
   }
 
-  /** Stops listening. Open connections stay. */
+  /** Stops listening. Established connections stay open. */
   async close(): Promise<void> {
     clearTimeout(this.#timer)
     this.#closed ??= this.#polling.then(() => this.#release())

@@ -6,8 +6,9 @@ const eventLoop: EventLoop = {
 }
 
 /**
- * Returns a time slice for a loop that builds a long response. Concurrent responses take turns. A count of
- * items would not bound a tick: while V8 marks the heap, code that allocates runs ten times slower.
+ * Returns a time slice, with which a loop that builds a long response yields to the event loop regularly.
+ * Concurrent responses take turns. The slice is limited only by time, because an item count would not bound
+ * the delay: code that allocates runs ten times slower while V8 marks the heap.
  */
 export function createTimeSlice(): TimeSlice {
   return new TimeSlice(eventLoop, Infinity)

@@ -83,7 +83,10 @@ export function exportLinks(path: string, filter: Filter): Html {
 
 type Tabs = readonly Choice<string | undefined>[]
 
-/** Renders a tab for each value of the parameter `name`. The rest of the filter stays. */
+/**
+ * Renders a tab for each value of the query parameter `name`. Each tab's link preserves the other filter
+ * parameters.
+ */
 export function filterTabs(label: string, path: string, filter: Filter, name: string, choices: Tabs): Html {
   const links = choices.map(([value, text]) => ({
     href: `${path}${toQueryString({ ...filter, [name]: value })}`,
@@ -117,8 +120,8 @@ export function listTable(name: string, heads: Cells, rows: readonly Cells[], em
 }
 
 /**
- * Renders the buttons that move a row, whose `position` counts from 1. Each sends the new one, so a
- * resubmission changes nothing.
+ * Renders the buttons that move a row up or down. `position` counts from 1. Each button submits the absolute
+ * target position, so submitting twice does not move the row twice.
  */
 export function moveButtons(name: string, position: number, count: number, style: string): Html {
   const button = (to: number, arrow: string, label: string): Html =>

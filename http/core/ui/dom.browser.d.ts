@@ -12,7 +12,10 @@ type ElementOf<Tag extends keyof HTMLElementTagNameMap> = [Tag] extends [never]
   ? HTMLElement
   : HTMLElementTagNameMap[Tag]
 
-/** The element that a selector finds: that of its last tag name, if it has one and is not a list. */
+/**
+ * The element type for a selector: that of its last tag name, such as `HTMLInputElement` for `form input.x`.
+ * It is `HTMLElement` for a selector list, or without a tag name.
+ */
 type Selected<Selector extends string> = Selector extends `${string},${string}`
   ? HTMLElement
   : ElementOf<TagOf<LastCompound<Selector>>>
@@ -35,7 +38,7 @@ interface DocumentFragment {
   cloneNode(subtree?: boolean): DocumentFragment
 }
 
-/** Pointer, keyboard and input events happen at elements. */
+/** Narrows `target`, because pointer, keyboard and input events always target elements. */
 interface UIEvent {
   readonly target: HTMLElement
 }
@@ -48,7 +51,7 @@ interface Performance {
   getEntriesByType(type: 'navigation'): PerformanceNavigationTiming[]
 }
 
-/** What only some browsers have. */
+/** Properties that only some browsers have. */
 interface Navigator {
   readonly connection?: { readonly saveData: boolean }
   readonly globalPrivacyControl?: boolean
@@ -57,7 +60,7 @@ interface Navigator {
 /** An element with the `data-` attributes that the server always renders. */
 type WithData<Name extends string> = HTMLElement & { readonly dataset: Record<Name, string> }
 
-/** A form with the controls that the server always renders. Any other may be missing. */
+/** A form with the named controls, which the server always renders. Any other control may be missing. */
 type FormWith<Name extends string> = HTMLFormElement & {
   readonly elements: Record<Name, HTMLInputElement> & Record<string, HTMLInputElement | undefined>
 }

@@ -29,7 +29,10 @@ export function toQueryString(values: QueryValues): string {
 
 type Spellings = typeof plainSpellings
 const nordicSpellings: Spellings = { ø: 'oe', å: 'aa' }
-/** The languages that spell letters out. Others, such as Swedish and Turkish, drop the dots. */
+/**
+ * The languages that transliterate letters in URLs, such as `ä` to `ae` in German. Other languages, such as
+ * Swedish and Turkish, just drop the accents.
+ */
 const spellingsByLanguage: { readonly [language: string]: Spellings } = {
   de: { ä: 'ae', ö: 'oe', ü: 'ue' },
   da: nordicSpellings,
@@ -38,7 +41,7 @@ const spellingsByLanguage: { readonly [language: string]: Spellings } = {
   no: nordicSpellings,
 }
 
-/** Returns what a locale's URLs have instead of some lowercase letters. */
+/** Returns the replacements that a locale uses for non-ASCII lowercase letters in URL slugs. */
 export function getSlugSpellings(locale: string): Spellings {
   return { ...plainSpellings, ...spellingsByLanguage[locale.split('-')[0]!] }
 }

@@ -1,4 +1,7 @@
-/** The slots whose parts render HTML, for each kind of page. `Data` is what the page shows. */
+/**
+ * Defines slots (extension points) whose parts render HTML, with one function for each kind of page. `Data`
+ * is what the page passes to the parts.
+ */
 
 import { html } from 'hono/html'
 import { hasPermission, type Permission } from '#http/core/auth/roles.ts'
@@ -7,7 +10,10 @@ import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { defineSlot } from '#http/core/slots.ts'
 import type { Content } from './forms/fields.ts'
 
-/** Defines a slot of a `sharedPage`. Its parts can't wait, and read only what the response cache tracks. */
+/**
+ * Defines a slot of a cached `sharedPage`. Its parts must be synchronous, and may read only data that the
+ * response cache tracks.
+ */
 export function defineSharedSlot<Data>() {
   const slot = defineSlot<{ readonly render: (shop: SharedContext, data: Data) => Content }>()
   return {
@@ -19,7 +25,7 @@ export function defineSharedSlot<Data>() {
 
 type Render<Visit, Data> = (visit: Visit, data: Data) => Content | Promise<Content>
 
-/** Defines a slot of a storefront page that knows its visitor. Its parts render concurrently. */
+/** Defines a slot of a storefront page that is rendered for each visitor. Its parts render concurrently. */
 export function defineVisitorSlot<Data>() {
   const slot = defineSlot<{ readonly render: Render<AppContext, Data> }>()
   return {
@@ -33,7 +39,7 @@ export function defineVisitorSlot<Data>() {
 
 /**
  * Defines a slot of an admin page. Its parts render concurrently, each only for staff with its `permission`.
- * A part that needs another node waits with `bestEffort`, so that the page appears without it.
+ * A part that calls another node should use `bestEffort`, so that the page still appears if that call fails.
  */
 export function defineAdminSlot<Data = void>() {
   const slot = defineSlot<{ readonly permission: Permission; readonly render: Render<AdminVisit, Data> }>()

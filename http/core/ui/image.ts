@@ -13,12 +13,15 @@ import type { Html } from './layouts/layout.ts'
 const shownWidths = {
   thumbnail: '6rem',
   card: '(max-width: 768px) 50vw, 18rem',
-  // catalog.js computes the same width.
+  // Keep this in sync with catalog.js, which computes the same width.
   page: '(max-width: 768px) calc(100vw - 32px), 50vw',
   banner: '100vw',
   slide: '(max-width: 768px) calc(100vw - 32px), 50vw',
 } as const
-/** A card may crop a landscape photo, which is then wider than the card. That shows on a coarse screen. */
+/**
+ * The `sizes` of a landscape photo on a product card. Cropping scales the photo wider than the card, so
+ * low-density screens load a larger file to avoid blur.
+ */
 const landscapeCardWidths = '(max-width: 768px) 50vw, (max-resolution: 1.3x) 30rem, 18rem'
 type ImageUse = keyof typeof shownWidths
 
@@ -60,8 +63,8 @@ export function formatSourceSet(image: ImageUrlParts): string {
 }
 
 /**
- * Renders a thumbnail for a private page, which may load nothing from another host. An image that is not
- * copied from there yet becomes the placeholder.
+ * Renders a thumbnail for a private page, whose CSP blocks images from other hosts. A remote image that has
+ * not yet been copied into the shop is replaced by the placeholder.
  */
 export function privateThumbnail(src: string | null | undefined): Html {
   return productImage(imageUrl(src).startsWith('/') ? src : null, '', 'thumbnail')
@@ -71,8 +74,9 @@ export function privateThumbnail(src: string | null | undefined): Html {
 type Crop = { readonly focalPoint?: FocalPoint | undefined; readonly frame?: Theme['photoRatio'] }
 
 /**
- * Returns the attributes for crop.css, because the CSP forbids inline styles. Without a focal point, a
- * photo is shown whole if its frame has the other orientation, which would cut off about half of it.
+ * Returns the data attributes with which crop.css crops an image, since the CSP forbids inline styles. A
+ * landscape photo in a portrait frame, or the reverse, would lose about half of its area, so it is shown
+ * whole unless it has a focal point.
  */
 function cropAttributes({ focalPoint, frame }: Crop, size: ImageUrlParts | null): Html | '' {
   if (focalPoint)

@@ -28,17 +28,17 @@ function keepAsterisk(state: StateInline, isSilent: boolean): boolean {
 
 function adaptToPages({ tokens }: StateCore): void {
   for (const [index, token] of tokens.entries()) {
-    // The page has its own `h1`.
+    // Demote each heading by one level, because the page has its own `h1`.
     if (token.type.startsWith('heading_')) token.tag = `h${Math.min(Number(token.tag[1]) + 1, 6)}`
-    // Pages show no inputs.
+    // Render a task list's checkboxes as characters, because the sanitizer removes `input` elements.
     if (token.type === 'inline' && tokens[index - 2]?.type === 'list_item_open')
       token.content = token.content.replace(/^\[ \] /, '☐ ').replace(/^\[x\] /i, '☑ ')
   }
 }
 
 /**
- * GitHub Flavored Markdown, without the rules that would swallow or distort the text of somebody who does not
- * know it.
+ * The parser: GitHub Flavored Markdown without indented code blocks and link references. Those two rules
+ * would swallow or distort the text of somebody who does not know Markdown.
  */
 const markdown = new MarkdownIt({ breaks: true, linkify: true }).disable(['code', 'reference'])
 markdown.validateLink = (url) => /^(https?:|mailto:|tel:|\/)/i.test(url)
@@ -55,18 +55,19 @@ markdown.linkify.add('www.', {
   normalize: (match) => void (match.url = `http://${match.url}`),
 })
 
-/** The error of a field whose text `markdownToHtml` gave up on. */
+/** The field error to show when `markdownToHtml` returns null. */
 export const tooComplex = msg(
   'This text is too long or too deeply nested to format. Shorten it, or use HTML.',
 )
 
 /**
- * Returns the HTML to store for a typed text, or null if it is too complex. Text that has HTML in it is
- * returned as it is, and so is the `stored` text if it was not edited: the API and imports may have stored it
- * without any tag.
+ * Converts typed Markdown to the HTML to store. Returns null if the text is too long or too deeply nested.
+ *
+ * Text that already contains HTML is returned unchanged. So is the `stored` text if it was not edited,
+ * because the API or an import may have stored plain text that is not meant as Markdown.
  */
 export function markdownToHtml(typed: string, stored = ''): string | null {
-  // A form normalizes line ends.
+  // Ignore line endings when comparing with the stored text, because submitting a form normalizes them.
   if (typed.trim() === stored.replaceAll(/\r\n?/g, '\n').trim()) return stored
   if (typed.trim() === '' || looksLikeHtml.test(typed)) return typed
   if (typed.length > lengthMax || typed.split(/\r\n?|\n/).length > linesMax) return null

@@ -57,7 +57,8 @@ export function shopperProblemView({ status, headers, body }: Problem, i18n: I18
 export function staffProblemView({ code, status, headers, message, body: { requestId } }: Problem): View {
   const { title: exactTitle, meaning } = problemKinds[code]
   const language = getAdminLanguage()
-  // The titles and meanings of the error codes document the API, and exist only in English.
+  // In other languages, use the storefront's generic title for the status. The exact titles and meanings of
+  // error codes exist only in English.
   const title = language === 'en' ? exactTitle : getBuiltInMessages(language)[`problem.${kinds[status]}`]
   const reference =
     typeof requestId === 'string'

@@ -1,4 +1,4 @@
-/** The alerts page: who is told of troubles, and the test alert. */
+/** The admin page for alerts. It shows the open alerts and their recipients, and sends a test alert. */
 
 import { html } from 'hono/html'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'

@@ -4,7 +4,7 @@ import { mailFeature } from '#http/shop/mail/feature.ts'
 import { alertPages } from './admin.ts'
 import { alertRoutes } from './api.ts'
 
-/** Who is told of troubles, and the test alert. */
+/** The admin page and the API for alerts, which notify the owners of lasting health problems. */
 export const alertsFeature = defineFeature({
   needs: [mailFeature],
   routes: [alertRoutes, alertPages],

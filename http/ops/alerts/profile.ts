@@ -1,7 +1,10 @@
 import type { AppContext } from '#http/core/context.ts'
 import type { ShopProfile } from '#node/ops/alerts/port.ts'
 
-/** Returns what alerts need of the shop. An invited owner counts only after joining. */
+/**
+ * Returns the shop's name, admin URL and owners' addresses, for alert e-mails. An owner who has not yet
+ * accepted the invitation is left out.
+ */
 export function readShopProfile({ branding, people, adminUrl }: AppContext): ShopProfile {
   const owners = people.list().filter(({ role, joinedAt }) => role === 'owner' && joinedAt !== null)
   return { name: branding.brand.name, url: adminUrl, owners: owners.map(({ email }) => email) }

@@ -8,7 +8,9 @@ import { systemRoutes } from './api/system.ts'
 import { consoleScript } from './console/console.ts'
 import { clusterPages } from './console/pages.ts'
 
-/** What operators use: the console, membership, backups, probes, metrics and the API reference. */
+/**
+ * The feature for operators: the cluster console, membership, backups, probes, metrics and the API reference.
+ */
 export const clusterFeature = defineFeature({
   routes: [tagged('cluster', clusterRoutes), tagged('system', systemRoutes), clusterPages, memberPages],
   menu: [

@@ -1,4 +1,7 @@
-/** `shop.api`: the admin API without a socket, with the checks and the audit entries of an API key. */
+/**
+ * Implements `shop.api`, with which an extension calls the admin API in process. Calls get the same
+ * permission checks and audit entries as those of an API key.
+ */
 
 import { z } from 'zod'
 import type { Staff } from '#http/core/auth/roles.ts'
@@ -7,21 +10,32 @@ import type { WritableShop } from '#node/extension.ts'
 import { SoukError, type ErrorCode } from '#util/errors.ts'
 import { runOutsideScope, type Scope } from './scope.ts'
 
-/** An owner's role is missing, so that a careless route can't give a stranger a key or a backup. */
+/**
+ * The roles that an extension may declare. `owner` and `operator` are excluded, so that a careless extension
+ * route can't give a stranger an API key or a backup.
+ */
 export const roleSchema = z.enum(['reader', 'catalog', 'packer', 'accountant', 'orders', 'manager'])
 
-/** Holds the app that has all routes. That of the shoppers' port lacks the admin API. */
+/**
+ * Holds the Hono app that has all routes. `shop.app` won't do, because the app of a shoppers-only port lacks
+ * the admin API.
+ */
 export const getAdminApp = defineService((): { app?: AppContext['app'] } => ({}))
 
 function toUrl({ adminUrl }: AppContext, path: string): URL {
   const url = URL.parse(path, adminUrl)
-  // A stranger's `../` in an id must not reach another endpoint.
+  // Reject a path that changes when it is normalized. An extension may put a visitor's input into the path,
+  // and `../` in it must not reach another endpoint.
   if (url?.pathname !== path.split('?')[0] || !url?.pathname.startsWith('/api/'))
     throw new SoukError('invalid-request', 'the path must begin with /api/, and have encoded parameters')
   return url
 }
 
-/** Sends a request in the name of an extension. */
+/**
+ * Sends a request to the API with the extension's identity and role. Returns the status, the JSON body and
+ * the ETag.
+ * @throws For an error response, with its `code`, `status` and `problem`.
+ */
 export async function callApi(
   shop: AppContext,
   { name, role }: Scope,
@@ -35,7 +49,7 @@ export async function callApi(
   const response = await runOutsideScope(() => getAdminApp(shop).app!.fetch(request, { staff }))
   const { status } = response
   const type = response.headers.get('content-type')
-  // An export or a stream has no bound.
+  // Refuse responses other than JSON, because an export or an event stream could be arbitrarily large.
   if (type !== null && !/^application\/(problem\+)?json/.test(type)) {
     await response.body?.cancel()
     throw new Error(`shop.api reads only JSON, and the response is ${type}`)
@@ -44,8 +58,11 @@ export async function callApi(
   if (status < 400) return { status, body: parsed as never, etag: response.headers.get('etag') }
   const { type: kind, detail } = parsed as { type: string; detail: string }
   const code = kind.split('/').at(-1) as ErrorCode
-  // An outage is not the extension's failure. Any other problem is, and its text is not for a visitor.
+  // Throw a SoukError for an outage (503 or 504), which passes through to the client and doesn't count
+  // against the extension. Any other error becomes a plain Error, which counts as the extension's failure and
+  // is never shown to visitors.
   const error = status > 500 ? new SoukError(code, detail) : new Error(`shop.api got ${status} ${code}`)
-  // The log gets the enumerable properties of an error, and a problem may quote personal data.
+  // Make `problem` non-enumerable. An error's enumerable properties are logged, and the problem may quote
+  // personal data.
   throw Object.defineProperty(Object.assign(error, { code, status }), 'problem', { value: parsed })
 }

@@ -1,4 +1,7 @@
-/** Turns what an extension returns into HTML and texts. JavaScript has no types, so all of it is checked. */
+/**
+ * Converts what an extension returns into HTML and texts. All of it is validated at run time, because
+ * extensions may be untyped JavaScript.
+ */
 
 import { html, raw } from 'hono/html'
 import { IntlMessageFormat } from 'intl-messageformat'
@@ -10,7 +13,7 @@ import { LruMap } from '#util/lru.ts'
 
 const formats = new LruMap<string, IntlMessageFormat>(1_000)
 
-/** Validates a text. */
+/** Validates an extension's text: a string, or an object with one translation per language. */
 export const textSchema: z.ZodType<Text> = z.union(
   [z.string().min(1), z.object({ en: z.string().min(1) }).catchall(z.string())],
   'a string, or an object with `en` and further languages',
@@ -29,7 +32,10 @@ function isClosedCss(css: string): boolean {
   return open.length === 0 && (code === '' || code.endsWith('}'))
 }
 
-/** Validates CSS. The theme's rules follow it in one file, and would become a part of an unfinished rule. */
+/**
+ * Validates that an extension's CSS is complete. The theme's rules follow it in the same file, so an unclosed
+ * rule would swallow them.
+ */
 export const cssSchema = z
   .string()
   .refine(isClosedCss, 'close every bracket, string and comment, and end with a complete rule')
@@ -46,25 +52,28 @@ export function parse<Output>(what: string, schema: z.ZodType<Output>, value: un
 }
 
 /**
- * Returns `value`.
- * @throws Error if it is a promise. Its rejection is then reported like any other that nothing handles.
+ * Returns `value`, which must not be a promise.
+ * @throws Error if it is a promise. If that promise rejects later, it is reported as an unhandled rejection.
  */
 export function requireSync<Value>(what: string, value: Value): Value {
   if (value instanceof Promise) throw new Error(`${what} can't be async`)
   return value
 }
 
-/** The tag of an extension's templates. Hono's would pass a promise on, and fail the whole page with it. */
+/**
+ * The `html` template tag for extensions. Unlike Hono's own tag, it throws at once if a value is a promise,
+ * because a rejection later would fail the whole page.
+ */
 export function template(strings: TemplateStringsArray, ...values: readonly Content[]) {
   return raw(String(requireSync('a value in HTML', html(strings, ...values)) as string))
 }
 
-/** Returns content as HTML that is rendered completely. */
+/** Converts an extension's content to escaped, fully rendered HTML. */
 export function toHtml(content: unknown): Html {
   return template`${content as Content}`
 }
 
-/** Returns the form of a text that fits a locale best, with its values filled in. */
+/** Returns the translation of a text that fits a locale best, with its placeholders filled from `values`. */
 export function translate(text: Text, locale: string, values?: Record<string, string | number>): string {
   const form = typeof text === 'string' ? text : (text[locale] ?? text[locale.split('-')[0]!] ?? text.en)
   if (values === undefined) return form
@@ -75,7 +84,10 @@ export function translate(text: Text, locale: string, values?: Record<string, st
   return format.format(values) as string
 }
 
-/** Returns the key under which the admin's `t` finds a text. It holds all forms, so it replaces no other. */
+/**
+ * Registers an extension's text with the admin's translations, and returns the key to pass to `t`. The key
+ * contains all the translations, so it can't collide with a different text.
+ */
 export function toAdminText(text: Text): string {
   return addAdminText(`extension|${JSON.stringify(text)}`, (language) => translate(text, language))
 }

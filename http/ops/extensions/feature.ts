@@ -8,7 +8,10 @@ import { ordersFeature } from '#http/shop/orders/feature.ts'
 import { quotesFeature } from '#http/shop/quotes/feature.ts'
 import { extensionPages, extensionsPath } from './admin.ts'
 
-/** The list of the operator's extensions. `install.ts` makes a further feature of each. */
+/**
+ * The admin page that lists the operator's extensions. `install.ts` turns each extension into a feature of
+ * its own.
+ */
 export const extensionsFeature = defineFeature({
   needs: [cartsFeature, catalogFeature, dashboardFeature, imagesFeature, ordersFeature, quotesFeature],
   routes: [extensionPages],

@@ -24,7 +24,7 @@ import { textSchema, translate } from './content.ts'
 export const lengthsMax = { text: 255, handle: 100, richText: 100_000 }
 const productsMax = 1_000
 const handlePattern = /^[a-z0-9]+(-[a-z0-9]+)*$/
-/** A number as a field's text has it. */
+/** Matches a number in the text form that fields use, such as `-12.5`. */
 export const decimalPattern = /^-?\d+(\.\d+)?$/
 
 const labels = { label: textSchema, hint: textSchema.optional() }
@@ -80,7 +80,10 @@ export const shopperFieldsSchema = z.record(
   ]),
 ) as z.ZodType<ShopperFields>
 
-/** Returns the schema of a field's type, and the stricter one with its limits. */
+/**
+ * Returns two schemas for a field: one that checks only its type, for reads, and one that also checks its
+ * limits, for writes.
+ */
 function toSchemas(field: Field): [typed: z.ZodType, limited: z.ZodType] {
   switch (field.type) {
     case 'text':
@@ -106,7 +109,8 @@ function toSchemas(field: Field): [typed: z.ZodType, limited: z.ZodType] {
       return [z.string(), text().refine((src) => parseImageUrl(src) !== null)]
     case 'boolean':
       return [z.boolean().default(false), z.boolean().default(false)]
-    // A summary lacks these two. With a default, writing one back would empty them.
+    // The write schemas of these two types have no default. Record lists omit these fields, so with a
+    // default, writing back a listed record would empty them.
     case 'richText':
       return [z.string().default(''), text().max(lengthsMax.richText)]
     case 'products':
@@ -118,7 +122,10 @@ function isOptional(field: Field): boolean {
   return 'isOptional' in field && field.isOptional
 }
 
-/** Returns a field's schema. Reads check only its type, so that a lower limit hides no stored record. */
+/**
+ * Returns a field's schema. Reads check only the type, so that lowering a limit does not hide records that
+ * are already stored.
+ */
 export function toSchema(field: Field, use: 'read' | 'write'): z.ZodType {
   const schema = toSchemas(field)[use === 'read' ? 0 : 1]
   return isOptional(field) ? schema.nullable().default(null) : schema
@@ -129,7 +136,10 @@ export function mapFields<Result>(fields: Fields, map: (field: Field, name: stri
   return Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, map(field, name)]))
 }
 
-/** Returns the stored values that have the types of their fields. A form leaves the others empty. */
+/**
+ * Returns the stored values that match the types of their fields. Any other value becomes undefined, so the
+ * form shows an empty input.
+ */
 export function pickReadable(fields: Fields, value: object): Record<string, unknown> {
   return mapFields(fields, (field, name) => toSchema(field, 'read').safeParse(Reflect.get(value, name)).data)
 }
@@ -140,7 +150,7 @@ function imageInput(shop: AppContext, name: string, label: string, options: Inpu
   const attributes = html`accept="${imageTypes.join()}"`
   return new Input<string | null>({
     format: (src) => ({ [kept]: src ?? '' }),
-    // The file is stored at once, so that it survives an error in the form.
+    // Store the uploaded file at once, so that it need not be uploaded again if another field has an error.
     upload: async (file) => ({ [kept]: (await getUploader(shop).addFile(file)).src, [removal]: '' }),
     parse(typed) {
       const src = typed[removal] ? '' : (typed[kept] ?? '')
@@ -153,7 +163,7 @@ function imageInput(shop: AppContext, name: string, label: string, options: Inpu
       const current = html`<div class="cover row">
         ${hidden({ [kept]: src })} ${productImage(src, t('Current image'))} ${remove}
       </div>`
-      // The browser must not require a file if the record has an image already.
+      // Never mark the file input as `required`, because the record may already have an image.
       const control = { ...options, name, label, type: 'file', isOptional: true, attributes } as const
       const marker = isOptional(field) ? {} : { marker: '' }
       return [fieldHtml(form, { ...control, ...marker }), parseImageUrl(src) === null ? '' : current]
@@ -161,7 +171,10 @@ function imageInput(shop: AppContext, name: string, label: string, options: Inpu
   })
 }
 
-/** Unlike Souk's own numbers, it may be negative and have any number of decimals, as a longitude does. */
+/**
+ * Returns the input for an extension's number field. Unlike Souk's own numeric inputs, it allows negative
+ * numbers and any number of decimals, as a longitude needs.
+ */
 function numberInput(typed: Input<string>, locale: string, field: Field & { type: 'number' }) {
   const { min = -Number.MAX_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER } = field
   const parse = (given: string): number | Invalid => {

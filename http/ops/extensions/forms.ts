@@ -73,7 +73,8 @@ export function recordsPages(
     return { title: t(title), body }
   }
   const form = editPages({
-    // The parameter is named like the id's input, which gets its value if the record is deleted meanwhile.
+    // Name the path parameter like the id field. If somebody deletes the record during an edit, the editor
+    // then prefills that field from the path.
     route: {
       path: `${listPath}/:${idField}/edit`,
       addPath,

@@ -1,9 +1,15 @@
-/** Runs an extension's gateways in its scope. */
+/**
+ * Runs an extension's payment gateways in the extension's scope (see scope.ts), so that their errors are
+ * attributed to it.
+ */
 
 import type { GatewayDefinition, GatewayHost, PaymentGateway } from '#node/shop/payments/gateway.ts'
 import { runInScope, runOutsideScope, type Scope } from './scope.ts'
 
-/** A gateway may be frozen, or have private fields, so the proxy only reads from it. */
+/**
+ * Wraps a gateway so that each method runs in `scope`. The proxy's target is an empty object and not the
+ * gateway itself, which may be frozen or have private fields.
+ */
 function toScoped(scope: Scope, gateway: PaymentGateway): PaymentGateway {
   const get = (_empty: object, name: string | symbol): unknown => {
     const value: unknown = Reflect.get(gateway, name)

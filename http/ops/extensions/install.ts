@@ -60,7 +60,7 @@ export type InstalledExtension = LoadedExtension & {
   readonly scope: Scope
   readonly feature: Feature
   readonly gateways: readonly GatewayDefinition[]
-  /** Runs its handlers of an event, one after the other. */
+  /** Runs the extension's handlers for an event, one after the other. */
   readonly handleEvent: (shop: AppContext, event: ShopEvent, signal: AbortSignal) => Promise<void>
 }
 
@@ -79,7 +79,9 @@ class Declarations {
   readonly handlers: { readonly type: string; readonly handle: EventHandler }[] = []
   isClosed = false
   readonly #scope: Scope
-  /** Who has each first segment of a path. */
+  /**
+   * The owner (Souk or an earlier extension) of each first path segment that is taken, such as `/products`.
+   */
   readonly #owners: ReadonlyMap<string, string>
   readonly #eventTypes: readonly string[]
 
@@ -191,7 +193,8 @@ function checkExport(exported: unknown, earlier: readonly InstalledExtension[]):
 
 /**
  * Imports an extension with `load`, and runs its `setup`. `own` has the routes and events of Souk itself.
- * @throws Error if it fails, if a declaration is invalid, or if it collides with Souk or an earlier one.
+ * @throws Error if the import or `setup` fails, if a declaration is invalid, or if it collides with Souk or
+ * an earlier extension.
  */
 export async function installExtension(
   load: () => Promise<Module>,
@@ -223,7 +226,8 @@ export async function installExtension(
     kinds: lists.map(({ typed }) => typed),
     async handleEvent(shop, event, signal) {
       const json = JSON.stringify(shop.events.serialize(event, shop.node.catalog.currency(), null))
-      // The listeners of the signal are the extension's code too.
+      // Give the handlers their own signal, and abort it in the extension's scope. Its listeners are the
+      // extension's code, so their errors must be attributed to it.
       const timeout = new AbortController()
       const abort = (): void => runInScope(scope, () => timeout.abort(signal.reason))
       signal.addEventListener('abort', abort)

@@ -1,4 +1,4 @@
-/** `shop.mail`: decides which limit applies to an extension's e-mail, and queues it. */
+/** Implements `shop.mail`: determines which sending limit applies to an extension's e-mail, and queues it. */
 
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
@@ -30,13 +30,14 @@ const mailSchema = z.strictObject({
 })
 
 /**
- * Returns the order with an id that may be any value, or null.
+ * Returns the order with the id `given`, or null if the id is malformed or unknown.
  * @throws `no-primary`
  */
 export async function findOrder({ node }: AppContext, given: unknown): Promise<OrderRecord | null> {
   const id = orderIdSchema.safeParse(given).data
   const found = id === undefined ? null : await node.orders.get(id).catch(ignoreNotFound)
-  // A node that is cut off would grant what a refund has revoked, or let a handler miss a payment.
+  // Refuse a read that no quorum has confirmed. With outdated data, an extension could grant access that a
+  // refund has revoked, or miss a payment.
   if (found?.stale) throw noPrimary('no quorum confirmed the order')
   return found?.order ?? null
 }
@@ -50,7 +51,8 @@ async function isBuyer(shop: AppContext, to: string, id: string | undefined): Pr
 /** Queues an e-mail of the extension `name`. `client` identifies the visitor of a public route. */
 export async function queueMail(shop: AppContext, name: string, given: unknown, client?: string) {
   const { key, order, ...mail } = check(mailSchema, given, 'mail')
-  // An order may have any text as its address, and a handler that threw would be retried for days.
+  // Return false for an invalid address instead of throwing. An order's address may be any text, and an event
+  // handler that throws is retried for days.
   const to = emailField.safeParse(mail.to).data
   if (to === undefined || shop.node.isCopy() || !shop.node.mail.isOn()) return false
   const cause = client !== undefined ? 'visitor' : (await isBuyer(shop, to, order)) ? 'purchase' : 'shop'

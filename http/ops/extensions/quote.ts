@@ -1,4 +1,4 @@
-/** `souk.quote`: runs a hook within its deadline, and checks its result. */
+/** Implements `souk.quote`: runs an extension's pricing hook with a timeout, and validates its result. */
 
 import type { Context } from 'hono'
 import { z } from 'zod'
@@ -21,7 +21,8 @@ const hookTimeoutMs = 3_000
 
 const { shape } = shippingOptionSchema
 const optionSchema = z.strictObject({
-  // A form must send the name back unchanged.
+  // Normalize white space and control characters, so that the name comes back unchanged when the checkout
+  // form submits it.
   name: z
     .string()
     .transform((name) => name.replace(/[\s\p{Cc}]+/gu, ' ').trim())
@@ -61,7 +62,10 @@ function toQuestion(shop: AppContext, name: string, cart: CartView, { contact = 
   } satisfies Question
 }
 
-/** @throws Error if the declaration is invalid. */
+/**
+ * Validates the arguments of `souk.quote`, and returns the slot fill that calls the hook at the checkout.
+ * @throws Error if the declaration is invalid.
+ */
 export function toQuoteFill(scope: Scope, hook: QuoteHook, options: unknown): Fill {
   parse('quote', functionSchema, hook)
   const { refusalOnFailure } = parse('quote', optionsSchema, options)
@@ -80,11 +84,15 @@ export function toQuoteFill(scope: Scope, hook: QuoteHook, options: unknown): Fi
       }
     } catch (error) {
       shop.node.extensions.reportFailure(scope.name, 'its quote hook', error)
-      // Without the empty list, a shop that has no rates of its own would ship free.
+      // After a failure, offer an empty list of shipping options. With no offer at all, a shop without rates
+      // of its own would ship for free.
       return { offer: { shipping: [] }, refusal: refusalOnFailure && translate(refusalOnFailure, locale) }
     }
   }
-  /** One request prices its cart several times, and must get the same answer and wait only once. */
+  /**
+   * Caches the hook's results per request. A request prices its cart several times, and must get the same
+   * result each time and wait only once.
+   */
   const answers = new WeakMap<Context, Map<string, Promise<HookAnswer>>>()
   return quoteHooks.fill({
     ask({ shop, context }, cart, input) {

@@ -1,4 +1,4 @@
-/** An extension's lists, as kinds of records. */
+/** Stores the lists that an extension declares with `souk.defineRecords`, each as one kind of record. */
 
 import { z } from 'zod'
 import { currentActor } from '#http/core/auth/actor.ts'
@@ -34,13 +34,17 @@ const definitionSchema = z
     const person = fields[personField ?? '']
     return personField === undefined || (person?.type === 'email' && person.isOptional !== true)
   }, 'personField names a required field of the type email')
-  // An erasure reaches neither the ids in redirects and logs, nor the files of images.
+  // Personal data must stay erasable. Erasing a customer removes neither record ids from redirects and logs
+  // nor image files, so personal records may not put data there.
   .refine(({ fields, idField, personField, urlPrefix }) => {
     const hasImages = Object.values(fields).some(({ type }) => type === 'image' || type === 'richText')
     return personField === undefined || (fields[idField]?.type === 'handle' && !urlPrefix && !hasImages)
   }, 'personal records have an id of the type handle, and no urlPrefix, image or richText')
 
-/** Makes a kind personal. The audit log gets only the changes of staff, with neither ids nor values. */
+/**
+ * Marks a kind of record as personal data of the e-mail address in `personField`. The audit log then omits
+ * the extension's own changes, and records those of staff without ids or values.
+ */
 function toPersonal(kind: RecordKind<Row, Row>, personField: string): RecordKind<Row, Row> {
   return {
     ...kind,
@@ -58,9 +62,12 @@ export class ExtensionRecords {
   readonly fields: Fields
   readonly idField: string
   readonly urlPrefix: string | undefined
-  /** Reads the records whose fields have the declared types. */
+  /** The record kind that reads only records whose fields have the declared types. */
   readonly typed: RecordKind<Row, Row>
-  /** Reads every record. Writes use it too, so that the audit log has what an invalid one held. */
+  /**
+   * The record kind that reads every record, including invalid ones. Writes use it too, so that the audit log
+   * shows the previous values of an invalid record.
+   */
   readonly untyped: RecordKind<Row, Row>
   /** Checks a value before it is written. */
   readonly writeSchema: z.ZodType<Row>
@@ -74,7 +81,7 @@ export class ExtensionRecords {
     )
     const findNames = (type: string) => Object.keys(fields).filter((field) => fields[field]!.type === type)
     const [productsField] = findNames('products')
-    // No kind of Souk has a colon.
+    // The colon prevents collisions with Souk's own record kinds, whose names have none.
     const kind = `${extension}:${name}`
     const define = (schema: z.ZodObject) =>
       defineRecords({
@@ -98,7 +105,8 @@ export class ExtensionRecords {
     this.untyped = personField === undefined ? untyped : toPersonal(untyped, personField)
     this.writeSchema = z
       .strictObject(mapFields(fields, (field) => toSchema(field, 'write')))
-      // A browser would resolve these in the URL of the record's form.
+      // Reject the ids `.` and `..`, which a browser would resolve as path segments in the URL of the
+      // record's form.
       .refine((value) => !['.', '..'].includes(value[idField] as string), { path: [idField] })
   }
 }

@@ -27,7 +27,11 @@ import { createShop, createWritableShop, findShopper } from './shop.ts'
 
 const bodySizeBytesMax = 64 * 1024
 
-/** An Authorization header is for the extension. Souk would count it as a guess at an API key. */
+/**
+ * Defines an extension's public routes. If a request has an Authorization header, Souk skips its own
+ * authentication and leaves the header to the extension. It would otherwise count the header as a wrong API
+ * key.
+ */
 const publicRoutes = createPageBuilder<AppRequest>(async (shop, context, handler) => {
   if (context.req.header('authorization') === undefined) return await serveVisitor(shop, context, handler)
   shop.auth.requireSameOrigin(context)
@@ -47,7 +51,7 @@ export const permissionSchema = z.enum([
 
 const status = z.int().min(200).max(599).default(200)
 const replySchemas = {
-  // Browsers take a path that begins with two slashes for another site.
+  // A local path must not begin with `//` or `/\`, which browsers treat as a link to another site.
   redirect: z.object({ redirect: z.string().regex(/^(\/(?![/\\])|https?:\/\/)\P{Cc}*$/u) }),
   json: z.object({ status, json: z.unknown() }),
   type: z.object({ status, type: z.string().regex(/^[ -~]+$/), text: z.unknown() }),
@@ -72,8 +76,8 @@ const replySchemas = {
 type File = { readonly status: number; readonly type: string; readonly body: string }
 
 /**
- * Checks and renders what a route has returned.
- * @throws `not-found` for null; Error if it is no reply.
+ * Validates and renders the reply that an extension's route has returned.
+ * @throws `not-found` for null; Error if the reply is malformed.
  */
 function toResult(reply: unknown): View | File | { readonly redirect: string } {
   if (reply === null) throw new SoukError('not-found', 'there is nothing at this URL')
@@ -111,7 +115,8 @@ export async function withDeadline<Result>(
     reject(error)
     timeout.abort(error)
   }
-  // The listeners of the signal are the extension's code too.
+  // Abort in the extension's scope. The signal's listeners are the extension's code, so their errors must be
+  // attributed to it.
   const timer = setTimeout(() => runInScope(scope, expire), timeoutMs)
   try {
     return await Promise.race([runInScope(scope, () => work(timeout.signal)), promise])
@@ -121,16 +126,18 @@ export async function withDeadline<Result>(
 }
 
 /**
- * Reports an error of a route, unless it is one of Souk's, which has its own status. Returns what to throw.
+ * Reports an error from an extension's route as that extension's failure, and returns the error to throw. A
+ * SoukError is returned unchanged, because it has its own HTTP status.
  */
 export function reportRouteError({ node }: AppContext, scope: Scope, path: string, error: unknown): Error {
   if (isSoukError(error)) return error
   node.extensions.reportFailure(scope.name, `the route ${path}`, error)
-  // That log is throttled, because anybody may be able to make a route fail.
+  // Set `isLogged`, so that the error is not logged a second time. `reportFailure` throttles its logging,
+  // which matters because any visitor may be able to make a route fail.
   return new SoukError('internal', 'an extension failed', { isLogged: true })
 }
 
-/** Returns a route that is cached. */
+/** Returns the cached route for `souk.page`. */
 export function cachedRoute(scope: Scope, path: string, render: Parameters<Souk['page']>[1]): Page {
   const run = (shop: AppContext, url: UrlParts) =>
     requireSync(
@@ -146,7 +153,8 @@ export function cachedRoute(scope: Scope, path: string, render: Parameters<Souk[
     }
   }
   const page = sharedPage(path, { cost: costs.local, cacheControl: 'public, no-cache' }, (visit) => {
-    // The type hides only what the cache does not track, and `createShop` reads none of that.
+    // The cast is safe: `SharedContext` is an `AppContext` whose type hides the data that the cache does not
+    // track, and `createShop` reads none of that data.
     const shop = visit.shop as AppContext
     const { params, query } = visit
     try {
@@ -163,11 +171,14 @@ export function cachedRoute(scope: Scope, path: string, render: Parameters<Souk[
   return { ...page, hasPage }
 }
 
-/** An attachment of an unknown type, so that no browser runs it at the shop's origin. */
+/**
+ * Returns the response for an extension's download. It is an attachment of type `application/octet-stream`,
+ * so that no browser runs it at the shop's origin.
+ */
 function toDownload({ responses }: AppContext, reply: unknown): Response {
   const { download, filename } = parse('the reply', replySchemas.download, reply)
   const body = download instanceof Uint8Array ? new Blob([download]) : download
-  // RFC 8187 allows fewer characters than a URL does.
+  // Also percent-encode `'()*`, which `encodeURIComponent` leaves alone but RFC 8187 forbids in `filename*`.
   const name = encodeURIComponent(filename.toWellFormed()).replace(
     /['()*]/g,
     (one) => `%${Buffer.from(one).toHex()}`,

@@ -1,10 +1,16 @@
-/** Knows which extension's code is running, so that an error that nothing handles can be attributed to it. */
+/**
+ * Tracks which extension's code is running (its scope), so that an uncaught error can be attributed to that
+ * extension.
+ */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Role } from '#node/extension.ts'
 import { InvariantError, StorageError } from '#util/errors.ts'
 
-/** An extension, from before its import. Its name, role and the URL of its file are known after that. */
+/**
+ * Identifies an extension while its code runs. It is created before the import, and gets the name, role and
+ * file URL afterward.
+ */
 export type Scope = { name: string; url: string; role?: Role | undefined }
 
 const current = new AsyncLocalStorage<Scope | undefined>()
@@ -14,7 +20,10 @@ export function runInScope<Result>(scope: Scope, work: () => Result): Result {
   return current.run(scope, work)
 }
 
-/** Runs Souk's code for an extension. Its timers may serve the whole node, so their errors are Souk's. */
+/**
+ * Runs Souk's own code on behalf of an extension. Timers started there may serve the whole node, so their
+ * errors must not be attributed to the extension.
+ */
 export function runOutsideScope<Result>(work: () => Result): Result {
   return current.run(undefined, work)
 }
@@ -25,7 +34,9 @@ export function runOutsideScope<Result>(work: () => Result): Result {
  */
 export function findCulprit(scopes: readonly Scope[], error: unknown): string | null {
   if (error instanceof InvariantError || error instanceof StorageError) return null
-  // A listener runs in its emitter's scope. Only the entry file counts, because Souk may share a package.
+  // Prefer the current scope. An event listener runs in the scope of whoever emits the event, so also check
+  // whether the top stack frame is in an extension's entry file. Other files don't count, because Souk may
+  // use the same packages.
   const top = (error instanceof Error && /^ +at .*file:\/\/.*/m.exec(error.stack ?? '')?.[0]) || ''
   const scope = current.getStore() ?? scopes.find(({ url }) => top.includes(`${url}:`))
   return scope?.name ?? null

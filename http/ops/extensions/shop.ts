@@ -1,4 +1,7 @@
-/** The narrow view of the shop that an extension gets. The response cache tracks each of its reads. */
+/**
+ * Builds the `shop` object, the restricted view of the shop that an extension gets. The response cache tracks
+ * each of its reads.
+ */
 
 import type { Context } from 'hono'
 import { z } from 'zod'
@@ -32,14 +35,21 @@ import { type ExtensionRecords, requireRecords, type Row } from './records.ts'
 import { runInScope, runOutsideScope, type Scope } from './scope.ts'
 import { createTokens } from './tokens.ts'
 
-/** Every time zone's offset is a multiple of this. */
+/**
+ * Every time zone's offset is a multiple of 15 minutes, so the local date can change only at such a boundary.
+ */
 const quarterHourMs = 900_000
 
-/** A public route's write counts once more against its rate limit for each of these. */
+/**
+ * A write from a public route counts as one more write against the rate limit for every this many characters.
+ */
 const chargedLength = 1_024
-/** An e-mail counts as this many writes, so that one IP address can't fill the queue within its lifetime. */
+/**
+ * An e-mail counts as this many writes against the rate limit, so that one IP address can't fill the mail
+ * queue before its entries expire.
+ */
 const chargedPerMail = 40
-/** An extension may pass on what it has parsed from a request, whatever its type. */
+/** Validates an id or handle from an extension, which may pass on unchecked request input of any type. */
 const keySchema = z.string().default('')
 
 const getToday = defineService(({ node, branding }) => {
@@ -175,7 +185,8 @@ export function createShop(shop: AppContext, name: string, locale = shop.i18n.lo
 }
 
 /**
- * Admits a public route's write, and returns the function that charges for it. An API key has no limit.
+ * Checks the rate limit for a write from a public route, and returns the function that charges the client.
+ * Requests with an API key are exempt.
  * @throws `too-many-requests`
  */
 function admitWrite({ auth, clientIps, limiter }: AppContext, context: Context): (count: number) => void {
@@ -186,8 +197,9 @@ function admitWrite({ auth, clientIps, limiter }: AppContext, context: Context):
 }
 
 /**
- * Every node looks for each image that a record names, and a restore from a bucket refuses if one is missing.
- * @throws `invalid-request` if a field that is not for images names one that the record did not have.
+ * Rejects a visitor's write that mentions a new image path in a field that is not an image field. Every node
+ * tries to fetch each image that a record names, and a restore from a bucket fails if one is missing.
+ * @throws `invalid-request`
  */
 function refuseNewImages({ fields }: ExtensionRecords, value: Row, stored: Row = {}): void {
   const known = new Set(findImageNames(JSON.stringify(stored)))
@@ -197,9 +209,11 @@ function refuseNewImages({ fields }: ExtensionRecords, value: Row, stored: Row =
 }
 
 /**
- * Like `createShop`, with writes. For a request of `staff`, it has their language and their name in the audit
- * log. Otherwise the log names the extension. For a public request, pass that: its writes are limited, and
- * those of records stay out of the audit log, which anybody could otherwise fill.
+ * Like `createShop`, with functions that write. `by` says who causes the writes:
+ * - `'staff'`: texts are in the admin's language, and the audit log names the staff member.
+ * - A public request's context: writes are rate-limited. Record writes stay out of the audit log, which
+ *   anybody could otherwise flood.
+ * - Omitted: the audit log names the extension.
  */
 export function createWritableShop(shop: AppContext, scope: Scope, by?: 'staff' | Context): WritableShop {
   const { name } = scope
@@ -211,7 +225,7 @@ export function createWritableShop(shop: AppContext, scope: Scope, by?: 'staff' 
     const charge = admit()
     const commit = () =>
       shop.node.records.write((batch) => {
-        // Each attempt is a log entry, even without changes.
+        // Charge for every attempt, because each appends a log entry even if it changes nothing.
         charge?.(1)
         const own: Batch = {
           put(given, unchecked, revision) {
@@ -244,7 +258,8 @@ export function createWritableShop(shop: AppContext, scope: Scope, by?: 'staff' 
     async order(id) {
       const order = await runOutsideScope(() => findOrder(shop, id))
       if (order === null) return null
-      // Nothing would erase a record that is written for an erased customer's open order.
+      // Withhold the e-mail address once the customer's erasure has been requested, even if the order is
+      // still open. A record that the extension wrote with that address would never be erased.
       const email = order.erasure === undefined ? (order.contact?.email ?? null) : null
       return { ...toOrder(shop, name, order), email }
     },

@@ -1,4 +1,7 @@
-/** `souk.lineFields` and `souk.checkoutFields`: turns their declarations into declared fields. */
+/**
+ * Implements `souk.lineFields` and `souk.checkoutFields`, with which an extension asks shoppers for extra
+ * input on a product page or at the checkout.
+ */
 
 import { html } from 'hono/html'
 import { z } from 'zod'
@@ -21,7 +24,10 @@ import { PartGuard } from './slots.ts'
 
 type ShopperField = ShopperFields[string]
 
-/** The most fields of one extension. The metadata's 50 keys are for all extensions. */
+/**
+ * The most fields that one extension may declare. Values are stored as metadata, whose limit of 50 keys all
+ * extensions share.
+ */
 const fieldsMax = 20
 
 function controlHtml(i18n: I18n, form: FormState, name: string, field: ShopperField): Html {
@@ -54,7 +60,7 @@ function controlHtml(i18n: I18n, form: FormState, name: string, field: ShopperFi
   }
 }
 
-/** Returns the schema of a value as the metadata has it: a string. */
+/** Returns the schema of a field's value in its stored form. Metadata values are always strings. */
 function toValueSchema(field: ShopperField): z.ZodType {
   if (field.type === 'boolean') return z.literal('true')
   const schema = toSchema(field as Field, 'write')
@@ -75,7 +81,8 @@ function toDeclared(key: string, field: ShopperField): DeclaredField {
     isFreeText: field.type === 'text' || field.type === 'email',
     label: ({ locale }) => translate(field.label, locale),
     format(i18n, value) {
-      // An order keeps the values of an earlier declaration.
+      // Show an invalid value as it is. An old order may hold a value from an earlier declaration of the
+      // field.
       if (!isValid(value)) return value
       if (field.type === 'boolean') return i18n.t('cart.field.yes')
       if (field.type === 'choice') return translate(field.choices[value]!, i18n.locale)
@@ -90,7 +97,9 @@ function toDeclared(key: string, field: ShopperField): DeclaredField {
   }
 }
 
-/** Returns the two functions of `souk`, which add to `fills`. */
+/**
+ * Returns the functions `souk.lineFields` and `souk.checkoutFields`. They append their slot fills to `fills`.
+ */
 export function createFieldDeclarers(
   scope: Scope,
   fills: Fill[],
@@ -107,7 +116,8 @@ export function createFieldDeclarers(
       return toDeclared(key, field)
     })
     const guard = new PartGuard(scope, `the condition of ${what}`)
-    // If the condition fails, the fields apply, so that no order lacks a required one.
+    // If the extension's condition throws or is skipped, ask for the fields anyway, so that no order lacks a
+    // required field.
     const holds = (shared: SharedContext, ask: (shop: Shop, app: AppContext) => unknown): boolean =>
       guard.run(shared, (shop, app) => Boolean(requireSync('appliesTo', ask(shop, app)))) ?? true
     return { fields, holds }
@@ -121,7 +131,8 @@ export function createFieldDeclarers(
         render(shared, { product, typed }) {
           if (!appliesTo(shared, product)) return ''
           const form = { typed, optional: shared.i18n.t('address.optional') }
-          // What the shopper has typed stays when another variant is chosen.
+          // `hx-morph-skip` preserves what the shopper has typed when choosing another variant updates the
+          // page.
           return html`<div id="fields-${fields[0]?.key}" hx-morph-skip>
             ${fields.map(({ render }) => render(shared.i18n, form))}
           </div>`

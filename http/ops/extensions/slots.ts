@@ -1,4 +1,7 @@
-/** Puts an extension's parts into Souk's slots, so that a part that fails costs only itself. */
+/**
+ * Inserts an extension's parts into the slots (extension points) of Souk's pages. If a part fails or is slow,
+ * the page is rendered without it.
+ */
 
 import { html } from 'hono/html'
 import { z } from 'zod'
@@ -22,9 +25,9 @@ import { createShop, toLines, toOrder, toProduct } from './shop.ts'
 const partTimeoutMs = 500
 /** After this many timeouts in a row, pages leave a part out for `skippedForMs`. */
 export const timeoutsMax = 3
-/** How long it takes until one page tries a slow part again. */
+/** How long a slow part is skipped before one page tries it again. */
 export const skippedForMs = 30_000
-/** How long a page that lacks a part is cached at most. */
+/** The longest time for which a page is cached if it was rendered without a failed part. */
 export const degradedForMs = 5_000
 
 const part = functionSchema.optional()
@@ -55,7 +58,7 @@ const getState = defineService(({ node }) => ({
   degrade: trackValue(() => Math.floor(node.clusterTime.calendarMs() / degradedForMs)),
 }))
 
-/** Calls one part of an extension. */
+/** Calls one part of an extension, catches its errors, and skips it while it keeps timing out. */
 export class PartGuard {
   readonly #scope: Scope
   readonly #name: string
@@ -65,9 +68,13 @@ export class PartGuard {
     this.#name = name
   }
 
-  /** Returns the result of a part of a cached page, or null if it fails. Nothing can interrupt it. */
+  /**
+   * Runs a synchronous part of a cached page. Returns its result, or null if it fails or is being skipped. A
+   * slow call can't be interrupted, but counts as a timeout.
+   */
   run<Result>(shared: SharedContext, render: (shop: Shop, app: AppContext) => Result): Result | null {
-    // The type hides only what the cache does not track, and `createShop` reads none of that.
+    // The cast is safe: `SharedContext` is an `AppContext` whose type hides the data that the cache does not
+    // track, and `createShop` reads none of that data.
     const shop = shared as AppContext
     if (this.#admit(shop)) {
       const startedAtMs = performance.now()
@@ -114,7 +121,8 @@ export class PartGuard {
     const breaker = this.#getBreaker(shop)
     if (breaker.timeouts < timeoutsMax) return true
     if (shop.node.clusterTime.calendarMs() < breaker.retryAtMs) return false
-    // Only this page waits for the new attempt.
+    // Let this page retry the part, and move the retry time forward so that concurrent pages keep skipping
+    // it.
     breaker.retryAtMs = shop.node.clusterTime.calendarMs() + skippedForMs
     return true
   }

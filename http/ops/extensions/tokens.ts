@@ -1,4 +1,7 @@
-/** `shop.sign` and `shop.verify`. A token is valid only for its extension and its purpose. */
+/**
+ * Implements `shop.sign` and `shop.verify`. A token is valid only for the extension and the purpose that it
+ * was signed for.
+ */
 
 import { z } from 'zod'
 import { signToken, verifyToken } from '#http/core/auth/tokens.ts'
@@ -6,7 +9,10 @@ import type { AppContext } from '#http/core/context.ts'
 import type { Shop } from '#node/extension.ts'
 import { parse } from './content.ts'
 
-/** It leaves room for the signatures of several keys in a token's 2,000 characters. */
+/**
+ * The size limit of a signed value. It leaves room for the signatures of several cluster keys within a
+ * token's 2,000 characters.
+ */
 const valueSizeBytesMax = 500
 
 const claimsSchema = z.object({
@@ -21,7 +27,7 @@ const claimsSchema = z.object({
 })
 type Payload = [extension: string, purpose: string, value: string, expiresAtMs: number]
 
-/** Returns the two functions for the extension `name`. */
+/** Returns `shop.sign` and `shop.verify` for the extension `name`. */
 export function createTokens({ signer, node }: AppContext, name: string): Pick<Shop, 'sign' | 'verify'> {
   return {
     sign(purpose, value, lifetimeMs) {

@@ -83,11 +83,11 @@ export function computeBudgets(shoppers: number): Budgets {
     discountCodes: count(1 / 6, 200),
     payments: count(2, 2_000),
     accountChanges: count(0.5, 500),
-    // Each is a log entry.
+    // Each write by an extension appends an entry to the replicated log.
     extensionWrites: { address: scale(factor, 0.5, 500) },
     feeds: { address: { perSecond: 1 / 60, burst: 10 } },
-    // A PDF takes a few tenths of a second on a worker thread. Links open it without a session, so its order
-    // counts as the shopper.
+    // Rendering a PDF takes a few tenths of a second on a worker thread. Document links work without a
+    // session, so the `shopper` rate applies per order.
     documents: {
       address: scale(Math.max(1, shoppers / 1_000), 0.5, 30),
       shopper: { perSecond: 1 / 30, burst: 10 },

@@ -12,8 +12,8 @@ export type Cost = {
    */
   readonly ms: number
   /**
-   * The extra time that is charged if the handler throws. A shopper's endpoint never does: it returns its
-   * errors.
+   * The extra time that is charged if the handler throws. It has no effect on `shopper` endpoints, which
+   * return their errors as responses.
    */
   readonly failureMs?: number
   /** A rate limit on the number of operations, against which the request also counts. */
@@ -33,11 +33,11 @@ export const costs = {
   file: { budget: 'files', ms: 0.1 },
   /** Serves operators, whom a flood of shoppers' requests must not lock out. */
   system: { budget: 'system', ms: 0.2 },
-  /** One page of orders can be 2 MB. */
+  /** Lists orders. It costs more, because one page of orders can be 2 MB. */
   orderList: { budget: 'shop', ms: 10 },
   /**
-   * The number of orders has its own limit, which exempts retries. A refusal costs no more, for the losers of
-   * a flash sale.
+   * Places an order. It has no `counts`, because the number of orders is limited separately, in a way that
+   * exempts retries. It has no `failureMs`, so that shoppers who miss out in a flash sale are not penalized.
    */
   order: { budget: 'shop', ms: 3 },
   cartChange: { ...remote, counts: 'cartChanges' },

@@ -7,8 +7,8 @@ import { fastRequestMs, type Budget, type Budgets, type TimeBudget } from './bud
 import { TokenBuckets } from './token-buckets.ts'
 
 /**
- * The client that a request is charged to: its IP address, and the shopper if there is a session, or the
- * order that stands for them.
+ * The client that a request is charged to: its IP address, and the shopper's id if there is a session. For a
+ * link that works without a session, the order's id takes the shopper's place.
  */
 export type Client = { readonly address: string; readonly user?: UserId | OrderId | undefined }
 
@@ -30,7 +30,7 @@ export class RateLimiter {
   readonly #log: ThrottledLog
   readonly #nowMs: () => number
 
-  /** `nowMs` is monotonic. */
+  /** @param nowMs A monotonic clock, in milliseconds. */
   constructor(budgets: Partial<Budgets>, logger: Logger, nowMs: () => number = () => performance.now()) {
     this.#buckets = new Map(
       Object.entries(budgets).map(([name, { address, slowRequests, shopper }]) => [

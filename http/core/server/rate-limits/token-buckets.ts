@@ -18,7 +18,7 @@ export class TokenBuckets {
   readonly #nowMs: () => number
   readonly #buckets = new LruMap<string, { fullAtMs: number }>(keysMax)
 
-  /** `nowMs` is monotonic. */
+  /** @param nowMs A monotonic clock, in milliseconds. */
   constructor({ perSecond, burst }: Rate, nowMs: () => number) {
     this.#burst = burst
     this.#msPerToken = 1_000 / perSecond

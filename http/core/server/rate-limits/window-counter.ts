@@ -12,7 +12,7 @@ export class WindowCounter {
   /** The current window of each key, in insertion order, which is also the order of expiry. */
   readonly #windows = new Map<string, Window>()
 
-  /** `nowMs` is monotonic. */
+  /** @param nowMs A monotonic clock, in milliseconds. */
   constructor(windowMs: number, nowMs: () => number = () => performance.now()) {
     this.#windowMs = windowMs
     this.#nowMs = nowMs

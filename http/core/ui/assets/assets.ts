@@ -62,7 +62,7 @@ const builtIn = new WeakMap<readonly AssetSource[], Files>()
 
 const isPico = (url: string): boolean => url.endsWith('pico.min.css')
 
-/** Reads a source file. It minifies scripts, and lowers styles. */
+/** Reads a source file. It minifies scripts, and transpiles styles for the oldest supported browsers. */
 function readSource(url: string): Buffer {
   const bytes = readFileSync(fileURLToPath(url))
   if (url.endsWith('.css')) return Buffer.from(lowerCss(url, bytes.toString()))
@@ -104,7 +104,8 @@ function buildFiles(look: Look, sources: readonly AssetSource[]): Files {
   const files = new Map(builtIn.getOrInsertComputed(sources, readAssets))
   const readText = (name: string): string => Buffer.from(files.get(name)?.bytes ?? '').toString()
   const put = (name: string, text: string | Uint8Array): void => void files.set(name, new Asset(name, text))
-  // The URLs become relative, so that they also work in the preview.
+  // Rewrite `/assets/NAME` to a relative URL with a content hash, so that it also works in the theme preview,
+  // whose assets have another base path.
   const rewriteUrls = (css: string): string =>
     css.replace(/url\(\/assets\/([\w.-]+)\)/g, (_, name: string) => `url(${toHashedName(files, name)})`)
   for (const { name, base64 } of theme.fonts) put(toFontAssetName(name), Buffer.from(base64, 'base64'))
@@ -145,7 +146,9 @@ export class Assets {
     return this.#cache.files
   }
 
-  /** Returns the assets of another look, whose URLs begin with `basePath`. */
+  /**
+   * Returns the assets for another theme and branding, such as a preview's. Their URLs begin with `basePath`.
+   */
   withLook(look: Look, basePath: string): Assets {
     return new Assets(look, this.#sources, basePath)
   }

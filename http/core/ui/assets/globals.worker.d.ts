@@ -7,5 +7,8 @@ declare function addEventListener<Name extends keyof ServiceWorkerGlobalScopeEve
   listener: (event: ServiceWorkerGlobalScopeEventMap[Name]) => void,
 ): void
 
-/** The server prepends it to worker.js, in the shop's language (waiting-page.ts). */
+/**
+ * The HTML of the offline page, in the shop's language (waiting-page.ts). The server prepends this constant
+ * to worker.js.
+ */
 declare const waitingPage: string

@@ -1,6 +1,6 @@
 /**
- * Rewrites styles for the oldest supported browsers. A package has styles that are already lowered, and a
- * stand-in for this module (scripts/package/bundle.ts).
+ * Transpiles ("lowers") styles for the oldest supported browsers. In a release package, the styles are
+ * already transpiled, and a stub replaces this module (scripts/package/bundle.ts).
  */
 
 import { createRequire } from 'node:module'
@@ -13,7 +13,10 @@ export function listOldestBrowsers(): string[] {
   return browserslist.map((query) => query.replace(' >= ', ' '))
 }
 
-/** Adds the classes that shop.js sets in a browser without popovers or the media feature `scripting`. */
+/**
+ * Adds fallback selectors for browsers without popovers or without the media feature `scripting`. In those
+ * browsers, shop.js sets the matching classes.
+ */
 function addFallbacks(css: string): string {
   return css
     .replaceAll(':popover-open', ':is(:popover-open,.popover-open)')
@@ -25,7 +28,7 @@ function addFallbacks(css: string): string {
  * @throws If it has a syntax error.
  */
 export function lowerCss(filename: string, css: string): string {
-  // Loaded on demand, because only a serving node needs it.
+  // Load lightningcss on demand, because only a node that serves pages needs it.
   const { transform, browserslistToTargets } = require('lightningcss') as typeof import('lightningcss')
   const code = Buffer.from(addFallbacks(css))
   const targets = browserslistToTargets(listOldestBrowsers())

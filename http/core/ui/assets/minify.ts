@@ -1,6 +1,12 @@
-/** Removes from styles and scripts what every visitor would download without using it. */
+/**
+ * Shrinks the styles and scripts that every visitor downloads, by removing unused CSS rules, comments and
+ * white space.
+ */
 
-/** Matches Pico's selectors for what no page has. It is tested without the arguments of pseudo-classes. */
+/**
+ * Matches the selectors of Pico (the CSS framework) that no Souk page uses. Remove the arguments of
+ * pseudo-classes before testing a selector.
+ */
 const unusedSelector = new RegExp(
   [
     String.raw`\[(data-tooltip|aria-busy|aria-invalid=false|role=(switch|group|link))`,
@@ -28,8 +34,8 @@ function dropUnusedRules(css: string): string {
 }
 
 /**
- * Returns Pico without the rules that no page needs, and without the custom properties that nothing reads or
- * that `:root:root` in base.css overrides. `ownCss` has all other styles, minified.
+ * Returns the Pico stylesheet without unused rules. It also drops the custom properties that no rule reads,
+ * or that `:root:root` in base.css overrides. `ownCss` is all of Souk's own CSS, minified.
  */
 export function trimPico(pico: string, ownCss: string): string {
   const rules = dropUnusedRules(pico)
@@ -46,8 +52,9 @@ function dropLayout(source: string): string {
 }
 
 /**
- * Like `dropLayout`, and also removes the line breaks after `{`, `(` and `,`, and what only the type checker
- * reads: type comments within a line, and `export`, which marks what the later files of a bundle use.
+ * Like `dropLayout`, but also removes the line breaks after `{`, `(` and `,`, and the syntax that only the
+ * type checker needs: inline type comments, and `export`, which marks names used by later files of the same
+ * bundle.
  */
 export function minifyScript(source: string): string {
   return dropLayout(source)

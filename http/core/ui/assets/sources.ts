@@ -1,6 +1,6 @@
-/** Declares styles, scripts and fonts. Their files stand beside the pages that use them. */
+/** Declares styles, scripts and fonts. Their source files are next to the pages that use them. */
 
-/** Files that are joined, and served as `/assets/NAME`. `text` follows them as it is. */
+/** Files that are concatenated and served as `/assets/NAME`. `text` is appended without minification. */
 export type AssetSource = {
   readonly name: string
   readonly files: readonly (URL | string)[]
@@ -17,7 +17,10 @@ export function defineAsset(name: string, ...files: AssetSource['files']): Asset
   return asset
 }
 
-/** Appends files to an asset that every page or every admin page loads. Features append in their order. */
+/**
+ * Appends files to an asset that every page or every admin page loads. The files are appended in the order of
+ * the feature list.
+ */
 export function appendTo(
   name: 'shop.css' | 'shop.js' | 'admin.css' | 'admin.js',
   ...files: readonly URL[]

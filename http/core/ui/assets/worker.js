@@ -17,9 +17,15 @@ const retryableStatuses = new Set([502, 503, 504])
 const attemptTimeoutMs = 15000
 /** After this time without a response, the worker checks whether the server is slow or gone. */
 const probeDelayMs = 2000
-/** Enough for a new connection, even if the browser first tries the address of a lost server. */
+/**
+ * The timeout of a probe request. It is enough to open a new connection, even if the browser first tries the
+ * IP address of a dead server.
+ */
 const probeTimeoutMs = 1500
-/** Browsers keep six connections to an origin, and the waiting request has one. */
+/**
+ * How many probes are sent at once. Browsers open up to six connections to an origin, and the waiting request
+ * occupies one.
+ */
 const probeCount = 5
 /** The paths of slow requests. They bypass the service worker, which the browser may stop in mid-request. */
 const longPaths = /^\/admin\/(export|orders\/export|bulk|import)/
@@ -30,19 +36,21 @@ const reasonPattern = /<article class="problem.*?<\/article>|<div class="notice"
 const htmlHeaders = { 'Content-Type': 'text/html; charset=utf-8' }
 
 /**
- * The node that responded last, and the check of its connections that is in progress.
+ * The name of the node that sent the last response. `probing` is the running check of the connections, if
+ * any.
  * @type {string | null}
  */
 let lastNode = null
 /** @type {Promise<string[]> | null} */
 let probing = null
 /**
- * The URL and the pending response of the last file that a page has fetched for the next one.
+ * The URL and the pending response of the last image that a page has prefetched for the next page.
  * @type {{ url: string, response: Promise<Response | null> } | null}
  */
 let prefetched = null
 /**
- * The last form that a page has announced. Firefox and Safari don't say which page a navigation comes from.
+ * The URL of the last form that a page said it is submitting, and that page's client id. Pages send this
+ * message because Firefox and Safari don't tell the worker which page a navigation comes from.
  * @type {{ url: string, clientId: string } | null}
  */
 let lastForm = null
@@ -50,7 +58,8 @@ let lastForm = null
 /** @param {number} durationMs */
 const sleep = (durationMs) => new Promise((resolve) => setTimeout(resolve, durationMs))
 
-// An update takes over once the shop's tabs are closed, so that no request loses the worker that serves it.
+// This worker never calls `skipWaiting`, so a new version activates only after all of the shop's tabs are
+// closed. That way no request loses its worker midway.
 addEventListener('activate', (event) => {
   event.waitUntil(Promise.all([clients.claim(), registration.navigationPreload.enable()]))
 })
@@ -87,9 +96,11 @@ async function handleFetch(event) {
   if (request.mode !== 'navigate') return (await fetchResource(event)) ?? Response.error()
   if (request.method === 'POST') return await submitForm(event)
   const response = await fetchWithRetry(event)
-  // A snippet can turn the preload off. Only with it does the admin see a navigation (`isolation.ts`).
+  // Turn navigation preload back on after a 403, because a third-party script may have turned it off. Without
+  // preload, the admin can't recognize the request as a navigation, and rejects it (`isolation.ts`).
   if (response?.status === 403) await registration.navigationPreload?.enable()
-  // A response without the Souk-Node header means that another application now serves this origin.
+  // Unregister this worker if the response lacks the Souk-Node header, which means that another application
+  // now serves this origin.
   const isOther = response?.type === 'basic' && response.status < 500 && !response.headers.has('souk-node')
   if (isOther) void registration.unregister()
   return response ?? new Response(waitingPage, { status: 503, headers: htmlHeaders })
@@ -107,8 +118,8 @@ async function lacksForm(response) {
 }
 
 /**
- * Returns the page that has sent a form. Where snippets run, the URL of an admin form has the page token, so
- * no snippet can pass for its page.
+ * Returns the page that has submitted a form. A third-party script can't pose as an admin page here: wherever
+ * such scripts share the admin's origin, the URL of an admin form contains a secret page token.
  * @param {FetchEvent} event
  */
 async function findSender({ request, clientId }) {
@@ -118,31 +129,33 @@ async function findSender({ request, clientId }) {
 }
 
 /**
- * Sends a form. If its response would lose the input, tells the page why instead.
+ * Submits a form. If the response is an error page that would discard the input, the browser stays on the
+ * form's page, which gets a message with the error.
  * @param {FetchEvent} event
  */
 async function submitForm(event) {
   const headers = new Headers(event.request.headers)
-  // Without it, a form whose session has ended gets a redirect, which a worker can't tell from success.
+  // Ask the server to respond with 401 if the session has ended. Without this header it redirects to the
+  // login page, and a worker can't tell that redirect from a successful one.
   headers.set('Souk-Keeps-Form', 'true')
   const request = new Request(event.request, { headers })
-  // An upload takes as long as it takes, and is not sent twice.
+  // Send a file upload only once, and without a timeout. Other forms are retried.
   const response = await (isUpload(request) ? fetch(request).catch(() => null) : fetchWithRetry({ request }))
   if (response !== null && response.status < 500 && !(await lacksForm(response))) return response
   const hasSessionEnded = response?.headers.has('souk-session-ended') === true
   const page = await findSender(event)
   if (page === undefined && response !== null)
     return hasSessionEnded ? Response.redirect('/admin/login?over=form', 303) : response
-  // The rest of the response may hold a token.
+  // Send the page only the error message, because the rest of the response may contain a secret token.
   const problem = response && (reasonPattern.exec(await response.text())?.[0] ?? '')
   page?.postMessage({ problem, hasSessionEnded })
-  // A 204 keeps the browser on the current page, with its form input.
+  // Respond with 204, which keeps the browser on the current page with its form input.
   return new Response(null, { status: 204 })
 }
 
 /**
- * Fetches anything but a page. An image gets the response that the previous page has fetched with
- * `keepalive`, because a browser's cache may not share a response that is still arriving.
+ * Fetches a resource other than a page. If the previous page has prefetched this image (with `keepalive`),
+ * that response is reused, because a browser's cache may not share a response that is still arriving.
  * @param {FetchEvent} event
  */
 async function fetchResource(event) {
@@ -155,7 +168,7 @@ async function fetchResource(event) {
   const pending = fetchWithRetry(event)
   if (keepalive && method === 'GET') {
     prefetched = { url, response: pending.then((response) => (response?.ok ? response.clone() : null)) }
-    // Keeps the worker and the download running when the page is gone.
+    // Keep the worker and the download running after the page that started it has been left.
     event.waitUntil(prefetched.response.then((response) => response?.clone().blob()))
   }
   return await pending
@@ -191,16 +204,19 @@ async function fetchWithRetry({ request, preloadResponse }) {
  */
 async function fetchWithFailover(request, preloaded) {
   const first = startAttempt(request, request.cache, preloaded)
-  // On a slow network, images wait for each other. Sending them twice would make that worse.
+  // Don't send a second attempt for images, styles or scripts. On a slow network they queue behind each
+  // other, and duplicates would make that worse.
   if (request.mode !== 'navigate' && request.destination !== '') return await first.response
   const attempts = [first]
-  // The cache would make the copy wait for the first request.
+  // If the server seems to be gone, send the request again. Use `no-store`, because the HTTP cache would make
+  // the second request wait for the first.
   if ((await seemsLost(first.response)) && canOverlap(request))
     attempts.push(startAttempt(request, 'no-store'))
   const [winner, response] = await Promise.race(
     attempts.map(async (one) => /** @type {const} */ ([one, await one.response])),
   )
-  // The other one would keep its connection, and later requests for its URL would wait for it in the cache.
+  // Abort the losing attempt. It would otherwise occupy its connection, and the HTTP cache would make later
+  // requests for the URL wait for it.
   for (const attempt of attempts) if (attempt !== winner) attempt.abort()
   lastNode = response.headers.get('souk-node') ?? lastNode
   return response
@@ -220,15 +236,18 @@ async function seemsLost(response) {
   if ((await whileWaiting(sleep(probeDelayMs))) === null) return false
   const nodes = await whileWaiting((probing ??= probeConnections().finally(() => (probing = null))))
   if (nodes === null) return false
-  // A node may respond on a new connection although the old ones are dead, as after a change of the network.
+  // Treat the request as lost if any probe failed, or if no probe reached the node that responded last. One
+  // response from that node is not enough: after a network change it may respond on a new connection while
+  // the old ones are dead.
   if (nodes.length < probeCount || !nodes.some((one) => one === node)) return true
-  // The only dead connection may be that of the request, and a navigation preload has no timeout.
+  // All probes succeeded, but the request's own connection may still be dead. Give up after
+  // `attemptTimeoutMs`, because a navigation preload has no timeout of its own.
   return (await whileWaiting(sleep(attemptTimeoutMs))) !== null
 }
 
 /**
- * An admin form may just be slow, and its copy would then be refused as a conflicting edit. It waits for its
- * timeout.
+ * Returns whether a request may be sent again while its first attempt is pending. An admin form may not: if
+ * the server is merely slow, the duplicate would be rejected as a conflicting edit.
  * @param {Request} request
  */
 function canOverlap({ method, url }) {

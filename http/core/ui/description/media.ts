@@ -1,4 +1,4 @@
-/** The images and embedded media of a description. */
+/** Handles the images and embedded media in a merchant's HTML, such as a product description. */
 
 import { findImageUrl, formatSourceSet } from '#http/core/ui/image.ts'
 import { parseImageUrl } from '#util/image.ts'
@@ -7,7 +7,10 @@ import { parseStyle, type Attributes } from './parse.ts'
 const inlineImage = /^data:image\/(png|jpe?g|gif|webp|avif)[;,]/i
 const resizedImage = /^\/pictures\/[0-9a-f]{32}\/\d{1,5}\.webp$/
 
-/** Returns the URL from which an `img` can be shown, or null. Lazy-loading scripts keep it in `data-src`. */
+/**
+ * Returns the URL from which an `img` can be shown, or null. It also looks in `data-src`, where lazy-loading
+ * scripts put the URL.
+ */
 export function findImageSource(attributes: Attributes): string | null {
   const { src, srcset, 'data-src': deferred } = attributes
   const urls = [src, deferred, srcset?.trim().split(/,?\s/, 1)[0]].map((url) => url?.trim() ?? '')
@@ -47,7 +50,8 @@ export function findMediaUrl(attributes: Attributes): URL | null {
   const absolute = given.map((url) => url?.trim() ?? '').find((url) => /^(https?:)?\/\/./i.test(url))
   const url = URL.parse(absolute?.replace(/^\/\//, 'https://') ?? '')
   if (url === null) return null
-  // YouTube's player refuses to play outside a frame.
+  // Turn a YouTube embed URL into a link to the watch page, because the embedded player refuses to play
+  // outside a frame.
   const isYouTube = /^(www\.)?youtube(-nocookie)?\.com$/.test(url.hostname)
   const video = isYouTube ? /^\/embed\/(?!videoseries)([\w-]+)$/.exec(url.pathname)?.[1] : undefined
   return video === undefined ? url : new URL(`https://www.youtube.com/watch?v=${video}`)

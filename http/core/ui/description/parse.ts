@@ -1,6 +1,6 @@
 /**
- * Reads a merchant's HTML as a stream of events, so that pages, plain text and import warnings agree on its
- * content.
+ * Parses a merchant's HTML into a stream of parser events. Page rendering, plain text conversion and import
+ * warnings all use it, so they agree on what the HTML contains.
  */
 
 import { Parser } from 'htmlparser2'
@@ -71,7 +71,8 @@ export function parseMarkup(markup: string, visitor: Visitor): boolean {
       if (isVisited) visitor.open?.(name, attributes)
     },
     onclosetag(name) {
-      // The parser also closes a tag that the end of the input has cut off, although it never opened it.
+      // Ignore the close event for a tag that is cut off by the end of the input. The parser closes such a
+      // tag although it never reported it as open.
       if (isInTag) isInTag = false
       else if (open.pop()?.isVisited === true) visitor.close?.(name)
     },

@@ -1,13 +1,13 @@
 /**
- * Translates the HTML that editors write into the elements and classes that pages show. This is not a
- * sanitizer.
+ * Rewrites the HTML produced by rich-text editors to the elements and classes that the storefront supports.
+ * This is not a sanitizer.
  */
 
 import { escapeHtml } from '#http/core/ui/format.ts'
 import { findImageSource, findMediaUrl, toImageAttributes } from './media.ts'
 import { blockElements, mediaElements, parseMarkup, parseStyle, toNames, type Attributes } from './parse.ts'
 
-/** The elements that pages show. */
+/** The elements that the storefront allows in a merchant's HTML. */
 export const shownElements = toNames(
   'p div br hr h2 h3 h4 h5 h6 blockquote pre ul ol li dl dt dd figure figcaption details summary img',
   'table caption thead tbody tfoot tr th td',
@@ -15,7 +15,9 @@ export const shownElements = toNames(
 )
 /** The elements of `shownElements` without a closing tag. */
 export const voidElements = toNames('br hr img wbr')
-/** The page has its own `h1`. */
+/**
+ * Elements that are replaced by a supported equivalent. `h1` becomes `h2`, because the page has its own `h1`.
+ */
 const replacements = new Map(Object.entries({ h1: 'h2', strike: 's', tt: 'code', menu: 'ul', font: 'span' }))
 /** The attributes that are kept as they are, by element. */
 export const keptAttributes: { readonly [element: string]: readonly string[] } = {
@@ -69,7 +71,10 @@ function formatTag(name: string, attributes: Attributes): string {
   return `<${name}${pairs.join('')}>`
 }
 
-/** Returns the markup that opens and closes an element. One that pages don't show leaves its content. */
+/**
+ * Returns the markup that opens and closes an element. For an unsupported element, the tags are dropped and
+ * the content remains.
+ */
 function rewriteElement(name: string, given: Attributes): readonly [start: string, end: string] {
   const shown =
     replacements.get(name) ?? (shownElements.has(name) ? name : blockElements.has(name) ? 'div' : null)
@@ -85,7 +90,7 @@ function rewriteElement(name: string, given: Attributes): readonly [start: strin
     return [formatTag(shown, { ...attributes, ...toImageAttributes(src, given) }), '']
   }
   const start = formatTag(shown, attributes)
-  // The keyboard can scroll only what it can focus.
+  // Wrap a table in a scrollable container. `tabindex` lets keyboard users focus and scroll it.
   if (shown === 'table') return [`<div class="${scrollerClass}" tabindex="0">${start}`, '</table></div>']
   return [start, voidElements.has(shown) ? '' : `</${shown}>`]
 }
@@ -106,7 +111,10 @@ class Rewriter {
    * dropped.
    */
   #lineBreaks: number | null = null
-  /** How many media elements are open, and whether the outermost has left a link. */
+  /**
+   * How many media elements are open. `#hasMediaLink` says whether a link was already written for the
+   * outermost one.
+   */
   #mediaDepth = 0
   #hasMediaLink = false
 
@@ -143,7 +151,10 @@ class Rewriter {
     }
   }
 
-  /** A video names its file itself or in its children, in several formats. */
+  /**
+   * Returns a link to a media element's file, at most once per outermost element. A `video` may name its file
+   * in its own attributes or in several `source` children.
+   */
   #linkMedia(attributes: Attributes): string {
     const url = this.#hasMediaLink ? null : findMediaUrl(attributes)
     if (url === null) return ''
@@ -162,7 +173,8 @@ class Rewriter {
 
 /** Returns the rewritten markup, or null if it is nested too deeply. Embedded media become links. */
 export function rewriteMarkup(markup: string): string | null {
-  // Plain text and WordPress mark lines and paragraphs with newlines only.
+  // If the markup has no `p`, `br` or `div`, convert its newlines to line breaks. Plain text and WordPress
+  // mark lines and paragraphs with newlines only.
   const rewriter = new Rewriter(!/<(p|br|div)[\s/>]/i.test(markup))
   return parseMarkup(markup, rewriter) ? rewriter.output : null
 }

@@ -3,7 +3,10 @@ import sanitizeHtml from 'sanitize-html'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { keptAttributes, rewriteMarkup, shownClasses, shownElements, voidElements } from './rewrite.ts'
 
-/** The allowlist. It has the last word, so a mistake in the rewriting can't let a script through. */
+/**
+ * The sanitizer's allowlist. It is applied after `rewriteMarkup`, so a mistake in the rewriting can't let a
+ * script through.
+ */
 const rules: sanitizeHtml.IOptions = {
   allowedTags: [...shownElements],
   selfClosing: [...voidElements],

@@ -14,9 +14,9 @@ function mayBeTooDeep(markup: string): boolean {
 }
 
 /**
- * Returns the distinct names of the content in a description that pages can't show: element names such as
- * `iframe`, `image with an unusable URL`, and `deeply nested markup`. Most descriptions need no parsing, so
- * imports call it for every product.
+ * Lists the kinds of content in a description that the storefront can't show: element names such as `iframe`,
+ * `image with an unusable URL`, and `deeply nested markup`. A quick check skips the parsing for most
+ * descriptions, so imports can call it for every product.
  */
 export function findUnsupportedMarkup(html: string): string[] {
   if (!candidateTag.test(html) && !mayBeTooDeep(html)) return []

@@ -8,7 +8,7 @@ import { field, type Choice, type FormValues } from './fields.ts'
 
 const prefix = 'column.'
 
-/** Renders a list of the file's columns. `chosen` is counted from 1. */
+/** Renders a select with the file's columns. `chosen` is the 1-based number of the selected column. */
 function columnSelect(name: string, label: string, titles: readonly string[], chosen?: number): Html {
   const choices = titles.map((title, at): Choice => [String(at + 1), `${at + 1}${title && `: ${title}`}`])
   const column = String(chosen ?? '')
@@ -19,7 +19,7 @@ function columnSelect(name: string, label: string, titles: readonly string[], ch
   )
 }
 
-/** Renders a list of the file's columns for each field. */
+/** Renders a select with the file's columns for each import field. */
 export function columnSelects(fields: ColumnFields, { titles, fields: found }: ColumnMap): Html {
   const selects = Object.entries(fields).map(([key, { label }]) =>
     columnSelect(prefix + key, t(label), titles, found[key]),
@@ -27,7 +27,7 @@ export function columnSelects(fields: ColumnFields, { titles, fields: found }: C
   return html`<div class="column-selects">${selects}</div>`
 }
 
-/** Returns the choices of `columnSelects` as `chooseColumns` takes them. */
+/** Converts the submitted `columnSelects` to the `FIELD=COLUMN,…` text that `chooseColumns` takes. */
 export function readColumnSelects(typed: FormValues): string {
   return Object.entries(typed)
     .flatMap(([name, column]) => (name.startsWith(prefix) ? `${name.slice(prefix.length)}=${column}` : []))

@@ -14,20 +14,24 @@ const allowedTags = new Set(
  * @typedef {Record<Tool | Prompt | 'toolbar' | 'link' | 'image' | 'source', string>} Labels
  */
 
-/** Only the document of a hidden frame has no selection. */
+/** The cast is safe, because `getSelection` returns null only in a hidden frame. */
 const selection = /** @type {Selection} */ (getSelection())
 
-/** Makes an attribute inert while it is in the editor. */
+/**
+ * The prefix that disables an attribute while it is in the editor: `style` becomes `data-kept-style`.
+ * `readEditor` removes the prefix again.
+ */
 const keptPrefix = 'data-kept-'
 
 /**
- * Returns the HTML for the editor. Other elements are replaced by their content, and other attributes are
- * made inert or, unless it `keepsAttributes`, removed. Parsing with DOMParser is safe: it runs no scripts and
- * loads no resources.
+ * Returns HTML that is safe to put into the editor, and whether that lost no elements. Elements outside
+ * `allowedTags` are replaced by their content. Unsupported attributes get `keptPrefix`, or are removed if
+ * `keepsAttributes` is false. Parsing with DOMParser is safe: it runs no scripts and loads no resources.
  * @param {string} html
  */
 function sanitize(html, keepsAttributes = true) {
-  // Even in DOMParser, an inline style would cause a report from the Content Security Policy.
+  // Rename `style` attributes before parsing. Even in DOMParser, an inline style would be reported as a
+  // Content Security Policy violation.
   const inert = html.replace(/<[a-z][^<>]*>/gi, (tag) => tag.replace(/\s(?=style\s*=)/gi, ` ${keptPrefix}`))
   const { body } = new DOMParser().parseFromString(`<body>${inert}`, 'text/html')
   let isLossless = true
@@ -52,7 +56,7 @@ function sanitize(html, keepsAttributes = true) {
 }
 
 /**
- * Returns the editor's HTML with the attributes that it came with.
+ * Returns the editor's HTML, with the attributes that `sanitize` disabled restored.
  * @param {HTMLElement} editor
  */
 const readEditor = (editor) =>
@@ -130,7 +134,8 @@ function insertImage(editor, labels, status) {
         src: await uploadImage(file),
         alt: prompt(labels.altPrompt) ?? '',
       })
-      // `insertHTML` would add inline styles, which the Content Security Policy forbids.
+      // Insert the node directly, because `execCommand('insertHTML')` would add inline styles, which the
+      // Content Security Policy forbids.
       range.insertNode(image)
       editor.dispatchEvent(new Event('input', { bubbles: true }))
       status.textContent = ''

@@ -28,11 +28,17 @@ import { attempt, readInputs, correctFields, assignErrors, listUploads } from '.
 /** Route patterns. Their parameters are filled in from the request. */
 type Paths = {
   readonly path: string
-  /** The form for a new record. It lacks a parameter of `path`. */
+  /** The path of the form for a new record. It lacks the record's id, which is a parameter of `path`. */
   readonly addPath?: string
-  /** Where saving, deleting and "Cancel" lead. Without it, the form is a page of the menu. */
+  /**
+   * The list page to which saving, deleting and "Cancel" return. Omit it for a form that has its own menu
+   * item, such as a settings page.
+   */
   readonly listPath?: string
-  /** Replaces the URL with `?done=` that follows a change. */
+  /**
+   * The URL to redirect to after a change. The default is the list page with `?done=saved` or
+   * `?done=deleted`.
+   */
   readonly donePath?: string
 }
 
@@ -43,7 +49,10 @@ type Access = Pick<RouteOptions, 'isSensitive'> & {
   readonly limits?: RouteOptions
 }
 
-/** What a form edits. Without a revision, the last save wins. */
+/**
+ * The stored value that a form edits. Without a `revision`, concurrent edits are not detected, and the last
+ * save wins.
+ */
 type Loaded<Value = object> = { readonly value: Value; readonly revision?: number }
 type ValueIn<Stored extends Loaded | null> = NonNullable<Stored>['value']
 /** Inputs whose types fit the fields of the same names. */
@@ -51,16 +60,19 @@ type InputsFor<Value> = Inputs & { readonly [key in keyof Value]?: InputFor<Valu
 
 /** A request to a form. `stored` is null for a new record. */
 export type Edit<Stored> = AdminVisit & { readonly stored: Stored }
-/** A submission, with the revision that its form was rendered at. That is 0 if it had none. */
+/** A submitted form. `revision` is that of the value when the form was rendered, or 0 if there was none. */
 type Submit<Stored> = Edit<Stored> & { readonly revision: number; readonly typed: FormValues }
 
 type Definition<Stored extends Loaded | null, Of extends Inputs, Result> = {
   readonly route: Paths
-  /** What messages call it, such as "legal settings" or "rate". Mark it with `msg`. */
+  /**
+   * What messages call the edited object, such as "legal settings" or "rate". Mark it with `msg` for
+   * translation.
+   */
   readonly noun: string
   /** Returns null if the record that the path names does not exist. */
   readonly load: (visit: AdminVisit) => Stored | Promise<Stored>
-  /** Returns what the form of a new record starts with. */
+  /** Returns the initial values of the form for a new record. */
   readonly initial?: (visit: AdminVisit) => Loaded
   readonly inputs: (input: InputTypes, edit: Edit<Stored>) => Of
   /**
@@ -72,9 +84,12 @@ type Definition<Stored extends Loaded | null, Of extends Inputs, Result> = {
   readonly next?: (result: Result, submit: Submit<Stored>) => string | View | Promise<string | View>
   /** Deletes the record. `not-found` counts as success, so that a form can be sent twice. */
   readonly remove?: (visit: AdminVisit, revision: number) => Promise<unknown>
-  /** Renders the list, to say why a record that is gone could not be deleted. */
+  /**
+   * Renders the list page with `message`. It is used when an action fails and its record no longer exists, so
+   * the form can't be shown.
+   */
   readonly list?: (visit: AdminVisit, message: Content) => View
-  /** Further confirmations, by the value of `?done=`. Mark them with `msg`. */
+  /** Additional success messages, keyed by the value of `?done=`. Mark them with `msg` for translation. */
   readonly notices?: FormValues
   /** Arranges the rendered inputs. If `isRejected`, they hold a submission that was not saved. */
   readonly layout: (
@@ -104,8 +119,8 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
   }
 
   /**
-   * Returns the routes that show and save the form. Only writers see an empty one, unless it is part of the
-   * list.
+   * Returns the routes that show and save the form. The form for a new record needs the write permission even
+   * to be shown, unless it is on the list page.
    */
   routes({ read, write, limits = {}, isSensitive = false }: Access): Page[] {
     const { path, addPath, listPath } = this.#form.route
@@ -152,7 +167,10 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     return typeof next === 'string' ? seeOther(visit.shop, next) : next
   }
 
-  /** Deletes the record and redirects to the list. A button of the form itself does so with `remove=true`. */
+  /**
+   * Deletes the record and redirects to the list. `save` also calls it, if the form is submitted with
+   * `remove=true`.
+   */
   readonly remove = (visit: AdminVisit, typed?: FormValues): Promise<View | Response> =>
     this.act(visit, async () => {
       const revision = parseFormRevision(typed ?? (await readForm(visit.context)))
@@ -196,7 +214,10 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     return formPageView(edit.shop, { ...frame, noun, isNew, message }, page)
   }
 
-  /** Renders what was typed at the current revision, so that saving again overwrites the other change. */
+  /**
+   * Handles a conflict with somebody else's change. It renders the submitted input with a warning, and with
+   * the current revision, so that saving again overwrites the other change.
+   */
   async #renderConflict(edit: Edit<Stored>, submitted: FormValues): Promise<View> {
     const { path, listPath = path } = this.#form.route
     const isGone = this.#isGone(edit)
@@ -206,7 +227,8 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
       ? tHtml('<a>View their changes</a>, or save again to add yours as a new one.', { a })
       : tHtml('<a>View their changes</a>, or save again to overwrite them.', { a })
     const message = html`${t('Not saved.')} ${this.#describeConflict(edit)} ${advice}`
-    // The path has the name of a deleted record, which the form for a new one needs.
+    // Prefill fields from the path's parameters. If the record was deleted, the form for a new record is
+    // shown, and only the path still has the record's name.
     const typed = {
       ...edit.context.req.param(),
       ...submitted,

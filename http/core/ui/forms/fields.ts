@@ -121,7 +121,7 @@ function control(spec: Field, value: string, attributes: Html): Html {
       ${options}
     </select>`
   if (rows !== undefined) return html`<textarea rows="${rows}" ${attributes}>${`\n${value}`}</textarea>`
-  // Browsers submit an international domain in Punycode.
+  // Show an e-mail address in Unicode, because browsers submit an international domain in Punycode.
   const text = type === 'email' ? formatEmail(value) : value
   // Never echo a password.
   return html`<input type="${type}" value="${type === 'password' ? '' : text}" ${attributes} />`
@@ -161,7 +161,8 @@ export function field({ typed, errors = {}, optional }: FormState, spec: Field):
     attribute('inputmode', spec.inputMode),
     attribute('placeholder', spec.placeholder),
     attribute('list', suggestions && `${id}-list`),
-    // The editor would hide the textarea, and its error with it.
+    // Don't enable the rich-text editor if the field has an error. The editor hides the textarea, and would
+    // hide the error with it.
     attribute('class', spec.isRich === true && error === undefined ? 'rich' : ''),
     attribute('aria-describedby', `${error ? errorId : ''} ${hint ? `${id}-hint` : ''}`.trim()),
     attribute('data-labels', spec.isRich === true ? formatEditorLabels() : ''),

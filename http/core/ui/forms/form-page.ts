@@ -10,25 +10,28 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View, Html } from '#http/core/ui/layouts/layout.ts'
 import type { Content, FormValues } from './fields.ts'
 
-/** The content of a form, and the parts in which its page differs from the usual one. */
+/** The content of a form, and options that customize the page around it. */
 export type FormPage = Partial<Pick<View, 'title' | 'scripts' | 'styles'>> & {
   readonly fields: Content
-  /** Replaces the heading of a setting, or the breadcrumb, heading and "Delete" button of a record. */
+  /**
+   * Replaces the top of the page: the heading for a setting, or the breadcrumb, heading and "Delete" button
+   * for a record.
+   */
   readonly head?: Content
-  /** Follows the title in the heading of a record. */
+  /** Shown after the title in the heading of a record. */
   readonly badge?: Content
   /** The label of the link to the list. */
   readonly listLabel?: string
-  /** What staff confirm before they delete the record. Without it, there is no "Delete" button. */
+  /** The warning that staff must confirm to delete the record. Without it, there is no "Delete" button. */
   readonly deleteWarning?: string
-  /** Stands between the message and the form. */
+  /** Shown between the status message and the form. */
   readonly intro?: Content
   /** Replaces "Save" and "Cancel". */
   readonly buttons?: Content
   /** Replaces the URL that the form is sent to. */
   readonly action?: string
   readonly formClass?: string
-  /** Lets buttons outside the form submit it. */
+  /** The form's `id`, with which buttons outside the form can submit it. */
   readonly formId?: string
   /** Uses the whole width of the window. */
   readonly isWide?: boolean
@@ -53,8 +56,8 @@ export function settingsView(title: string, body: Html): View {
 }
 
 /**
- * Renders the confirmation after a redirect with `?done=saved` (or `?saved`), `?done=deleted`, or a key of
- * `others`. Mark the texts with `msg`.
+ * Renders the success message after a redirect with `?done=saved` (or `?saved`), `?done=deleted`, or a key of
+ * `others`. `what` names the object, as in "Rate saved." Mark the texts with `msg` for translation.
  */
 export function doneNotice({ context }: AdminVisit, what: string, others: FormValues = {}): Html | '' {
   const { saved, done = saved === undefined ? '' : 'saved' } = context.req.query()

@@ -5,7 +5,7 @@ import { type Content, type Errors, type FormState, type FormValues, hasErrors }
 
 /** The result of parsing text that is not a valid value. */
 export class Invalid {
-  /** The messages by the name of their control. The empty name stands for the input that is being parsed. */
+  /** The error messages by control name. The key '' refers to the input that is being parsed. */
   readonly errors: Errors
 
   constructor(errors: Errors | string) {
@@ -18,9 +18,9 @@ type RenderState = FormState & { readonly isOptional?: boolean }
 type Definition<Value> = {
   /** The name of the control, if it differs from the input's key. */
   readonly name?: string | undefined
-  /** The inputs that this one consists of. They show its errors. */
+  /** The inputs that a group consists of. Errors are shown at those inputs. */
   readonly parts?: Inputs
-  /** Matches the paths of further field errors that this input shows. */
+  /** Matches the paths of additional server-side field errors to show at this input. */
   readonly errorPath?: RegExp | undefined
   format(value: Value, name: string): FormValues
   parse(typed: FormValues, name: string): Value | Invalid
@@ -48,13 +48,17 @@ export class Input<Value> {
   }
 
   /**
-   * Returns an input that is null unless it `applies`. The browser does not require it, so CSS may hide it.
+   * Returns an input that is parsed only if `applies` returns true, and is otherwise null. Its control is not
+   * marked `required`, so CSS may hide it.
    */
   onlyIf(applies: (typed: FormValues) => boolean): Input<Value | null> {
     return this.#skipIf((typed) => !applies(typed), null, { optional: '' })
   }
 
-  /** Returns an input with the same controls for another type. */
+  /**
+   * Returns an input with the same controls but another value type. `parse` and `format` convert between the
+   * two types.
+   */
   convert<Next>(
     parse: (value: Value, typed: FormValues) => Next | Invalid,
     format: (value: Next) => Partial<Value> | undefined,
@@ -147,7 +151,8 @@ export function renderInputs<Of extends Inputs>(inputs: Of, form: FormState): In
 }
 
 /**
- * Returns the name of the control for a field error. Segments of `path` that are no input's key are skipped.
+ * Returns the name of the control at which to show a field error with this `path`. Segments of `path` that
+ * match no input's key are skipped.
  */
 export function findControl(inputs: Inputs, path: string): string | undefined {
   const [first] = listInputs(inputs)

@@ -39,7 +39,7 @@ export type InputOptions = Partial<Omit<Field, 'label' | 'isOptional'>> & {
   readonly invalid?: string
   /** Keeps the white space around the text. */
   readonly isVerbatim?: boolean
-  /** Matches the paths of further field errors that the input shows. */
+  /** Matches the paths of additional server-side field errors to show at this input. */
   readonly errorPath?: RegExp
 }
 
@@ -57,7 +57,7 @@ function control<Value>(
     format: (value, name) => ({ [name]: value === null ? '' : format(value) }),
     parse: (typed, name) => {
       const text = (isVerbatim ? typed[name] : typed[name]?.trim()) ?? ''
-      // Only a password may consist of white space.
+      // Treat text that is only white space as missing, except in a password.
       if ((options.type === 'password' ? text : text.trim()) === '') return new Invalid(missing)
       const value =
         text.length > lengthMax
@@ -87,7 +87,10 @@ function parseNumber(decimal: string, { digits, min, max }: Range): number | Inv
   return value < min ? new Invalid(t('Must be at least {min}.', { min: formatLimit(min) })) : value
 }
 
-/** A number is a text input, because a number input follows the browser's locale. */
+/**
+ * The options of numeric fields. They use `type="text"`, because `type="number"` follows the browser's locale
+ * instead of the shop's.
+ */
 const numeric = { lengthMax: 20, inputMode: 'decimal' } as const
 
 /** Creates inputs that write numbers in the shop's locale, and money in its currency. */
@@ -104,8 +107,8 @@ export class InputTypes {
   }
 
   /**
-   * HTML, which may be typed as Markdown, and may be empty. The `stored` text stays as it is unless it is
-   * edited.
+   * HTML, which may be typed as Markdown, and may be empty. If the text is not edited, the `stored` HTML is
+   * returned unchanged.
    */
   richText(label: string, stored: string | undefined, options: InputOptions = {}): Input<string> {
     const parse = (text: string) => markdownToHtml(text, stored) ?? new Invalid(t(tooComplex))
@@ -127,7 +130,10 @@ export class InputTypes {
     return control(label, { type: 'date', ...options }, parse)
   }
 
-  /** A number in units of 10^-`digits`, such as grams that are typed as kilograms. */
+  /**
+   * A decimal number that is stored as an integer in units of 10^-`digits`. With 3 digits, a typed 1.5 (kg)
+   * is 1500 (g).
+   */
   decimal(label: string, range: Range, options: InputOptions = {}): Input<number> {
     return this.#number(label, range, options, (value) => String(value / 10 ** range.digits))
   }
@@ -137,7 +143,7 @@ export class InputTypes {
     return this.decimal(label, { digits: 0, min, max }, { inputMode: 'numeric', ...options })
   }
 
-  /** An amount in minor units. The label gets the currency. */
+  /** An amount of money, parsed to minor units. The currency code is appended to the label. */
   money(label: string, options: InputOptions = {}): Input<number> {
     const { code, digits } = this.#format
     const range = { digits, min: 0, max: priceAmountMax }
@@ -186,7 +192,7 @@ export class InputTypes {
     })
   }
 
-  /** Text that the form carries unseen. The caller checks it. */
+  /** A hidden field. The caller must validate its text. */
   hidden(): Input<string> {
     return new Input<string>({
       parts: {},
@@ -196,7 +202,10 @@ export class InputTypes {
     })
   }
 
-  /** A random key that stays the same when the form returns with an error. The caller checks it. */
+  /**
+   * A hidden idempotency key. It is random, and stays the same when the form is shown again with an error.
+   * The caller must validate it.
+   */
   idempotencyKey(): Input<string> {
     const render = ({ typed }: FormState, name: string) => hidden({ [name]: typed[name] ?? randomUUID() })
     return new Input<string>({ ...this.hidden().definition, render })

@@ -15,11 +15,14 @@ export function getAmountFormat({ node, i18n }: Pick<AppContext, 'node' | 'i18n'
 }
 
 /**
- * A number such as `1.299`, whose one separator groups digits in some locales and starts the decimals in
- * others.
+ * Matches an ambiguous number such as `1.299`, whose separator groups thousands in some locales and starts
+ * the decimals in others.
  */
 const twoReadings = /^[-+]?[1-9]\d{0,2}([.,])\d{3}$/
-/** A sign, digits in groups of three or, as in India, of two before the last, and the decimals. */
+/**
+ * Matches a number with digit grouping: a sign, groups of three digits (or of two before the last group, as
+ * in India), and optional decimals.
+ */
 const grouped = /^([-+]?)([1-9]\d{0,2}([., '’])(?:\d{2,3}\3){0,5}\d{3})(?:(?!\3)[.,](\d*))?$/
 const ungrouped = /^([-+]?)(?=[.,]?\d)(\d*)(?:[.,](\d*))?$/
 
@@ -47,8 +50,8 @@ function joinDecimal(sign: string | undefined, whole: string, fraction = ''): st
 }
 
 /**
- * Like `readDecimal`, for a percentage with or without its sign. It has no thousands, so `8.875` is the same
- * in any locale.
+ * Like `readDecimal`, for a percentage with an optional `%`. A percentage has no thousands separator, so
+ * `8.875` and `8,875` mean the same in every locale.
  */
 export function readPercent(typed: string): string {
   return readDecimal(typed.replace(/%\s*$/, '').replace(',', '.'), 'en')
@@ -60,9 +63,10 @@ export function formatDecimal(decimal: string, locale: string): string {
 }
 
 /**
- * Parses a typed amount of money to minor units. Returns an error message if it is invalid. An amount such as
- * `1.299` is valid only if the locale and the currency agree on its reading, because the other one is 1,000
- * times off.
+ * Parses a typed amount of money to minor units. Returns an error message if it is invalid.
+ *
+ * Misreading `1.299` would be wrong by a factor of 1,000. So it is accepted only if the locale's reading also
+ * fits the currency: as 1299 if the currency has fewer than three decimals, and otherwise as a decimal.
  */
 export function readAmount(typed: string, locale: string, digits: number): number | string {
   const text = clean(typed.replace(/^\s*\p{Sc}|\p{Sc}\s*$/u, ''))

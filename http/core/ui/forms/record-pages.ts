@@ -35,7 +35,7 @@ export function paginate<Item>({ context }: AdminVisit, path: string, items: rea
 }
 
 type Options<Value, Summary, Of extends Inputs> = {
-  /** `path` is that of the list. */
+  /** `path` is the path of the list page. */
   readonly route: { readonly path: string; readonly read: Permission; readonly write: Permission }
   /** The heading of the list, such as "Size guides". Mark it with `msg`. */
   readonly title: string

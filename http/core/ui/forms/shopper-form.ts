@@ -1,6 +1,6 @@
 /**
- * The life cycle of a storefront form. Unlike an admin form, it runs an action and speaks the shop's
- * language.
+ * Shows, validates and submits a storefront form. Unlike an admin form, it runs an action instead of editing
+ * stored data, and its texts are in the shop's language.
  */
 
 import { html } from 'hono/html'
@@ -23,7 +23,7 @@ import {
 } from './input.ts'
 import { InputTypes, createInputs } from './inputs.ts'
 
-/** Where a form shows an error: above its fields, or at the named one. */
+/** The message for an error, and where it is shown: above the form, or at the named field. */
 type Placement = MessageKey | readonly [name: string, message: MessageKey]
 
 type Definition<Request extends Visit, Of extends Inputs> = {
@@ -32,7 +32,10 @@ type Definition<Request extends Visit, Of extends Inputs> = {
   readonly invalidStatus?: number
   /** Runs if all inputs are valid. */
   readonly run: (values: InputValues<Of>, visit: Request & { readonly typed: FormValues }) => PageResult
-  /** The errors of `run` that the shopper can correct. Any other gets the error page. */
+  /**
+   * The errors of `run` that the shopper can correct, which are shown in the form. Any other error leads to
+   * the error page.
+   */
   readonly errors?: { readonly [code in ErrorCode]?: Placement }
   readonly view: (
     fields: InputFields<Of>,
@@ -76,7 +79,8 @@ export function unchecked({ definition }: Input<string>): Input<string> {
 }
 
 /**
- * Renders a form that only the shop validates, because a browser's messages are not in the shop's language.
+ * Renders a form with browser validation turned off, because a browser's messages may not be in the shop's
+ * language.
  */
 export function shopperFormHtml(action: string, button: string, ...fields: Content[]): Html {
   return html`<form method="post" action="${action}" novalidate>${fields}<button>${button}</button></form>`

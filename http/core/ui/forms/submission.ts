@@ -29,7 +29,7 @@ export async function readFormWithFiles(context: Context) {
   const texts: [string, string][] = []
   for (const [name, value] of await readMultipart(context)) {
     if (typeof value === 'string') texts.push([name, value.replaceAll('\r\n', '\n')])
-    // An empty file input submits one nameless, empty file.
+    // Skip a file input with no file chosen, which browsers submit as an empty file without a name.
     else if (value.size > 0 || value.name !== '') files.push({ name, file: value })
   }
   if (!texts.every(([, text]) => isCleanText(text)))
@@ -38,8 +38,8 @@ export async function readFormWithFiles(context: Context) {
 }
 
 /**
- * Reads a form, and passes each attached file to its input. The errors and the status are those of rejected
- * files.
+ * Reads a form, and passes each attached file to its input. The returned `errors` and `status` describe the
+ * files that were rejected.
  */
 export async function readInputs(context: Context, inputs: Inputs) {
   const { typed, files } = await readFormWithFiles(context)
@@ -59,12 +59,12 @@ export async function readInputs(context: Context, inputs: Inputs) {
   return { typed, errors, status }
 }
 
-/** The message above a form whose errors are all at its fields. */
+/** The message above a form whose errors are all shown at their fields. */
 export const correctFields = msg('Not saved. Correct the marked fields.')
 
 /**
- * Assigns the field errors of a failed save to their controls. The message has the first that belongs to
- * none.
+ * Assigns the field errors of a failed save to their controls. The message above the form shows the first
+ * error that matches no control.
  */
 export function assignErrors(inputs: Inputs, error: SoukError): { errors: Errors; message: Html | '' } {
   const errors: { [name: string]: string } = {}
@@ -78,8 +78,8 @@ export function assignErrors(inputs: Inputs, error: SoukError): { errors: Errors
 }
 
 /**
- * Runs an action. If it fails with a SoukError, returns the page that `show` renders around the reason, with
- * the error's HTTP status.
+ * Runs an action. If it fails with a SoukError, it passes the error message to `show`, and returns that page
+ * with the error's HTTP status.
  */
 export async function attempt<Result>(
   action: () => Result | Promise<Result>,

@@ -5,15 +5,18 @@
 {
   /** @typedef {HTMLInputElement | HTMLSelectElement | HTMLTextAreaElement} Control */
 
-  // The pages for logging in have no bar, and nothing to save.
+  // Login pages have no admin bar. They have nothing to save either, so `listForms` is empty there.
   const bar = /** @type {WithData<'unsavedPrompt'> | null} */ (document.querySelector('.admin-bar'))
   /**
-   * A page that is older than this checks its session before it sends input. That covers the forms which the
-   * service worker does not see.
+   * If the session was last checked longer ago than this, it is checked again before unsaved input is
+   * submitted. That protects the forms whose submission bypasses the service worker.
    */
   const sessionCheckAgeMs = 60_000
   const sessionCheckTimeoutMs = 3_000
-  /** Searches and selected rows are nothing to save. A hidden field follows a visible one. */
+  /**
+   * Selects the controls whose changes count as unsaved input. Search boxes and row checkboxes don't count.
+   * Hidden fields are skipped, because they change only along with a visible field.
+   */
   const inputSelector =
     '[name]:is(input, select, textarea):not([type=hidden], [type=search], [name^="pick."])'
 
@@ -33,7 +36,7 @@
     )
 
   /**
-   * Returns what the server rendered, even if the browser has restored other input since.
+   * Returns the form's input as the server rendered it, even if the browser has since restored other values.
    * @param {HTMLFormElement} form
    */
   const readRendered = (form) => {
@@ -42,10 +45,15 @@
     return readInput(copy)
   }
 
-  /** The saved input of each form. Scripts may add, move and remove controls, so it is read at the start. */
+  /**
+   * The last saved input of each form. It is read when the page loads, because scripts may later add, move
+   * and remove controls.
+   */
   const saved = new WeakMap(listForms().map((form) => [form, readRendered(form)]))
   const refused = new Set(bar?.dataset.refused?.split(' '))
-  /** The forms that show a submission that the server has not saved. */
+  /**
+   * The forms that the server has sent back with rejected input. They count as unsaved even without an edit.
+   */
   const returned = new Set(
     listForms().filter((form) => {
       const { pathname } = new URL(form.getAttribute('action') ?? '', location.href)
@@ -80,7 +88,10 @@
     notice.scrollIntoView({ block: 'center' })
   }
 
-  /** Resolves to true if the server says so. The submission itself reports any other failure. */
+  /**
+   * Resolves to true if the server reports that the session has ended. A network error resolves to false, and
+   * is left for the submission itself to report.
+   */
   const hasSessionEnded = () =>
     fetch('/admin/counts', { redirect: 'manual', signal: AbortSignal.timeout(sessionCheckTimeoutMs) }).then(
       ({ type, status }) => type === 'opaqueredirect' || status === 403,
@@ -95,7 +106,8 @@
     isChecking = false
     if (hasEnded) return showSessionEnded()
     sessionCheckedAtMs = Date.now()
-    // A swap may have replaced the button. The form without it would ask for something else.
+    // Submit unless htmx has replaced the clicked button during the check. Without that button, the form
+    // could trigger a different action.
     if (submitter?.isConnected !== false) target.requestSubmit(submitter)
   }
 
@@ -108,25 +120,29 @@
     (event) => {
       const { target: form } = event
       if (opensTab(event)) return
-      // A browser asks for a passkey only in direct response to a click.
+      // Never delay a passkey form for a session check, because a browser asks for a passkey only in direct
+      // response to a click.
       const canWait = form.dataset.passkey === undefined && listForms().includes(form)
       if (canWait && isUnsaved(form) && Date.now() - sessionCheckedAtMs > sessionCheckAgeMs) {
         cancel(event)
         return void submitIfLoggedIn(event)
       }
-      // Of several forms with one URL, any may be the one that was refused.
+      // Ask before the submission discards input in other forms. If this form was sent back as rejected,
+      // count only actual edits in the others: forms with the same URL may all be marked as rejected,
+      // although only one was.
       const isLost = returned.has(form) ? isEdited : isUnsaved
       const losesOthers = listForms().some((other) => other !== form && isLost(other))
       if (losesOthers && !confirm(bar?.dataset.unsavedPrompt)) cancel(event)
     },
     true,
   )
-  // passkeys.js prevents the event, and sends the form later.
+  // Note whether the submission leaves the page, so that `beforeunload` doesn't ask again. A passkey form
+  // does so despite `defaultPrevented`, because passkeys.js submits it later.
   addEventListener('submit', (event) => {
     isLeaving = !opensTab(event) && (!event.defaultPrevented || event.target.dataset.passkey !== undefined)
   })
 
-  // Safari on iOS has no `beforeunload`.
+  // Ask before a link discards unsaved input. `beforeunload` is not enough, because Safari on iOS lacks it.
   addEventListener('click', (event) => {
     const link = event.target.closest?.('a[href]:not([target=_blank], [download], [href^="#"], .editor a)')
     const isElsewhere = event.ctrlKey || event.metaKey || event.shiftKey
@@ -136,7 +152,7 @@
   })
   addEventListener('beforeunload', (event) => {
     if (!isLeaving && listForms().some(isUnsaved)) event.preventDefault()
-    // The page may stay, as after a download.
+    // Reset the flag, because the page may stay open, as it does after a download.
     isLeaving = false
   })
 

@@ -1,7 +1,7 @@
 /**
- * The language of the admin. As in gettext, the English text is the key, and `http/i18n/admin/` has the
- * translations. Texts are in ICU MessageFormat. One that needs two translations starts with a context, as in
- * `sorting|Order`.
+ * Translates the admin. As in gettext, the English text is the key, and `http/i18n/admin/` has the
+ * translations. Texts are in ICU MessageFormat. An English text with two meanings is prefixed with a context,
+ * as in `sorting|Order`.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
@@ -22,14 +22,14 @@ const translations: Record<AdminLanguage, Map<string, string>> = {
   de: new Map(Object.entries(de)),
 }
 const languages = new AsyncLocalStorage<AdminLanguage>()
-/** Keyed by texts of the source, so it is bounded. */
+/** Caches compiled messages. It needs no size limit, because its keys come from texts in the source code. */
 const formats = new Map<string, IntlMessageFormat>()
 const defaultTags: { readonly [name: string]: Tag } = {
   strong: (content) => html`<strong>${content}</strong>`,
   code: (content) => html`<code>${content}</code>`,
 }
 
-/** Runs `work` with the language in which `t` responds. */
+/** Runs `work` so that `t` translates into `language`. */
 export function withAdminLanguage<Result>(language: AdminLanguage, work: () => Result): Result {
   return languages.run(language, work)
 }
@@ -49,7 +49,10 @@ function getFormat(text: string, ignoreTag: boolean): IntlMessageFormat {
   return formats.getOrInsertComputed(`${language} ${ignoreTag} ${text}`, create)
 }
 
-/** Adds a text that is not in Souk's source, while the node starts. Returns `key`, which `t` then knows. */
+/**
+ * Registers a text that is not in Souk's source, such as an extension's. Call it at startup. `findForm`
+ * returns the text in each language. Returns `key`, which can then be passed to `t`.
+ */
 export function addAdminText(key: string, findForm: (language: AdminLanguage) => string): string {
   for (const [language, forms] of Object.entries(translations))
     forms.set(key, findForm(language as AdminLanguage))

@@ -26,7 +26,10 @@ export function readLanguage(tag: string): Language {
   })
 }
 
-/** Returns the tag of the built-in language that fits a locale best, or null if Souk does not speak it. */
+/**
+ * Returns the tag of the built-in language that fits a locale best, or null if Souk has no translation for
+ * it.
+ */
 export function findLanguage(locale: string): string | null {
   const { language, script, region } = new Intl.Locale(locale).maximize()
   const fitting = [`${language}-${region}`, `${language}-${script}`, language]

@@ -14,13 +14,18 @@ type Values = { readonly [name: string]: string | number | Html }
 const dayStyle = { dateStyle: 'long' } as const
 const timeStyle = { dateStyle: 'medium', timeStyle: 'short' } as const
 
-/** Returns the built-in messages for a locale. They are English if Souk does not speak its language. */
+/**
+ * Returns the built-in messages for a locale. They are English if Souk has no translation for its language.
+ */
 export function getBuiltInMessages(locale: string): Messages {
   const tag = findLanguage(locale) ?? 'en'
   return tag === 'en' ? en : { ...en, ...readLanguage(tag).messages }
 }
 
-/** A merchant can translate the shop by overriding its texts. */
+/**
+ * Returns whether the merchant has overridden more than half of the messages with this key prefix, which
+ * counts as having translated them.
+ */
 function overridesMost(own: Partial<Messages>, prefix: string): boolean {
   const count = (messages: object): number =>
     Object.keys(messages).filter((key) => key.startsWith(prefix)).length
@@ -41,7 +46,8 @@ export class I18n {
   /** The IANA time zone of all dates. */
   readonly timeZone: string
   /**
-   * The language of the texts of pages, e-mails and documents: `locale`, or `en` if English stands in for it.
+   * The language of the texts of pages, e-mails and documents: `locale`, or `en` if those texts fall back to
+   * English.
    */
   readonly languages: { readonly [kind in 'page' | 'mail' | 'document']: string }
   readonly #currencyDigits: () => number

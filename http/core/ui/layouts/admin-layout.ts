@@ -14,7 +14,7 @@ export function findLandingPath(shop: AppContext, staff: Staff): string {
   return listMenuItems(shop, staff)[0]?.href ?? '/'
 }
 
-/** Renders a button for each other language, which returns to `next`. */
+/** Renders a button for each other admin language. After switching, the browser returns to `next`. */
 function languageForm(next: string): Html {
   const others = Object.entries(adminLanguages).filter(([language]) => language !== getAdminLanguage())
   const buttons = others.map(
@@ -46,7 +46,10 @@ function menuFoot(shop: AppContext, staff: Staff | null, next: string): Html {
   </div>`
 }
 
-/** Renders what unsaved.js shows. The new tab keeps its opener, to which page-token.js passes a token. */
+/**
+ * Renders the hidden notices that unsaved.js shows. The login link has `rel="opener"`, because page-token.js
+ * in the new tab passes a new token back to this page.
+ */
 function unsavedParts(): Html {
   const a = (content: Html): Html => html`<a href="/admin" target="_blank" rel="opener">${content}</a>`
   const text = tHtml(
@@ -64,11 +67,11 @@ type LayoutOptions = {
   readonly permission?: Permission
   /** The current path, which the menu highlights. */
   readonly path?: string
-  /** The path and query that show the page again. The response to a form has none. */
+  /** The path and query that reload this page. Undefined if the page is the response to a POST. */
   readonly href?: string | undefined
   /** The text in the search box. */
   readonly q?: string
-  /** For unsaved.js, the fields of the form that was not saved. */
+  /** The field names of a form whose submission was rejected, for unsaved.js. */
   readonly refused?: string
 }
 
@@ -129,7 +132,8 @@ export function adminLayout(
     skip: t('Skip to content'),
     head: () => noIndex,
     header,
-    // Only the pages for operators name the server.
+    // Show the footer, which names the serving node, only on pages without a staff member, such as the
+    // cluster console.
     footer: staff === null ? footer : '',
     styles: [coreAssets.adminStyles],
     scripts: [coreAssets.adminScript],

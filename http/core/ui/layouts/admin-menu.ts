@@ -1,4 +1,7 @@
-/** The admin's menu: seven entries, with the items of the current one below it. */
+/**
+ * Renders the admin's menu. It has seven top-level entries, and the current entry is expanded to show its
+ * items.
+ */
 
 import { html, raw } from 'hono/html'
 import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
@@ -10,9 +13,9 @@ import { belongsTo, type Menu, type MenuItem } from './parts.ts'
 
 type Entry = {
   readonly label: string
-  /** An SVG path of 24 by 24 units. */
+  /** The icon, as an SVG path in a 24 by 24 view box. */
   readonly icon: string
-  /** The sections that it lists, each with its heading. */
+  /** The sections whose items this entry lists, each with its subheading. */
   readonly sections: { readonly [section in MenuItem['section']]?: string }
 }
 
@@ -49,7 +52,8 @@ const entries: readonly Entry[] = [
 ]
 
 /**
- * Returns the menu items that the staff member may open, in the menu's order. Without a login, that is all.
+ * Returns the menu items that the staff member may open, in the menu's order. If `staff` is null, it returns
+ * all items.
  */
 export function listMenuItems({ menu }: AppContext, staff: Staff | null): Menu {
   const sections = entries.flatMap((entry) => Object.keys(entry.sections))
@@ -80,7 +84,8 @@ export function menuHtml(shop: AppContext, staff: Staff | null, path: string): H
     const [first] = items
     if (first === undefined) return ''
     const isOpen = items.some((item) => belongsTo(path, item))
-    // The entry stands for an item of the same name.
+    // Leave out an item with the same label as its entry, such as "Orders", because the entry itself links to
+    // that page.
     const below = items.filter((item) => item.label !== label)
     const content = html`<svg viewBox="0 0 24 24" aria-hidden="true"><path d="${icon}" /></svg
       ><span>${t(label)}</span>`

@@ -69,15 +69,15 @@ for (const list of document.querySelectorAll('form.selectable')) {
   addEventListener('pageshow', updateSelection)
 }
 
-// A barcode scanner sends Enter after each code. In a form with rows it goes to the same field of the next
-// row, and never submits.
+// In a form with rows, Enter moves to the same field of the next row instead of submitting. Barcode scanners
+// send Enter after each code.
 addEventListener('keydown', (event) => {
   const { key, isComposing } = event
   const input = /** @type {HTMLInputElement & { form: HTMLFormElement }} */ (event.target)
   const rows = 'tbody tr, [data-row]'
   if (key !== 'Enter' || isComposing || !input.matches?.(`form[method=post] :is(${rows}) input`)) return
   event.preventDefault()
-  // The name of a row's field is that of its column, and then the row's id or index.
+  // A row's field is named `COLUMN.ROW` or `COLUMN-ROW`, where ROW is the row's id or index.
   /** @param {HTMLInputElement} control */
   const toColumn = ({ name }) => name.split(/[.-]/)[0]
   const column = /** @type {HTMLInputElement[]} */ ([
@@ -125,10 +125,11 @@ async function refreshCounts() {
     count.textContent = counts[/** @type {string} */ (count.dataset.href)] ?? ''
 }
 
-// If this fails, the menu keeps the counts that came with the page.
+// Ignore errors: the menu then keeps the counts that were rendered with the page.
 if (document.querySelector('.menu-count') !== null) refreshCounts().catch(() => {})
 
-// On a phone, a row of tabs scrolls. `scrollIntoView` would also move the page.
+// Center the current tab in its row, which scrolls horizontally on a phone. `scrollIntoView` would also
+// scroll the page.
 for (const tab of document.querySelectorAll('.tabs > [aria-current]')) {
   const row = /** @type {HTMLElement} */ (tab.parentElement)
   const own = tab.getBoundingClientRect()

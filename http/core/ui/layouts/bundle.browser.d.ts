@@ -1,4 +1,7 @@
-/** What the files that `appendTo` adds to shop.js get from earlier ones, and the admin's events. */
+/**
+ * Declares the globals that files appended to shop.js (see `appendTo`) can use from earlier files of the
+ * bundle, and the admin's custom events.
+ */
 
 declare const htmx: typeof import('htmx.org').default
 type HtmxContext = import('htmx.org').HtmxRequestCtx

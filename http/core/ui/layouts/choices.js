@@ -1,6 +1,7 @@
 /*
- * Keeps controls and content in step on a slow network. The newest read replaces earlier ones (hx-sync),
- * writes run in order, and when no request is left, the controls show what the server rendered.
+ * Keeps form controls consistent with the page's content on a slow network. The newest GET request replaces
+ * earlier ones (hx-sync), and writes run in order. When no request is pending, the controls are reset to what
+ * the server last rendered.
  */
 
 /** @typedef {HTMLInputElement | HTMLSelectElement} Control */

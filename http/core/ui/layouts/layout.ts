@@ -61,7 +61,8 @@ function head(shop: SharedContext, view: View, layout: Layout): Html {
     (name) =>
       html`<link rel="preload" href="${assets.url({ name })}" as="font" type="font/woff2" crossorigin />`,
   )
-  // The styles precede the fonts, because only the first request finds an open connection.
+  // Link the styles before the fonts, because only the first request can reuse the page's open connection,
+  // and styles block rendering.
   return html`<head>
     <meta charset="utf-8" />
     <meta name="viewport" content="width=device-width, initial-scale=1" />

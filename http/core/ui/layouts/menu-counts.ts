@@ -1,6 +1,6 @@
 /**
- * The counts in the admin's menu. A page shows the last known ones without waiting, and its script then asks
- * for newer ones.
+ * Caches the counts in the admin's menu, such as that of open orders. A page renders the last known counts
+ * without waiting, and its script then fetches fresh ones.
  */
 
 import { defineService, type Services } from '#http/core/context.ts'
@@ -9,7 +9,7 @@ import type { MenuItem } from './parts.ts'
 
 /** A node reads each count at most this often. */
 const reuseMs = 1_000
-/** An older count is not shown. */
+/** A cached count older than this is not shown. */
 const ageMaxMs = 60_000
 const shownMax = 999
 
@@ -27,7 +27,7 @@ class MenuCounts {
     return this.#isYounger(item, ageMaxMs) ? this.#known.get(item)!.count : null
   }
 
-  /** Returns the current count, or null if the cluster can't tell. Concurrent calls share one read. */
+  /** Returns the current count, or null if it can't be read. Concurrent calls share one read. */
   async read(item: MenuItem): Promise<number | null> {
     if (this.#isYounger(item, reuseMs)) return this.peek(item)
     return await this.#running.getOrInsertComputed(item, () =>
@@ -49,7 +49,7 @@ class MenuCounts {
 /** Returns the node's cache of counts. */
 export const getMenuCounts = defineService((shop) => new MenuCounts(shop))
 
-/** Returns a count as the menu shows it. Zero is empty. */
+/** Formats a count for the menu: empty for zero or null, and `999+` above the limit. */
 export function formatCount(count: number | null): string {
   if (count === null || count === 0) return ''
   return count > shownMax ? `${shownMax}+` : String(count)

@@ -1,4 +1,4 @@
-/** What features add to the layouts. */
+/** The types of the parts that features add to the admin and storefront layouts. */
 
 import type { html } from 'hono/html'
 import type { Permission } from '#http/core/auth/roles.ts'
@@ -9,7 +9,10 @@ import type { Link } from '#node/shop/theme/schema/sections.ts'
 
 /** A link in the admin's menu. */
 export type MenuItem = {
-  /** The entry that lists it. `settings`, `team` and `system` are the groups of the settings. */
+  /**
+   * The menu section that lists the item. `settings`, `team` and `system` are the three groups under
+   * "Settings".
+   */
   readonly section:
     | 'home'
     | 'orders'
@@ -23,11 +26,14 @@ export type MenuItem = {
   /** Lower positions come first. Without one, the item is the last of its section. */
   readonly position?: number
   readonly href: string
-  /** Marked with `msg`. */
+  /** The link text. Mark it with `msg` for translation. */
   readonly label: string
-  /** The beginnings of other paths that belong to the item. */
+  /** Prefixes of other paths on which this item is highlighted as current. */
   readonly otherPaths?: readonly string[]
-  /** Counts what waits for staff there. It must be cheap. No page waits for it. */
+  /**
+   * Returns the number shown beside the item, such as orders that staff must handle. It must be cheap. Pages
+   * render without waiting for it.
+   */
   readonly count?: (node: NodeApi) => Promise<number>
 }
 
@@ -55,9 +61,9 @@ export type ViewParts = {
   readonly styles?: readonly AssetSource[]
   /** Further elements of the head. */
   readonly head?: ReturnType<typeof html>
-  /** What follows the footer. */
+  /** HTML that is inserted after the footer. */
   readonly end?: ReturnType<typeof html>
-  /** What the snippets of a product's page get to know. */
+  /** Data that a product page exposes to the merchant's snippets (third-party scripts). */
   readonly snippetData?: { readonly [name: string]: object }
 }
 
@@ -68,10 +74,10 @@ export type StorefrontParts = {
   readonly footerColumns?: readonly NavigationItem[]
   /** The shop's profiles on other sites. */
   readonly socialLinks?: readonly Link[]
-  /** Follows the shop's name and text, except at the checkout. */
+  /** HTML shown in the footer, below the shop's name and text. The checkout omits it. */
   readonly footerBlock?: ReturnType<typeof html>
-  /** Links that every page must have. The last row of the footer lists those that no column does. */
+  /** Links that every page must have. The footer's last row lists those that are not already in a column. */
   readonly footerLinks?: readonly Link[]
-  /** Follows these links. */
+  /** HTML shown after the links in the footer's last row. */
   readonly footer?: ReturnType<typeof html>
 }

@@ -1,7 +1,7 @@
 /** Registers the service worker that retries failed requests, and shows a notice if a request still fails. */
 const { serviceWorker } = navigator
-// The service worker is optional: without it, failed requests are simply not retried.
-// By default, a browser asks for a new worker after every page. This way it asks once a day.
+// Register the service worker, and ignore errors: without it, failed requests are simply not retried.
+// `updateViaCache` makes the browser check for a new worker once a day instead of after every page.
 serviceWorker?.register('/assets/worker.js', { scope: '/', updateViaCache: 'all' }).catch(() => {})
 
 /** @param {string} text */
@@ -30,14 +30,16 @@ export function showProblem(text) {
   const page = parseHtml(text)
   /** @param {string} selector */
   const read = (selector) => page.querySelector(selector)?.textContent
-  // In the admin, the text needs its heading, and a form that comes back has the reason in a notice.
+  // In the admin, prefix the message with the error page's heading. If the response is a re-rendered form
+  // instead of an error page, take the message from its alert.
   const parts = document.documentElement.matches('.admin')
     ? [read('.problem > h1'), read('.problem > p') ?? read('.notice[role=alert]')]
     : [read('.problem > p')]
   showNotice(parts.filter(Boolean).join(': ') || document.body.dataset.again)
 }
 
-// The worker reports the failure of a form to the page that has announced it.
+// Tell the service worker that this page is submitting a form, so that it knows which page to notify if the
+// request fails.
 addEventListener('submit', ({ target, submitter, defaultPrevented }) => {
   const action = submitter?.getAttribute('formaction') ?? target.getAttribute('action') ?? ''
   const [formUrl] = new URL(action, location.href).href.split('#')
@@ -49,7 +51,7 @@ serviceWorker?.addEventListener('message', ({ data: { problem, hasSessionEnded }
   else showProblem(problem)
 })
 
-// A page that is the same for everybody gets the name of the visitor's account from a cookie.
+// Cached pages are the same for every visitor, so the account's name is inserted here, from a cookie.
 const loginLink = document.querySelector('template#account')?.previousElementSibling
 /** @type {Element[]} */
 let accountLinks = []
@@ -68,12 +70,13 @@ function showAccount() {
 if (document.cookie.includes('souk_account=')) showAccount()
 addEventListener('pageshow', ({ persisted }) => persisted && showAccount())
 
-// Back shows a stored page without revalidating it. Reload it if it has changed since, as after a new price.
+// After Back, the browser shows a stored page without revalidating it. Reload the page if its ETag has
+// changed since, for example because of a new price.
 /** @param {PageTransitionEvent} event */
 async function revalidate({ persisted }) {
   const isStored = persisted || performance.getEntriesByType('navigation')[0]?.type === 'back_forward'
   if (!isStored || loginLink === undefined) return
-  // Without a connection, the page stays as it is.
+  // On a network error, `read` returns null, and the page is not reloaded.
   /** @param {RequestCache} cache */
   const read = (cache) =>
     fetch(location.href, { cache }).then(
@@ -137,7 +140,8 @@ document.addEventListener(
 )
 for (const image of document.images) if (image.complete && image.naturalWidth === 0) showPlaceholder(image)
 
-// Safari has the media feature `scripting` and popovers from version 17. Classes replace them (lower.ts).
+// Add fallback classes for browsers that lack the media feature `scripting` or popovers, such as Safari
+// before version 17. lower.ts adds the matching CSS selectors.
 if (!matchMedia('(scripting)').matches) document.documentElement.classList.add('has-scripts')
 if (!('popover' in HTMLElement.prototype)) {
   const listPopovers = () => document.querySelectorAll('[popover]')

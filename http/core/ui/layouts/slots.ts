@@ -1,4 +1,4 @@
-/** The slots of the storefront's layout. */
+/** The slots (extension points) of the storefront's layout. */
 
 import type { Context } from 'hono'
 import type { HtmlEscapedString } from 'hono/utils/html'
@@ -6,15 +6,15 @@ import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { defineSlot } from '#http/core/slots.ts'
 import type { StorefrontParts, ViewParts } from './parts.ts'
 
-/** The menu and the footer of every page. */
+/** Lets a feature add to the menu and the footer of every storefront page. */
 export const storefrontNavigation = defineSlot<{ readonly read: (shop: SharedContext) => StorefrontParts }>()
 
-/** Adds to the view of every `sharedPage`. */
+/** Lets a feature add headers, scripts or markup to every cached `sharedPage`. */
 export const sharedViews = defineSlot<{
   readonly extend: (shop: SharedContext, view: ViewParts) => ViewParts
 }>()
 
-/** Below the text of the storefront's 404 page. */
+/** Lets a feature add HTML below the text of the storefront's 404 page. */
 export const missingPages = defineSlot<{
   readonly render: (shop: AppContext, context: Context) => Promise<HtmlEscapedString | ''>
 }>()

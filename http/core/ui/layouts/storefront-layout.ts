@@ -15,16 +15,16 @@ function menuLink(href: string, name: string, text: string, more: Html | '' = ''
 }
 
 /**
- * The name of the visitor's account. It is null without one, and undefined on a page that does not know its
- * visitor.
+ * The name of the visitor's account. It is null if the visitor is not logged in, and undefined on a cached
+ * page, which does not know its visitor.
  */
 type AccountName = string | null | undefined
 
 function account(shop: SharedContext, name: AccountName): Html {
   const { i18n } = shop
   if (name === null) return menuLink('/login', 'login person', i18n.t('frame.logOn'))
-  // shop.js uses the template if a cookie names an account. Without a script, one link serves both kinds of
-  // visitors.
+  // A cached page shows the login link, which shop.js replaces with the template if a cookie names an
+  // account. Without JavaScript, every visitor gets a link to /account instead.
   if (name === undefined)
     return html`<noscript>${menuLink('/account', 'person', i18n.t('account.title'))}</noscript>
       ${account(shop, null)} <template id="account">${account(shop, '')}</template>`

@@ -1,6 +1,6 @@
 /**
- * What an e-mail says, without markup. Its HTML and its text are both rendered from this, so they can't
- * disagree.
+ * The content of an e-mail, without markup. Its HTML and plain text versions are both rendered from this, so
+ * they can't disagree.
  */
 
 import type { AppContext } from '#http/core/context.ts'
@@ -46,7 +46,7 @@ export type Block =
 export type Content = {
   readonly subject: string
   readonly title: string
-  /** The first paragraph. Mailboxes also show it after the subject. */
+  /** The first paragraph. Mail clients also show it as the preview after the subject. */
   readonly intro: string
   readonly blocks: readonly Block[]
   /** Long texts, which follow the footer. */
@@ -87,14 +87,17 @@ export type MailDraft = Content & {
   readonly documents?: readonly MailDocument[]
 }
 
-/** Declares that an audience gets an e-mail about each event of a type, unless `draft` returns null. */
+/**
+ * Declares that each event of the type `on` triggers an e-mail to the audience `to`, unless `draft` returns
+ * null.
+ */
 export type MailRule<Event = ShopEvent> = {
   readonly on: string
   readonly to: Audience
   readonly draft: (shop: AppContext, event: Event) => MailDraft | null | Promise<MailDraft | null>
 }
 
-/** The reader may be in another time zone than the shop. */
+/** A date format that names the time zone, because the reader may be in another zone than the shop. */
 const zonedTime = {
   year: 'numeric',
   month: 'long',

@@ -24,7 +24,10 @@ function escapeLines(text: string): string {
   return escapeHtml(text.trim()).replaceAll(/\r\n?|\n/g, '<br>\n')
 }
 
-/** Each class stands for one color. The inline style has its light value, and `darkStyles` overrides it. */
+/**
+ * Returns the attributes for text in a palette color. The inline style sets the light-mode color, and the
+ * class lets `darkStyles` override it.
+ */
 function textStyle(palette: Palette, color: 'ink' | 'muted' | 'accent', more: string): string {
   return `class="${color}" style="color:${palette[color]};${more}"`
 }
@@ -49,7 +52,9 @@ function renderLink(palette: Palette, { label, url }: Link): string {
   return `<a href="${escapeHtml(url)}" ${style}>${escapeHtml(label)}</a>`
 }
 
-/** The cell has the color, because Outlook ignores the padding of a link. */
+/**
+ * Renders a button. The background color is on a table cell, because Outlook ignores the padding of a link.
+ */
 function renderButton(palette: Palette, { label, url }: Link): string {
   const cell = `background-color:${palette['fill']};border-radius:8px;mso-padding-alt:12px 24px`
   const link =
@@ -114,7 +119,7 @@ function renderBlock(palette: Palette, block: Block): string {
       return box('style="padding-top:8px"', `<table ${bareTable} width="100%">${rows.join('\n')}</table>`)
     }
     case 'panel': {
-      // In dark mode, only the border sets it off from the card.
+      // Give the panel a border, because in dark mode its background barely differs from the card's.
       const border = `border:1px solid ${palette['line']};border-radius:8px`
       const style = `background-color:${palette['tint']};${border};padding:4px 16px 16px`
       return box(

@@ -5,7 +5,10 @@ function renderBelow(i18n: I18n, label: string, value: string): string {
   return `${i18n.labeled(label, '').trimEnd()}\n${value}`
 }
 
-/** The URL has a line of its own, so that mail clients link all of it and nothing else. */
+/**
+ * Renders a link with the URL on a line of its own, so that mail clients link all of the URL and nothing
+ * else.
+ */
 function renderLink(i18n: I18n, { label, url }: Link): string {
   return renderBelow(i18n, label, url)
 }

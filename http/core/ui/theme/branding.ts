@@ -18,17 +18,26 @@ import { trackValue } from '#util/read-set.ts'
 /** What an `I18n` depends on. */
 type Language = Pick<ResolvedBrand, 'locale' | 'texts'> & { readonly timeZone: string }
 
-/** Old invoices keep their language, so a few are in use at a time. */
+/**
+ * How many `I18n` instances are cached. Several are in use at once, because old invoices keep the language in
+ * which they were issued.
+ */
 const languagesMax = 20
 
-/** What the storefront is rendered with: the published branding, or a draft of it. */
+/**
+ * The brand, theme and messages with which the storefront is rendered: the published ones, or those of a
+ * preview.
+ */
 export type Look = Pick<Branding, 'revision' | 'brand' | 'theme' | 'i18n'>
 
 /**
  * The current brand, theme and messages, updated whenever the settings change. Also sets the search's locale.
  */
 export class Branding {
-  /** Returns a number that changes with any of them. A cached response that reads one depends on it. */
+  /**
+   * Returns a number that changes with the brand, the theme or the messages. Their getters call it, so that
+   * the response cache records the dependency.
+   */
   readonly revision = trackValue(() => this.#revision)
   #revision = 0
   readonly #search: NodeApi['search']
@@ -73,7 +82,10 @@ export class Branding {
     return this.#theme
   }
 
-  /** Returns the look that the shop would have with `changes`. It does not follow later changes. */
+  /**
+   * Returns the brand, theme and messages that the shop would have with `changes`, for a preview. The result
+   * is a snapshot, which later changes don't affect.
+   */
   withChanges(changes: ThemeFields): Look {
     const [brand, fields] = this.#sources
     const [ofBrand, others] = splitFields(changes)
@@ -96,8 +108,8 @@ export class Branding {
   }
 
   /**
-   * Returns the messages of a language. Skips the merchant's texts that only another Souk release considers
-   * valid.
+   * Returns the messages of a language, with the merchant's overrides. It skips overrides that are invalid in
+   * this release, which another release may have stored.
    */
   getI18n({ locale, texts, timeZone }: Language): I18n {
     const key = JSON.stringify([locale, texts, timeZone])
@@ -113,7 +125,7 @@ export class Branding {
   #refresh(): void {
     const sources = this.#themes.sources()
     const { timeZone } = this.#quotes.settings().value
-    // Changes to other settings also lead here.
+    // Return early if nothing relevant has changed, because this runs after a change to any setting.
     if (isDeepStrictEqual(sources, this.#sources) && timeZone === this.#i18n.timeZone) return
     this.#sources = sources
     ;({ brand: this.#brand, theme: this.#theme } = resolveTheme(sources))

@@ -1,4 +1,4 @@
-/** The checks of a brand and a theme that need the storefront's texts. */
+/** Validates brands and themes, including the merchant's overrides of storefront texts. */
 
 import { check } from '#http/core/routes/input.ts'
 import { validateMessage } from '#http/core/ui/i18n/check.ts'

@@ -82,7 +82,7 @@ export function computePalette(given: Colors, linkContrastMin = textContrastMin)
   const tint = plain === black ? mix(paper, accent, 0.08) : mix(mix(paper, white, 0.06), accent, 0.02)
   const backgrounds = [paper, card, tint]
   const ink = given.ink ? ensureContrast(parseHex(given.ink), backgrounds, plain, inkContrastMin) : plain
-  // A button needs contrast against the page, not only against its label.
+  // Adjust the button color for contrast against the page first, and then against its own label.
   const shape = ensureContrast(accent, [paper], plain, shapeContrastMin)
   const onFill = pickTextColor(shape)
   const away = onFill === white ? black : white
@@ -103,8 +103,8 @@ export function computePalette(given: Colors, linkContrastMin = textContrastMin)
 }
 
 /**
- * Returns the merchant's palette, and the one for dark mode. There, a dark accent gets lighter than the muted
- * text.
+ * Returns the merchant's palette, and a palette for dark mode. Links get a higher minimum contrast in dark
+ * mode, so that a dark accent color ends up lighter than the muted text.
  */
 export function computePalettes(colors: Colors) {
   return {
@@ -120,7 +120,9 @@ export function formatPalette(values: object): string {
     .join(';')
 }
 
-/** A color that has too little contrast for a use, and the color that the shop shows instead. */
+/**
+ * A merchant's color that has too little contrast for its `use`, and the color that the shop shows instead.
+ */
 export type Adjustment = {
   readonly use: 'paper' | 'ink' | 'accent' | 'fill'
   readonly given: string

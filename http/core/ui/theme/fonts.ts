@@ -1,4 +1,4 @@
-/** The fonts that Souk brings. All are under the SIL Open Font License, and served by the shop itself. */
+/** The built-in fonts. All are under the SIL Open Font License, and served by the shop itself. */
 
 import { type AssetSource, defineAsset } from '#http/core/ui/assets/sources.ts'
 import type { builtInFontNames } from '#node/shop/theme/schema/theme.ts'
@@ -8,7 +8,7 @@ const serif = "Charter,'Iowan Old Style',Georgia,'Noto Serif',serif"
 
 /** A font that a theme can name. */
 export type Font = {
-  /** The CSS families that stand in for it. */
+  /** The CSS font families that are used until the font has loaded. */
   readonly fallback: string
   /** The weight of headings. */
   readonly headingWeight: number
@@ -16,7 +16,7 @@ export type Font = {
   readonly headingScale?: number
   /** Whether it has one weight only, and so no bold for body text. */
   readonly isForHeadings?: boolean
-  /** Its files for Western European and for other Latin letters. A system font has none. */
+  /** The font's files for Western European and for other Latin letters. A system font has none. */
   readonly files?: readonly [latin: AssetSource, extended: AssetSource]
 }
 
@@ -83,7 +83,7 @@ export const builtInFonts = new Map<string, Font>(
 /** The files of all built-in fonts. */
 export const fontAssets = [...builtInFonts.values()].flatMap(({ files = [] }) => files)
 
-/** Stands in for an uploaded font while it loads. */
+/** The fallback families and heading weight for fonts that the merchant has uploaded. */
 export const uploadedFont: Font = { fallback: sans, headingWeight: 600 }
 
 /** The characters of each file of a built-in font. */

@@ -67,13 +67,14 @@ export function themeStyles(theme: Theme): string {
   }
   const rule = (values: object): string => `:where(.storefront){${formatPalette(values)}}`
   const { light, dark } = computePalettes(theme)
-  // A logo without a dark version keeps the background for which it was made, so that it shows in any colors.
+  // If there is no dark version of the logo, show it on the light background color in dark mode, so that it
+  // stays legible.
   const plate =
     theme.darkLogo === undefined
       ? `.site-header .brand img{background:${light.paper};padding:.25rem .5rem;border-radius:.5rem}`
       : ''
   return [
-    // The admin uses Figtree.
+    // Always declare Figtree, because the admin uses it whatever the theme.
     ...[...new Set(['Figtree', headingFont, bodyFont])].map((font) => fontFaces(theme, font)),
     rule({ ...properties, ...light }),
     getColorScheme(theme) === null ? `@media (prefers-color-scheme:dark){${rule(dark)}${plate}}` : '',
@@ -117,8 +118,8 @@ export function linkFonts(theme: Theme): string {
 }
 
 /**
- * Lists what `theme.css` refers to and browsers won't load: files that the theme lacks, and styles or fonts
- * of other hosts.
+ * Lists the URLs in `theme.css` that browsers won't load: files that the theme lacks, and stylesheets or
+ * fonts on other hosts.
  */
 export function listBrokenUrls(theme: Theme): string[] {
   const isBroken = (url: string): boolean =>

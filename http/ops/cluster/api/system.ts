@@ -37,7 +37,8 @@ function httpCollector(shop: AppContext): Collector {
 export const systemRoutes = [
   anybody.get('/healthz', {
     summary: 'Liveness probe',
-    // A rate limit would make the load balancer take a healthy node out of service.
+    // Exempt the probe from rate limits, because a 429 would make the load balancer take a healthy node out
+    // of service.
     cost: 'free',
     responses: { 200: z.object({ status: z.literal('ok') }) },
     handler: () => ({ status: 'ok' }),

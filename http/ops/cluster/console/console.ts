@@ -29,7 +29,7 @@ type ConsoleState = {
 
 function healthHtml({ condition }: ClusterView): Html {
   const [worst, ...lesser] = condition.troubles
-  // The headline may already name the nodes that are down.
+  // List the remaining problems, but skip "node is down" if the headline already names that node.
   const others = lesser.filter(
     ({ kind, nodes }) => !downKinds.has(kind) || !nodes.every((node) => worst?.nodes.includes(node)),
   )

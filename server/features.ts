@@ -41,5 +41,8 @@ export const features = essentialFeatures.flatMap((feature) => [
   ...(optionalFeatures.get(feature) ?? []),
 ])
 
-/** The parts of all features. A mistake in them stops the node at its start. */
+/**
+ * The combined routes, slots and other parts of all features. An invalid declaration throws here, when the
+ * node starts.
+ */
 export const featureParts = combineFeatures(features)

@@ -20,7 +20,8 @@ import { openStorage } from './lifecycle/storage.ts'
  * @throws UsageError
  */
 export async function runNode(flags: NodeFlags, variables: Variables): Promise<void> {
-  // One small buffer keeps its whole pool in memory, which is 64 KiB by default.
+  // Shrink Node's buffer pool from its default of 64 KiB, because a single small buffer that stays alive
+  // keeps its whole pool in memory.
   Buffer.poolSize = 8 * 1024
 
   // 1. Load what the flags name: extensions, payment gateways, secrets and the backup target.

@@ -1,4 +1,4 @@
-/** What the `souk` command does with a node's code and data while it runs no node. */
+/** The entry points for `souk` commands that use a node's code and data without running a node. */
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'

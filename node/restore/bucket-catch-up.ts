@@ -1,6 +1,6 @@
 /**
- * Adds what only the bucket has to the node from which `souk recover` makes a new cluster. No other code
- * brings a node up to date from the bucket.
+ * Brings the survivor (the node from which `souk recover` creates a new cluster) up to date with the log
+ * entries and images that only the bucket has. No other code updates a node from the bucket.
  */
 
 import type { FencingSigner } from '#node/core/cluster/timelines/fencing.ts'
@@ -36,7 +36,7 @@ import type { ImageName } from '#util/image.ts'
 import { downloadBackup, type ReplayPorts } from './bucket-replay.ts'
 import { snapshotChunks } from './restore.ts'
 
-/** A surviving node, as far as a comparison with its backup needs it. */
+/** The state of a surviving node that is needed to compare it with the backup. */
 export type SurvivorPosition = {
   readonly shop: ShopStores['shop']
   readonly cluster: ClusterId
@@ -46,7 +46,7 @@ export type SurvivorPosition = {
   readonly signer: FencingSigner | null
 }
 
-/** What catching up depends on. */
+/** The dependencies of `BackupComparison.catchUp`. */
 export type CatchUpPorts = Pick<ReplayPorts, 'createFile'> & {
   readonly images: { has(name: ImageName): boolean; store(name: ImageName, file: Uint8Array): void }
 }
@@ -54,22 +54,22 @@ export type CatchUpPorts = Pick<ReplayPorts, 'createFile'> & {
 /** An object that can't be read, and the last committed entry before it. */
 type LogDamage = { readonly description: string; readonly reachIndex: LogIndex }
 
-/** What the shop's backup has that a survivor lacks. */
+/** The result of comparing a surviving node with the shop's backup. */
 export type BackupComparison = {
   /** The last committed entry that the survivor has after `catchUp`. */
   readonly reachIndex: LogIndex
-  /** The other clusters of the shop that the backup knows. */
+  /** The shop's other clusters that appear in the backup. */
   readonly clusters: ClusterIndexes
-  /** One line for each history that has changes which `catchUp` can't add. */
+  /** One line for each history in the bucket whose changes `catchUp` can't add to the survivor. */
   readonly lacks: readonly string[]
   /**
-   * Stores the missing images, and the entries through `reachIndex`. Resolves with the damage that ends the
-   * entries early, or null. The carts stay those of the survivor.
+   * Stores the missing images, and the log entries through `reachIndex`. Resolves to the damage that stopped
+   * it early, or to null. The survivor keeps its own carts.
    */
   catchUp?(stores: ShopStores, ports: CatchUpPorts): Promise<LogDamage | null>
 }
 
-/** How a survivor gets to the end of the history that continues it. */
+/** The steps that bring a survivor to the end of the bucket's history that continues its log. */
 type Plan = {
   readonly history: History
   /** The last committed entry that the survivor shares with the history. */
@@ -80,10 +80,10 @@ type Plan = {
 }
 
 /**
- * Chooses how the survivor catches up: from segments alone if possible, or else from the newest full backup
- * and its segments. A survivor that is older than the backup needs the backup, because earlier segments are
- * not listed. A survivor also needs the backup if it has applied entries that the history lacks, such as the
- * no-op of an election while the bucket was down.
+ * Chooses how the survivor catches up: from log segments alone if possible, or else from the newest full
+ * backup and the segments after it. The full backup is needed if the survivor is older than that backup,
+ * because earlier segments are not listed. It is also needed if the survivor has applied entries that the
+ * bucket's history lacks, such as the no-op of an election while the bucket was down.
  */
 function planCatchUp(history: History, { shop, signer }: SurvivorPosition, committedIndex: LogIndex): Plan {
   const forkIndex = findForkIndex(shop.generations(), history.generations)
@@ -91,7 +91,8 @@ function planCatchUp(history: History, { shop, signer }: SurvivorPosition, commi
   const sharedIndex = hasForked ? forkIndex : committedIndex
   const byLog = hasForked ? sharedIndex : findReach(history, { index: sharedIndex, atMs: 0 }).index
   const backup = listCompleteBackups(history).at(-1)
-  // Never replace the survivor's rows with a backup that somebody without the secret may have planted.
+  // Use the backup only if it is signed with the cluster secret, when the command has the secret. An unsigned
+  // backup may have been planted, and must not replace the survivor's rows.
   const isTrusted = backup !== undefined && (signer === null || isSigned(backup.key, signer))
   const byBackup = isTrusted && byLog < findLastChange(history) ? findReach(history, backup).index : 0
   return {
@@ -104,7 +105,8 @@ function planCatchUp(history: History, { shop, signer }: SurvivorPosition, commi
 
 /** Stores committed entries as a follower does: they replace any that conflict (Raft, section 5.3). */
 function appendCommitted(log: LogStore, entries: readonly LogEntry[]): void {
-  // Compare the data too, because two histories can have the same term at the same index.
+  // Find the first entry that differs. Compare the data as well as the term, because after a snapshot or
+  // clone, two histories can have the same term at the same index.
   const first = entries.findIndex(({ index, term, data }) => {
     const [own] = log.entries(index, index, 0)
     return own?.term !== term || (own.data !== data && !isDamaged(own))
@@ -129,15 +131,18 @@ type LogStart = {
   readonly checksum?: number
 }
 
-/** Passes the history's entries to `store`. Returns the damage that ends the entries early, or null. */
+/**
+ * Downloads the history's log entries and passes them to `store`. Returns the damage that stopped it early,
+ * or null.
+ */
 async function copyEntries(
   reader: BucketReader,
   { history, reachIndex }: Plan,
   { afterIndex, knownIndex = afterIndex, checksum }: LogStart,
   store: (entries: readonly LogEntry[]) => void,
 ): Promise<LogDamage | null> {
-  // The bucket has nothing more, or the survivor has applied other entries, which the segments don't
-  // continue.
+  // Copy nothing if the plan ends at or before the start. Either the bucket has no later entries, or the
+  // survivor has applied other entries, which the segments don't continue.
   if (reachIndex <= afterIndex) return null
   let index = afterIndex
   let description = 'the bucket has changed'
@@ -146,8 +151,9 @@ async function copyEntries(
     if (typeof entries === 'string') description = entries
     else if (from <= Math.max(index, knownIndex) + 1 && through > index) {
       const fresh = entries.slice(Math.max(0, index + 1 - from))
-      // A process that has resumed from memory makes changes of its own without beginning a generation. Only
-      // the checksum shows that the bucket's entries were computed on other rows.
+      // Check that the bucket's first command continues the survivor's log checksum. A process that resumed
+      // from a VM snapshot makes changes of its own without starting a new generation (Raft term), so only
+      // the checksum reveals that the two logs have forked.
       const command = fresh.find(({ kind }) => kind === 'command')
       if (
         command &&
@@ -190,17 +196,18 @@ async function catchUpHistory(
   if (backup !== null) {
     const full = await downloadBackup({ reader, timeline }, [backup], ports)
     if (typeof full === 'string') return { description: full, reachIndex: sharedIndex }
-    // A backup that is older than the survivor's rows may replace them only if intact segments lead beyond
-    // them.
+    // Check the segments after the backup before installing it. The backup may be older than the survivor's
+    // rows, and must replace them only if intact segments lead beyond them.
     const damage = await copyEntries(reader, plan, { afterIndex: backup.index }, () => undefined)
     if (damage !== null && damage.reachIndex <= sharedIndex) return { ...damage, reachIndex: sharedIndex }
     await installBackup(stores, full.backup)
   }
   const { index, term, config } = shop.applied()
-  // An earlier attempt may have been interrupted between installing the backup and emptying the log.
+  // Reset the log if it doesn't match the rows. An earlier attempt may have been interrupted between
+  // installing the backup and emptying the log.
   if (!log.covers({ index, term })) log.rewindTo(index, term, config)
-  // Start at the applied index, so that entries which the survivor only infers to be committed are compared
-  // too.
+  // Start at the applied index instead of the committed one. The survivor only infers that the entries in
+  // between are committed, so they are compared with the bucket too.
   const start = { afterIndex: index, knownIndex: backup ? index : sharedIndex, checksum: shop.logChecksum() }
   return await copyEntries(reader, plan, start, (entries) => appendCommitted(log, entries))
 }
@@ -211,7 +218,7 @@ async function copyImages(reader: BucketReader, all: readonly StoredImage[], { i
     ({ name }) => name,
   )
   await mapConcurrently(missing, concurrentRequestsMax, async ([name, copies]) => {
-    // Skip a damaged image. The status names an image that is in use and that no member has.
+    // Skip a damaged image. If it is in use and no member has it, the status reports that later.
     const file = await reader.read(copies)
     if (typeof file !== 'string') images.store(name, file)
   })
@@ -228,13 +235,14 @@ export async function compareWithBucket(
   const { shop, cluster, committedIndex } = survivor
   const origin = shop.timelines.origin()!
   const generations = shop.generations()
-  // The entries after the last change are no-ops and housekeeping, and can be given up.
+  // Compare from the survivor's last real change. The entries after it are no-ops and housekeeping, which may
+  // be discarded.
   const changedIndex = shop.lastChange().index
   const listing = await listBucket(bucket, { withDeleted: true })
   const records = await readFencingRecords(bucket, origin)
   const timelines = listing.timelines.filter((timeline) => timeline.origin === origin)
-  // The listing of the log starts at the cluster's newest backup, which may be incomplete or another
-  // history's.
+  // List each history's log from its own newest complete backup on. `listBucket` starts at the cluster's
+  // newest backup, which may be incomplete or belong to another history.
   const histories = await mapConcurrently(await listHistories(bucket, timelines), 1, (one) =>
     extendLog(bucket, one, listCompleteBackups(one).at(-1)?.index ?? changedIndex),
   )
@@ -242,12 +250,14 @@ export async function compareWithBucket(
   const continuations = related.filter(
     (one) => one.cluster === cluster && changedIndex <= findForkIndex(generations, one.generations),
   )
-  // If two histories continue the survivor, only the operator can choose, with `souk restore --cluster`.
+  // Catch up only if exactly one history continues the survivor's log. Between two, the operator must choose,
+  // with `souk restore --cluster`.
   const own = continuations.length === 1 ? continuations[0] : undefined
   const plan =
     own === undefined || committedIndex === null ? null : planCatchUp(own, survivor, committedIndex)
   const reachIndex = plan?.reachIndex ?? committedIndex ?? 0
-  // What the earlier clusters have is no reason to restore the backup instead.
+  // Treat all changes of the clusters that this one has replaced as accounted for. They are no reason to
+  // restore the backup instead of recovering.
   const earlier = Object.keys(shop.timelines.current()?.replaces ?? {}).map((one) => [one, Infinity])
   const covered = { ...Object.fromEntries(earlier), [cluster]: reachIndex } as ClusterIndexes
   const isLacked = (one: (typeof related)[number]): boolean =>

@@ -27,19 +27,25 @@ type Replay = {
   readonly timeline: StoredTimeline
   /** The replay ends before the first command after this time. */
   readonly toMs: number
-  /** Null means in memory. */
+  /** The directory for the databases, or null to keep them in memory. */
   readonly directory: string | null
   /**
-   * Throws to refuse the restore. Otherwise it continues with what is intact, which ends at `intactMs` if
-   * that is given.
+   * Called when an object is missing or damaged. It may throw to abort the restore. If it returns, the
+   * restore continues with the intact data, which ends at `intactMs` if that is given.
    */
   readonly onDamage: (damage: string, intactMs?: number) => void
 }
 
-/** A full backup, which began to read the carts when the log was applied through `cartsIndex`. */
+/**
+ * A downloaded full backup and the images that its manifest names. `cartsIndex` is the applied log index when
+ * it began to read the carts.
+ */
 type Base = { readonly backup: Backup; readonly images: readonly ImageName[]; readonly cartsIndex: LogIndex }
 
-/** Downloads the full backup with these copies of a manifest. Returns it, or a text that names its damage. */
+/**
+ * Downloads a full backup. `manifests` are the copies of its manifest. Returns the backup, or a text that
+ * describes its damage.
+ */
 export async function downloadBackup(
   { reader, timeline }: Pick<Replay, 'reader' | 'timeline'>,
   manifests: Stored<'full'>[],
@@ -62,7 +68,8 @@ export async function downloadBackup(
     return { backup: verifyBackup(file.open), images, cartsIndex: own[0]!.index }
   } catch (error) {
     if (isSoukError(error) && error.code === 'conflict') throw error
-    // Its checksums are right, so somebody has planted it. It must not hide the older backups.
+    // Report an invalid backup as damage instead of throwing, so that the restore can fall back to an older
+    // one. Its objects match their checksums, so somebody must have planted it.
     return `${reader.locate(manifests[0]!.key)} is no backup (${(error as Error).message})`
   }
 }
@@ -112,7 +119,8 @@ async function replayLog(stores: RestoringStores, replay: Replay): Promise<void>
   const { reader, toMs, onDamage } = replay
   const { shop } = stores
   const base = shop.applied().index
-  // The replay ends before the first backup that has a later change than `toMs`.
+  // List the log only up to the first later backup with a change after `toMs`, because the replay ends before
+  // that backup.
   const later = replay.timeline.full.find(({ index, changedAtMs }) => index > base && changedAtMs > toMs)
   const timeline = await extendLog(reader.bucket, replay.timeline, base, { through: later?.index })
   const nextIndex = (): number => shop.applied().index + 1
@@ -153,8 +161,8 @@ export function listUsedImages({ shop }: RestoringStores): Set<ImageName> {
 
 /**
  * Creates databases with the rows that a timeline had at `toMs`. The caller closes them. `absentImages` are
- * those that the shop used but did not have at the full backup.
- * @throws `not-found` without an intact full backup from before that time.
+ * the images that were in use, but already missing from the shop, when the full backup was taken.
+ * @throws `not-found` if there is no intact full backup from before that time.
  */
 export async function replayTimeline(
   replay: Replay,

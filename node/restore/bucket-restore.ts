@@ -42,7 +42,7 @@ import { applyDifferential } from './bucket-carts.ts'
 import { listUsedImages, replayTimeline, type ReplayPorts } from './bucket-replay.ts'
 import { finishRestore, type RestorePorts, type RestoringStores } from './restore.ts'
 
-/** What the operator asks for. */
+/** The options that the operator has chosen for the restore. */
 export type RestoreChoice = {
   /** The time to go back to, or null for the newest state. */
   readonly toMs: number | null
@@ -72,7 +72,7 @@ export type BucketRestore = {
   readonly erasedCount: number
   /** The time of the newest full backup or segment of the restored history. */
   readonly writtenAtMs: number
-  /** More statements for the operator. */
+  /** Further notes to print for the operator. */
   readonly notes: readonly string[]
 }
 
@@ -99,8 +99,8 @@ export function listLostOrders(head: RestoringStores, { shop }: RestoringStores)
 }
 
 /**
- * Returns the checkouts in the segments after a gap. Their numbers and outcomes depend on the missing
- * entries.
+ * Returns one line for each checkout in the log segments after a gap. The lines have no order number or
+ * outcome, because those depend on the missing entries.
  */
 export async function listUnreplayed(
   reader: BucketReader,
@@ -122,8 +122,8 @@ export async function listUnreplayed(
 }
 
 /**
- * Erases what `head` has erased and no list of ids names: previous addresses, and the contacts of orders that
- * closed later.
+ * Repeats the erasures of the shop's newest state (`head`) that the bucket's lists of erased ids don't cover:
+ * previous e-mail addresses, and the contact data of orders whose erasure was pending until they closed.
  */
 function eraseLikeHead(head: RestoringStores, { shop, connections }: RestoringStores): void {
   const pendingSql =
@@ -140,7 +140,8 @@ function eraseLikeHead(head: RestoringStores, { shop, connections }: RestoringSt
       shop.invoices.eraseBuyers(id)
     }
     for (const change of changes) shop.emailChanges.erasePrevious(change)
-    // The row makes the node purge its files, and the bucket.
+    // Record an erasure, which makes the restored node purge the deleted data from its files and from the
+    // bucket.
     const { index } = shop.applied()
     if (orders.length + changes.length > 0 && shop.erasures.newestIndex() < index)
       shop.erasures.append({ index, guests: [], orders: [] })
@@ -202,7 +203,9 @@ class Restore {
           `objects that were deleted or overwritten, and were read from old versions: ${reader.deletedCount}`,
         )
       if (checksAll) await this.#checkOlder(timeline)
-      // Going back gives up the orders that it lists, and with them what their cluster had given up.
+      // When restoring to an earlier time, mark the newest cluster's log as given up, along with everything
+      // that cluster had given up itself. The operator is shown the lost orders, so they aren't reported as
+      // abandoned later.
       const givenUp = head && {
         ...head.shop.timelines.current()?.replaces,
         [newest.cluster]: head.shop.applied().index,
@@ -231,7 +234,10 @@ class Restore {
     throw new SoukError('invalid-request', `${damage}. ${page} ${remedy}`, { isDamage: true })
   }
 
-  /** Damage after the chosen time does not matter to the restore, only to the list of what it loses. */
+  /**
+   * Rebuilds the shop's newest state, to list the orders that a restore to an earlier time loses. Damage only
+   * adds a note here, because it makes that list incomplete but doesn't affect the restore.
+   */
   async #replayHead(timeline: StoredTimeline): Promise<RestoringStores | null> {
     const onDamage = (damage: string): void =>
       void this.#notes.push(`more orders may be lost than are listed: ${damage}`)
@@ -290,7 +296,10 @@ class Restore {
     return [...ids]
   }
 
-  /** Stores all images of the shop, because staff may be about to use one, and returns their number. */
+  /**
+   * Stores the shop's images, and returns how many. That includes images that are not in use, because staff
+   * may be about to use one.
+   */
   async #restoreImages(
     { origin }: StoredTimeline,
     stores: RestoringStores,
@@ -325,7 +334,7 @@ class Restore {
     return count
   }
 
-  /** Checks what only a restore to an earlier time reads. */
+  /** Verifies the older objects, which only a restore to an earlier time would read. */
   async #checkOlder(timeline: StoredTimeline): Promise<void> {
     const reader = this.#reader
     const related: StoredTimeline[] = []
@@ -333,7 +342,8 @@ class Restore {
       if (one.origin !== timeline.origin) continue
       const start = await findLogStart(reader.bucket, one, one.listedAfter)
       const extended = await extendLog(reader.bucket, one, start)
-      // Retention deletes most objects in time, so only those that exist are checked.
+      // Check only the objects that still exist. A deleted object isn't damage, because retention eventually
+      // deletes most objects.
       related.push({ ...filterObjects(extended, ({ isDeleted }) => !isDeleted), part: one.part })
     }
     const refuse = (damage: string): never => {
@@ -343,7 +353,8 @@ class Restore {
         { isDamage: true },
       )
     }
-    // What was written before encryption began waits only for its deletion.
+    // Skip deleted objects, and those that this key can't read. Objects from before encryption was turned on
+    // are only waiting to be deleted.
     const isReadable = ({ key, isDeleted }: StoredObject): boolean =>
       !isDeleted && describeEncryption(key) === null
     await mapConcurrently(
@@ -359,7 +370,8 @@ class Restore {
       for (const [position, backup] of each.full.entries()) {
         if (!isReadable(backup)) continue
         if (!complete.has(backup.upload)) refuse(`${reader.locate(backup.key)} lacks a part`)
-        // A long outage of the bucket leaves such a gap too, so it is no failure.
+        // Report a gap in the log between two backups as a note, not as a failure. A long outage of the
+        // bucket leaves such a gap too.
         const { index, atMs } = findReach(each, backup)
         const next = each.full[position + 1]
         if (

@@ -1,7 +1,8 @@
 /**
- * `souk recover` keeps the entries that may not have been committed. If they were not, the other voters have
- * given their numbers to other orders, invoices and events. So they move into the new timeline's ranges (P13,
- * P20). Nothing else changes, and no rule runs.
+ * Renumbers the orders, invoices and events in log entries that `souk recover` keeps although they may not
+ * have been committed. If they weren't, the other voters may have given the same numbers to something else.
+ * So the numbers move into the new timeline's ranges (guarantees P13 and P20). Nothing else changes, and no
+ * command runs again.
  */
 
 import type { Connection } from '#node/core/sqlite/connection.ts'
@@ -25,7 +26,8 @@ export function applyRenumbered(shop: ShopStores['shop'], connection: Connection
     apply()
     const numbers = shop.invoices.moveToTimeline(lastInvoice)
     const distance = skipOrderNumbers(forkOrder, id) - forkOrder
-    // An entry with an order has set the counter back into the parent's range.
+    // If the applied entries placed orders, they have set the order counter back into the old cluster's
+    // range. Shift those order numbers, and the counter, into the new range.
     const lastOrder = shop.orders.numberCount()
     if (lastOrder < forkOrder + distance) {
       for (let count = forkOrder + 1; count <= lastOrder; count += 1)

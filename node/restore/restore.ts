@@ -31,11 +31,14 @@ export type RestorePorts = {
   readonly identity: Pick<Identity, 'memberId' | 'privateKey'>
   /** The id of the new cluster, if a fencing record names it already. */
   readonly cluster?: ClusterId
-  /** Whether the new cluster is a copy. Otherwise it takes over. */
+  /**
+   * Whether the new cluster is a copy, which sends nothing and stops no other cluster. Otherwise it takes
+   * over as the live shop.
+   */
   readonly isCopy: boolean
   /**
-   * Returns the shop's clusters that it replaces besides its ancestors, and how much of their logs is given
-   * up.
+   * Returns the clusters that the new cluster replaces besides its ancestors, each with the log index through
+   * which its changes are given up.
    */
   readonly listReplaced?: (origin: ClusterId) => ClusterIndexes
   /** Accounts, guests and orders that were erased after the backup was taken. */
@@ -139,15 +142,16 @@ function loadCartRow({ state, edits = [] }: CartRow, random: Random): CartDocume
 }
 
 /**
- * Empties a cart that is older than its user's last order. An edit in between gave the entries other ids, so
- * they would not count as sold.
+ * Empties a cart whose backup is older than its user's last order. An edit before that order may have given
+ * the entries new ids, so the old entries would not be recognized as sold.
  */
 function clearCartRow(row: CartRow, random: Random): CartRow {
   const document = loadCartRow(row, random)
   try {
     document.edit({ kind: 'clear' }, writerId(row.user, 'restore', 0))
   } catch (error) {
-    // One document at its size limit must not prevent the restore.
+    // Leave the cart as it is if its document is too large for another edit. One such cart must not prevent
+    // the restore.
     if (isSoukError(error) && error.code === 'too-large') return row
     throw error
   }
@@ -183,7 +187,8 @@ function startNewTimeline(
   const orders = erased.filter((one): one is OrderId => one.startsWith('o'))
   const users = erased.filter((one): one is UserId => !one.startsWith('o'))
   shop.transaction((tables) => {
-    // The operator who restores vouches for the clock, however old the backup is.
+    // Move cluster time forward to now, however old the backup is. A restore trusts the clock of the host on
+    // which the operator runs it.
     tables.setClusterTimeMs(Math.max(tables.clusterTimeMs(), nowMs))
     tables.setCalendar(initialCalendar)
     const { cluster: parent, index, members } = summary

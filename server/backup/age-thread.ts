@@ -1,4 +1,4 @@
-/** The thread of `BackupKey`. */
+/** The worker thread that encrypts and decrypts for `BackupKey`. */
 
 import { workerData } from 'node:worker_threads'
 import { Decrypter, Encrypter, identityToRecipient } from 'age-encryption'
@@ -12,7 +12,10 @@ export type AgeRequest = {
   readonly output: WritableStream<Uint8Array>
 }
 
-/** Each piece waits for a turn of the main thread, and age's own have only 64 KiB. */
+/**
+ * The output is joined into pieces of at least this size. Each piece has to wait for a turn of the main
+ * thread's event loop, and age's own pieces have only 64 KiB.
+ */
 const pieceSizeBytesMin = 1024 * 1024
 
 const identity = workerData as string
@@ -36,7 +39,7 @@ async function respond(request: AgeRequest): Promise<void> {
       await writer.write(piece)
     await writer.close()
   } catch {
-    // The library's message may quote the key.
+    // Abort with a fixed text instead of the library's error, whose message may quote the key.
     await writer.abort('invalid').catch(() => undefined)
   }
 }

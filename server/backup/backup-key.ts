@@ -13,7 +13,10 @@ import type { AgeRequest } from './age-thread.ts'
 export const ageMagic = Buffer.from('age-encryption.org/v1\n')
 
 const identityPattern = /^AGE-SECRET-KEY-1[0-9A-Z]{58}$/gm
-/** What the `age` program also takes. `toPlainSize` knows only the header of an X25519 key. */
+/**
+ * Other kinds of key that the `age` program accepts, recognized here for a helpful error message. They are
+ * unsupported because `toPlainSize` knows only the header size of an X25519 key.
+ */
 const otherKeyPatterns = {
   'a post-quantum key': /^AGE-SECRET-KEY-PQ-1/m,
   'the key of an age plugin': /^AGE-PLUGIN-/m,
@@ -21,11 +24,13 @@ const otherKeyPatterns = {
   'an SSH key': /^-----BEGIN (OPENSSH|RSA) /,
   'a public key': /^(age1|ssh-)/m,
 }
-/** The header for one X25519 recipient, and the nonce. */
+/** The size of an age header for one X25519 recipient, including the nonce. */
 const headerSizeBytes = 184
 const chunkSizeBytes = 64 * 1024
 const tagSizeBytes = 16
-/** The thread takes about 15 MiB, and an idle shop encrypts nothing. */
+/**
+ * The thread exits after being idle for this long. It takes about 15 MiB, and an idle shop encrypts nothing.
+ */
 const idleMs = 60_000
 
 type Pieces = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
@@ -56,11 +61,14 @@ export function toPlainSize(sizeBytes: number): number {
   return payloadBytes - tagSizeBytes * Math.ceil(payloadBytes / (chunkSizeBytes + tagSizeBytes))
 }
 
-/** An age identity. It works on a thread, because the library takes 20 ms for each megabyte. */
+/**
+ * An age identity (private key), with which backups are encrypted and decrypted. The work runs on a worker
+ * thread, because the library takes 20 ms per megabyte.
+ */
 export class BackupKey {
-  /** The line of the key file. */
+  /** The secret key, as the line `AGE-SECRET-KEY-1…` of the key file. */
   readonly identity: string
-  /** Tells keys apart, and reveals nothing of them. */
+  /** A short hash that tells keys apart without revealing them. */
   readonly id: string
   readonly #thread: Thread<AgeRequest>
 
@@ -81,16 +89,17 @@ export class BackupKey {
   }
 
   /**
-   * Yields the age file of the pieces.
-   * @throws What `pieces` throws, or `storage-failed`
+   * Encrypts `pieces`, and yields the bytes of the age file.
+   * @throws The error of `pieces`, or `storage-failed`.
    */
   encrypt(pieces: Pieces): AsyncGenerator<Uint8Array> {
     return this.#transform('encrypt', pieces)
   }
 
   /**
-   * Yields the content of an age file.
-   * @throws Also `invalid-request` if it is damaged or has another key.
+   * Decrypts an age file, and yields its content.
+   * @throws The errors of `encrypt`, and `invalid-request` if the file is damaged or was encrypted with
+   * another key.
    */
   decrypt(pieces: Pieces): AsyncGenerator<Uint8Array> {
     return this.#transform('decrypt', pieces)
@@ -99,7 +108,8 @@ export class BackupKey {
   async *#transform(operation: AgeRequest['operation'], pieces: Pieces): AsyncGenerator<Uint8Array> {
     using running = this.#thread.acquire()
     const { worker, ended } = running
-    // An error loses its class on the way through the thread.
+    // Remember an error of the input here, so that it can be rethrown unchanged. It would lose its class on
+    // the way through the thread.
     const inputErrors: unknown[] = []
     const source = (async function* () {
       try {
@@ -120,7 +130,7 @@ export class BackupKey {
         throw new SoukError('invalid-request', 'the backup is damaged, or is encrypted with another key')
       throw new SoukError('storage-failed', `the backup key is invalid, or its thread failed to ${operation}`)
     } finally {
-      // The source may hold a snapshot open.
+      // Close the input, which may be holding a snapshot open.
       await source.return()
     }
   }

@@ -22,7 +22,10 @@ const readSizeBytes = 1024 * 1024
 type BucketSource = {
   readonly kind: 'bucket'
   readonly bucket: Bucket
-  /** Returns whether a listing has shown that the key or the server does not list versions. */
+  /**
+   * Returns whether a listing has shown that object versions can't be listed, because of the access key or
+   * the server.
+   */
   lacksVersions(): boolean
   readonly directory?: DirectoryBucket
 }
@@ -61,9 +64,9 @@ export function openSource(source: string, flags: S3Flags): BucketSource | PathS
 }
 
 /**
- * Returns a reader of a backup file, which `files` closes. An encrypted one is first decrypted into
- * `workspace`.
- * @throws `invalid-request` without its key, or if it is damaged.
+ * Returns a function that opens a backup file for reading. `files` closes the descriptors. An encrypted file
+ * is first decrypted into `workspace`.
+ * @throws `invalid-request` if the file is encrypted and the key is missing or wrong, or if it is damaged.
  */
 export async function openBackupFile(
   { path, key }: Omit<PathSource, 'kind'>,

@@ -42,10 +42,10 @@ export function openBackupTarget(flags: NodeFlags): BackupTarget {
   return { ports: { continuous: { ...settings, bucket: encryptBucket(bucket, key) } }, reload }
 }
 
-/** The flags by which a command finds the shop's backups. */
+/** The flags that tell a command where the shop's backups are. */
 export type BackupSource = S3Flags & { readonly backupTo: string | null }
 
-/** Compares a survivor with the bucket or the directory that `--backup-to` names. */
+/** Compares the node that `souk recover` runs on with the bucket or directory that `--backup-to` names. */
 export async function compareWithBackup(
   flags: BackupSource,
   survivor: SurvivorPosition,

@@ -1,4 +1,7 @@
-/** Reads what the directory of a backup file knows about the time after the file was written. */
+/**
+ * When a backup file is restored from a directory that also holds continuous backups, this reads what
+ * happened after the file was written: later erasures, and later clusters.
+ */
 
 import { dirname } from 'node:path'
 import { readFencingRecords } from '#node/ops/backup/bucket/fencing.ts'
@@ -28,7 +31,8 @@ export async function readBesideFile(path: string, key: BackupKey | null): Promi
   const erased = new Set<UserId | OrderId>()
   const notes: string[] = []
   for (const list of timelines.flatMap((timeline) => timeline.erased)) {
-    // The file may be from before encryption was turned on, and so may the erasure.
+    // Read an unencrypted list of erasures directly from the directory. Both the backup file and the erasure
+    // may date from before encryption was turned on.
     const bytes = list.key.endsWith(plainSuffix)
       ? await new BucketReader(directory).read([{ ...list, key: list.key.slice(0, -plainSuffix.length) }])
       : await new BucketReader(bucket).read([list])

@@ -11,8 +11,8 @@ import { SoukError } from '#util/errors.ts'
 import { FileProcess } from './file-process.ts'
 
 /**
- * The marker: a folder with the directory's id and the writes in progress. An empty mount point lacks it, as
- * it lacks Syncthing's `.stfolder`.
+ * The name of the marker folder, which holds the directory's id and the files being written. Its absence
+ * reveals an empty mount point, like that of Syncthing's `.stfolder`.
  */
 const markerName = '.souk-backups'
 const defaultTimeoutMs = 30_000
@@ -31,8 +31,8 @@ export function hasObjects(path: string): boolean {
 }
 
 /**
- * A directory as a bucket, with one file for each object. Only a child process touches it, so every method
- * fails after a timeout if a mount hangs, and nothing else in the node notices.
+ * A directory that serves as a bucket, with one file per object. All file operations run in a child process.
+ * If a network mount hangs, the methods fail after a timeout, and the rest of the node is unaffected.
  */
 export class DirectoryBucket implements Bucket, BackupDirectory {
   readonly url: string
@@ -58,7 +58,7 @@ export class DirectoryBucket implements Bucket, BackupDirectory {
       await this.#files.run('rename', partial, path)
       await this.#files.run('fsync', dirname(path))
     } catch (error) {
-      // If this fails too, `identify` deletes the file.
+      // Delete the partial file. If that fails too, `identify` deletes it later.
       this.#files.run('rm', partial, { force: true }).catch(() => undefined)
       throw error
     }
@@ -82,17 +82,18 @@ export class DirectoryBucket implements Bucket, BackupDirectory {
   /** Returns the directory's id, or null if no node has used it. Writes nothing. */
   async findId(): Promise<string | null> {
     const names = [...(await this.#listNames(this.#marker))]
-    // Nodes that start at the same time may each add an id.
+    // Take the first id in sort order, because nodes that start at the same time may each have created one.
     return names.filter((name) => name.startsWith('id-')).toSorted()[0] ?? null
   }
 
   async identify(): Promise<string> {
     const id = (await this.findId()) ?? (await this.#createId())
     if (this.#stateFile !== undefined && !(await this.#hasHadMarker()))
-      // A full data disk must not stop the backup. The next call tries again.
+      // Record on the node's own disk that the directory has a marker. Ignore a failure, because a full data
+      // disk must not stop the backup, and the next call tries again.
       await writeFile(this.#stateFile, this.url, { mode: ownerOnly, flush: true }).catch(() => undefined)
-    // Delete the files of writes that a crash has interrupted, because they may hold data that is erased
-    // later.
+    // Delete partial files that a crash left more than an hour ago. They may hold personal data, which a
+    // later erasure would miss.
     const names = [...(await this.#listNames(this.#marker))].filter((name) => name.endsWith('.part'))
     for (const { name, modifiedAtMs } of await this.#files.run('statAll', this.#marker, names))
       if (Math.abs(Date.now() - modifiedAtMs) > hourMs) await this.delete(join(markerName, name))
@@ -117,7 +118,10 @@ export class DirectoryBucket implements Bucket, BackupDirectory {
     return (this.#wasMarked ||= (await readFile(this.#stateFile, 'utf8').catch(() => '')) === this.url)
   }
 
-  /** An empty mount point is an outage. As an empty bucket, it would be filled on the wrong disk. */
+  /**
+   * Throws if the directory once had its marker and is now empty, which means that it isn't mounted. Treating
+   * it as an empty bucket would write the backups to the wrong disk.
+   */
   async #assertMounted(): Promise<void> {
     if (!(await this.#hasHadMarker())) return
     if ((await this.#files.run('statAll', this.url, [markerName, 'shops'])).length > 0) return

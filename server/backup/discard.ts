@@ -59,9 +59,9 @@ async function describeLoss(
 }
 
 /**
- * Lists the orders that only the cluster whose id starts with `cluster` has, and with `yes` deletes its
- * backups. `health` is what a running node says of its troubles, or null if none responds. Returns the
- * report's lines.
+ * Lists the orders that only the cluster or history whose id starts with `cluster` has, and with `yes`
+ * deletes its backups. `health` is a running node's description of its troubles, or null if no node responds.
+ * Returns the lines to print.
  * @throws `needs-confirmation` without `yes`, `not-found`, or `conflict` if it may be the live shop.
  */
 export async function discardTimeline(
@@ -81,7 +81,9 @@ export async function discardTimeline(
     .at(-1)
   if (live === undefined)
     throw new SoukError('conflict', `${formatName(timeline)} has the shop’s only backup`)
-  // Of two histories of one cluster, only a running node can say which is the shop.
+  // Refuse to discard what may be the live shop. If a node is running, its status must name this history as
+  // abandoned. If none is, refuse the most recently written history, and either of two histories of one
+  // cluster, which only a running node can tell apart.
   const seemsLive = timeline.cluster === live.cluster || findSpan(timeline).endMs > findSpan(live).endMs
   const mayBeLive = flags.health === null ? seemsLive : !flags.health.includes(timeline.name)
   if (mayBeLive)
@@ -97,7 +99,8 @@ export async function discardTimeline(
     )
   const shared = new Set(others.flatMap(listObjects))
   const own = filterObjects(timeline, (object) => !shared.has(object))
-  // The listed segments are the ones that show this history, so they stay until its other segments are gone.
+  // Delete the segments that the listing shows last. They are how a listing detects this history, so after an
+  // interruption the command can find it again.
   const listed = new Set(timeline.log.map(({ key }) => key))
   const isOwn = ({ key, stamp }: Stored<'log'>): boolean =>
     !listed.has(key) &&
@@ -105,8 +108,8 @@ export async function discardTimeline(
     !others.some((other) => other.cluster === timeline.cluster && belongsTo(other.generations, stamp))
   try {
     await deleteSegments(bucket, timeline, isOwn)
-    // Manifests go before parts, so that an interruption leaves no backup that lacks a part. Records go last,
-    // because they tell the histories apart.
+    // Delete manifests before parts, so that an interruption leaves no manifest whose parts are missing.
+    // Delete the history records last, because they tell the histories apart.
     for (const objects of [own.full, listObjects({ ...own, full: [], history: [] }), own.history])
       await mapConcurrently(objects, concurrentRequestsMax, ({ key }) => bucket.delete(key))
   } catch (error) {

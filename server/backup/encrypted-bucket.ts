@@ -4,14 +4,15 @@ import type { Bucket, ListedObject, ListOptions } from '#node/ops/backup/bucket/
 import { hasErrorCode } from '#util/errors.ts'
 import { toPlainSize, type BackupKey } from './backup-key.ts'
 
-/** Returns the bucket as the holder of a key sees it. Without a key, that is the bucket itself. */
+/** Wraps a bucket so that objects are encrypted with `key`. Without a key, returns the bucket unchanged. */
 export function encryptBucket(bucket: Bucket, key: BackupKey | null): Bucket {
   return key === null ? bucket : new EncryptedBucket(bucket, key)
 }
 
 /**
- * Stores each object as `KEY.KEYID.age`. Other objects are listed with a suffix, and can be deleted but not
- * read: whoever has the bucket's key could have written them. Fencing records stay as they are.
+ * Encrypts each object, and stores it as `KEY.KEYID.age`. Objects that aren't encrypted with this key are
+ * listed with a suffix, and can be deleted but not read, because anybody with the bucket's access key could
+ * have written them. Fencing records are not encrypted.
  */
 class EncryptedBucket implements Bucket {
   readonly url: string
@@ -31,7 +32,10 @@ class EncryptedBucket implements Bucket {
     await this.#bucket.put(key + this.#suffix, await buffer(this.#key.encrypt([bytes])))
   }
 
-  /** Returns no bytes for an object that does not decrypt, so that it fails its checksum. */
+  /**
+   * Downloads and decrypts an object. If it can't be decrypted, returns an empty array, which then fails the
+   * caller's checksum test.
+   */
   async get(key: string, versionId?: string): Promise<Uint8Array | null> {
     if (isFencingKey(key)) return await this.#bucket.get(key, versionId)
     const stored = await this.#bucket.get(key + this.#suffix, versionId)

@@ -44,11 +44,14 @@ type Operations = {
   mkdir(path: string, options: { readonly recursive: true; readonly mode: number }): string | undefined
   /** Returns null if there is no such file. */
   read(path: string): Uint8Array | null
-  /** Returns a folder's names, joined by slashes: 50,000 strings would take too long to receive. */
+  /**
+   * Returns the names in a folder as one string, joined by slashes. An array of 50,000 strings would take the
+   * parent too long to receive.
+   */
   joinNames(path: string): string
   rename(from: string, to: string): void
   rm(path: string, options: { readonly force: true }): void
-  /** Leaves out the names that don't exist. */
+  /** Returns the status of each named file in a folder, leaving out those that don't exist. */
   statAll(path: string, names: readonly string[]): FileStatus[]
   writeFile(path: string, data: string | Uint8Array, options: WriteOptions): void
 }
@@ -78,7 +81,8 @@ export class FileProcess {
     ...args: Parameters<Operations[Method]>
   ): Promise<ReturnType<Operations[Method]>> {
     const child = (this.#child ??= this.#start())
-    // The kernel may be unable to end a process in a hung call. Don't pile up more of them.
+    // Fail immediately while a killed child has not exited. The kernel may be unable to end a process in a
+    // hung system call, and starting new children would only pile them up.
     if (child.killed) throw new SoukError('storage-failed', 'the file system does not respond')
     const id = (this.#lastId += 1)
     const response = Promise.withResolvers<unknown>()

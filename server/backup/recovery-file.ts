@@ -8,9 +8,10 @@ import { BackupKey } from './backup-key.ts'
 
 const title = '# Souk recovery file'
 /**
- * The settings that a restored shop can do without, or that may differ by host. A change of any other gives
- * the file a new code, because a restore would silently bring its old value back. Add no setting that a
- * release has, or the codes of stored files would no longer match.
+ * The settings that are left out of the recovery file's code (a checksum), because a restored shop can do
+ * without them or they may differ by host. Changing any other setting changes the code, because a restore
+ * from the old file would silently bring the old value back. Don't add a setting that an existing release
+ * has, or the codes of stored files would no longer match.
  */
 const incidentalPattern = /^SOUK_(LOG_LEVEL|HTTP|HTTPS|HTTP_REDIRECT|P2P)$/
 
@@ -50,9 +51,10 @@ export function formatRecoveryFile(settings: Variables): string {
   ].join('\n')
 }
 
-/** Returns whether a path names a recovery file. A bucket's URL names none. */
+/** Returns whether a path names a recovery file. It returns false for a bucket's URL. */
 export function isRecoveryFile(path: string): boolean {
-  // As a relative path, it fails with EACCES where `sudo -u souk` runs in a private home directory.
+  // Don't pass an `s3:` URL to `stat`. As a relative path, it fails with EACCES when `sudo -u souk` runs in a
+  // private home directory.
   if (path.startsWith('s3:')) return false
   if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return false
   const start = Buffer.alloc(256)
@@ -62,13 +64,15 @@ export function isRecoveryFile(path: string): boolean {
   } finally {
     closeSync(descriptor)
   }
-  // An editor may have added a byte order mark or empty lines.
+  // Ignore leading whitespace, because an editor may have added a byte order mark or empty lines.
   return start.toString().trimStart().startsWith(title)
 }
 
 /**
- * Returns the settings in a recovery file, with the content of each file in the place of its path.
- * @throws UsageError if it is none, or has lost a part, as by copying it by hand.
+ * Returns the settings in a recovery file. A setting that names a file has the file's content instead of its
+ * path.
+ * @throws UsageError if it is not a recovery file, or was changed or cut short, for example by copying it by
+ * hand.
  */
 export function readRecoveryFile(path: string): Variables {
   if (!isRecoveryFile(path)) throw new UsageError(`${path} is not a recovery file`)
@@ -90,7 +94,8 @@ export function readRecoveryFile(path: string): Variables {
 }
 
 /**
- * Returns the code of a host's recovery file, or null if it has none. Its operator may have moved it away.
+ * Returns the code (a checksum of the settings) in a host's recovery file. Returns null if the file doesn't
+ * exist, which is normal once the operator has moved it off the host.
  */
 export function readRecoveryCode(path: string | null): string | null {
   if (path === null || !existsSync(path)) return null

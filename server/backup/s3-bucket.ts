@@ -13,7 +13,10 @@ const uploadBytesPerMsMin = 32
 const requestMsMax = 10 * 60_000
 const responseSizeBytesMax = 64 * 1024 * 1024
 const listingPagesMax = 10_000
-/** Stands for the size of a delete marker, which differs from that of every version. */
+/**
+ * The size that is given to a delete marker. It is not a number, so it differs from the size of every
+ * version.
+ */
 const markerSize = 'none'
 /** Only reads and deletions are retried here. An upload is retried by its caller, under a new key. */
 const retryDelaysMs = [200, 1_000]
@@ -33,7 +36,10 @@ type Reply = { readonly status: number; readonly headers: Headers; readonly body
 
 type Fields = { [name: string]: string | undefined }
 
-/** The two ways to list a bucket. `markers` maps each parameter that continues a listing to its element. */
+/**
+ * The two S3 operations that list a bucket. `markers` maps each query parameter that continues a listing to
+ * the XML element that supplies its value.
+ */
 const listings = {
   objects: {
     query: 'list-type=2',
@@ -49,7 +55,10 @@ const listings = {
   },
 }
 
-/** Returns the texts of a listing's own elements, and those of each object, version, marker and folder. */
+/**
+ * Parses one page of a listing. `page` has the top-level elements, and `items` has the fields of each object,
+ * version, delete marker and folder.
+ */
 function parsePage(body: Buffer): { page: Fields; items: Fields[] } {
   const open: { readonly fields: Fields; text: string }[] = [{ fields: {}, text: '' }]
   const result = { page: {} as Fields, items: [] as Fields[] }
@@ -78,7 +87,9 @@ function describeOriginal(key: string, items: readonly Fields[]): ListedObject |
   if (original === undefined) return null
   const object = { key, sizeBytes: Number(original['Size']) }
   if (items.length === 1) return object
-  // SeaweedFS 4.18 also calls an object from before versioning the latest version, even after its deletion.
+  // The object counts as deleted if any entry marked as latest is a delete marker or has another size. Check
+  // all entries, because SeaweedFS 4.18 also marks an object from before versioning as latest, even after its
+  // deletion.
   const isDeleted = items.some(({ IsLatest, Size }) => IsLatest === 'true' && Size !== original['Size'])
   return { ...object, isDeleted, versionId: original['VersionId'] }
 }
@@ -88,16 +99,16 @@ function readErrorCode({ body }: Reply): string {
 }
 
 /**
- * The status shows these errors, so they name neither the bucket nor the server's message, which may repeat
- * the key's id.
+ * Creates a `storage-failed` error. The status shows these errors, so `reason` must contain neither the
+ * bucket's name nor the server's message, which may repeat the access key's id.
  */
 function failure(reason: string, data = {}): SoukError {
   return new SoukError('storage-failed', `the bucket ${reason}`, data)
 }
 
 /**
- * Returns the URL of a bucket, without a trailing slash. Amazon's certificates don't cover host names with
- * more dots.
+ * Returns the URL of a bucket, without a trailing slash. At Amazon, a bucket name with dots goes into the
+ * path, because Amazon's certificates don't cover host names with extra dots.
  */
 export function locateBucket(name: string, endpoint: string | null, region: string): string {
   const amazon = `https://${/^[a-z0-9-]+$/.test(name) ? '{bucket}.' : ''}s3.${region}.amazonaws.com`
@@ -113,7 +124,10 @@ export class S3Bucket implements Bucket {
   readonly url: string
   readonly #base: string
   readonly #prefix: string
-  /** If it is empty, the signer takes the region from a host name that it knows, or else us-east-1. */
+  /**
+   * The bucket's region. If it is empty, the signer derives it from a known host name, or else uses
+   * us-east-1.
+   */
   readonly #region: string
   readonly #timeoutMs: number
   #credentials: S3Credentials
@@ -162,14 +176,16 @@ export class S3Bucket implements Bucket {
           this.listsVersions = true
           yield object
         }
-        // Some servers list no versions of a bucket without versioning, so an empty result proves nothing.
+        // Stop here only if listing versions is known to work. Some servers return no versions at all for a
+        // bucket without versioning, so after an empty result, fall back to the plain listing.
         if (this.listsVersions) return
       } catch (error) {
         if (!isRefused(error)) throw error
         isVersionsRefused = true
       }
     yield* this.#listPages(prefix, options, listings.objects)
-    // The refusal is remembered only now, because a wrong key or clock fails both kinds of listing.
+    // Remember that versions can't be listed only now that the plain listing has succeeded. A wrong access
+    // key or clock makes both kinds of listing fail.
     if (isVersionsRefused) this.listsVersions ??= false
   }
 
@@ -185,8 +201,8 @@ export class S3Bucket implements Bucket {
     for (let pages = 0; pages < listingPagesMax; pages += 1) {
       const body = this.#check('a listing', await this.#sendWithRetries('GET', path + position))
       const { page, items } = parsePage(body)
-      // Amazon documents that a 200 may have invalid XML, and the parser accepts a document that is cut
-      // short.
+      // Check that the XML is complete. Amazon documents that a 200 response may have invalid XML, and the
+      // parser accepts a truncated document.
       if (
         !body.includes(`</${root}>`) ||
         items.some(({ Key, Size }) => Key === undefined || Size === undefined)
@@ -195,7 +211,7 @@ export class S3Bucket implements Bucket {
       const isLast = page['IsTruncated'] !== 'true'
       for (const item of items) itemsByKey.getOrInsert(item['Key']!, []).push(item)
       for (const [key, versions] of itemsByKey) {
-        // The versions of the last key may continue on the next page.
+        // Hold back the page's last key, because its versions may continue on the next page.
         if (!isLast && page['NextKeyMarker']?.startsWith(key)) continue
         itemsByKey.delete(key)
         const object = describeOriginal(key.slice(this.#prefix.length), versions)
@@ -231,7 +247,8 @@ export class S3Bucket implements Bucket {
   }
 
   async #send(method: Method, path: string, body?: Uint8Array): Promise<Reply> {
-    // Some servers store an object whose `x-amz-checksum-*` is wrong, but all verify `Content-MD5`.
+    // Send `Content-MD5`, which all servers verify. Some store an object even if its `x-amz-checksum-*`
+    // header is wrong.
     const own = body === undefined ? {} : { 'content-md5': hash('md5', body, 'base64') }
     const request = { method, url: this.#base + path, headers: own, service: 's3', region: this.#region }
     const { url, headers } = await new AwsV4Signer({ ...request, ...this.#credentials }).sign()

@@ -25,8 +25,8 @@ function readProfile(text: string): Variables {
 }
 
 /**
- * Reads a file in the format of `~/.aws/credentials`, or without one the AWS_* variables.
- * @throws UsageError without any value.
+ * Reads a file in the format of `~/.aws/credentials`, or the AWS_* variables if `path` is null.
+ * @throws UsageError, whose message never contains the credentials.
  */
 export function readS3Credentials(path: string | null, environment: Variables = process.env): S3Credentials {
   if (path === null) return toCredentials(environment, null)
@@ -52,7 +52,8 @@ function toCredentials(variables: Variables, path: string | null): S3Credentials
     AWS_SECRET_ACCESS_KEY: secretAccessKey = '',
     AWS_SESSION_TOKEN: sessionToken = '',
   } = variables
-  // The id and the token go into headers, and the error for an invalid header would repeat them.
+  // Accept only printable ASCII in the key id and the token. They go into HTTP headers, and the error for an
+  // invalid header would reveal them.
   if (accessKeyId !== '' && secretAccessKey !== '' && /^[!-~]+$/.test(accessKeyId + sessionToken))
     return { accessKeyId, secretAccessKey, ...(sessionToken !== '' && { sessionToken }) }
   throw new UsageError(

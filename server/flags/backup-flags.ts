@@ -128,8 +128,8 @@ export const takeoverFlags = {
 } as const satisfies FlagTable
 
 /**
- * Returns whether a restore creates a copy.
- * @throws UsageError unless the operator has chosen.
+ * Returns true for `--copy`, and false for `--take-over`.
+ * @throws UsageError unless exactly one of them is given.
  */
 export function chooseCopy({
   takeOver,

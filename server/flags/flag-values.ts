@@ -49,8 +49,8 @@ export const wholeNumber = (min: number, max: number) =>
     .refine((value) => value >= min && value <= max, `a whole number from ${min} to ${max}`)
 
 /**
- * Encodes an internationalized domain or path. Stripe refuses any other URL, and an HTTP header can't hold
- * one.
+ * Converts a URL with an internationalized domain or path to ASCII. Stripe refuses non-ASCII URLs, and an
+ * HTTP header can't hold one.
  */
 function toAsciiUrl(text: string): string {
   return /^[!-~]*$/.test(text) ? text : (URL.parse(text)?.href ?? text)
@@ -80,7 +80,7 @@ export const trustedProxies = commaSeparated.transform((networks, context) => {
     const [, address = '', digits] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(network) ?? []
     const [family, bits] = isIP(address) === 6 ? (['ipv6', 128] as const) : (['ipv4', 32] as const)
     const prefix = Number(digits ?? bits)
-    // A /0 would let any client spoof its address.
+    // Reject the prefix length 0, which would trust every client and let it spoof its address.
     if (isIP(address) !== 0 && prefix >= 1 && prefix <= bits) list.addSubnet(address, prefix, family)
     else context.addIssue('addresses or networks such as 10.0.0.0/8 or fd00::/8, separated by commas')
   }

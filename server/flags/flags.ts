@@ -333,7 +333,9 @@ function checkAdminUrl({ adminUrl, publicUrl, alias }: ParsedFlags): void {
   if (admin.protocol !== shop.protocol) throw new UsageError('--admin-url: use the scheme of --public-url')
   const { data: name } = domainName.safeParse(admin.hostname)
   if (name === undefined) throw new UsageError('--admin-url: give a domain name, such as admin.shop.example')
-  // Cookies ignore the port, and a page may ask for the passkeys of any domain above its own.
+  // Reject an admin host that equals the shop's host or is a parent domain of it, because the storefront
+  // could then reach the admin's credentials. Cookies ignore the port, and a page may ask for the passkeys of
+  // any parent domain.
   if (`.${shop.hostname.replace(/\.$/, '')}`.endsWith(`.${name}`))
     throw new UsageError('--admin-url: its host must not be that of --public-url, or a domain above it')
   if (alias?.includes(name) === true) throw new UsageError('--admin-url: its host must not be in --alias')

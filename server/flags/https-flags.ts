@@ -114,7 +114,8 @@ export function checkHttpsFlags(given: Given) {
   if (https === httpRedirect) throw new UsageError('--https and --http-redirect: give different ports')
   const name = url.hostname.replace(/^\[|[\].]$/g, '')
   const aliases = [...new Set(alias)].filter((other) => other !== name)
-  // With --admin-http, this port serves no admin.
+  // The admin's host name needs a certificate only without --admin-http. With that flag, the HTTPS port
+  // doesn't serve the admin.
   const admin = given.adminHttp === null ? URL.parse(given.adminUrl ?? '') : null
   return {
     name,
@@ -131,7 +132,10 @@ export function checkHttpsFlags(given: Given) {
   }
 }
 
-/** Returns the operator's files, or null for ACME. */
+/**
+ * Returns the paths of the operator's own certificate and key, or null if certificates come from ACME.
+ * @throws UsageError if the flags allow neither.
+ */
 function checkSource({ tlsCertFile, tlsKeyFile, acmeUrl, acmeEmail, httpRedirect }: Given, name: string) {
   if (tlsCertFile !== null && tlsKeyFile !== null) {
     if ((acmeUrl ?? acmeEmail) === null) return { chain: tlsCertFile, key: tlsKeyFile }

@@ -42,7 +42,7 @@ export function formatJoinToken(
   keyring: Keyring,
 ): string {
   const encoded = Buffer.from(addresses.join(',')).toString('base64url')
-  // The secret comes last, so that its fixed length reveals a token that was copied in part.
+  // Put the secret last. Its length is fixed, so a token that was cut short while copying is detected.
   return [id, cluster.slice(0, 8), encoded, deriveSecrets(keyring, id)[0]].join('.')
 }
 
@@ -64,7 +64,7 @@ export function parseJoinToken(text: string): JoinToken {
 const requestSchema = z.object({
   id: z.string().max(32),
   proof: z.string().max(64),
-  /** Asks only whether the member can connect to these addresses. */
+  /** If set, the host only asks whether the member can connect to these addresses, and doesn't enroll. */
   probes: z.array(hostPort).max(16).nullable(),
 })
 const responseSchema = z.union([
@@ -80,10 +80,13 @@ const enrollmentSchema = z.object({
   members: z.array(
     z.object({ node: z.string(), p2p: hostPort, alive: z.boolean(), replaceable: z.boolean() }),
   ),
-  /** The shared variables, with each file's content in the place of its path. */
+  /**
+   * The shared settings, by environment variable. A setting that names a file has the file's content instead
+   * of its path.
+   */
   settings: z.record(z.string(), z.string()),
 })
-/** What a member tells a new host. */
+/** The cluster's state and settings, as a member sends them to a new host. */
 export type Enrollment = z.infer<typeof enrollmentSchema>
 
 function prove(secret: string, side: 'host' | 'member', binding: string): string {
@@ -134,8 +137,8 @@ async function enroll(
 }
 
 /**
- * Creates the member's side. A request without a token's secret costs two HMACs for each key, and learns
- * nothing.
+ * Creates the member's handler of enrollment requests. A request that doesn't prove knowledge of a token's
+ * secret gets an empty response, and costs only two HMACs per key of the cluster secret.
  */
 export function createEnrollmentHandler(ports: MemberPorts): EnrollmentHandler {
   return async (text, { binding, host }) => {
@@ -156,8 +159,8 @@ export function createEnrollmentHandler(ports: MemberPorts): EnrollmentHandler {
 }
 
 /**
- * The new host's side. Each method tries the token's addresses in turn, and throws `conflict` with all their
- * reasons.
+ * Sends a new host's enrollment requests. Each method tries the token's addresses in turn, and if all fail,
+ * throws `conflict` with the reason for each.
  */
 export class EnrollmentClient {
   readonly #token: JoinToken

@@ -5,7 +5,7 @@ import { splitHostPort } from '#server/flags/flag-values.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 import { isWildcard } from '#server/network/reachable.ts'
 
-/** The flags that describe one host. */
+/** The flags that are specific to one host, and so are not shared with other hosts. */
 const ownFlags: readonly string[] = [
   'name',
   'data',
@@ -36,12 +36,15 @@ export function isShared(variable: string): boolean {
   return sharedVariables.has(variable)
 }
 
-/** The listen addresses, each with the host that stands in for an IP address of another machine. */
+/**
+ * The settings that are listen addresses. If one names a specific IP address, another host gets the host
+ * given here instead.
+ */
 const listenHosts = new Map([
   ['SOUK_P2P', '[::]'],
   ['SOUK_HTTPS', '[::]'],
   ['SOUK_HTTP_REDIRECT', '[::]'],
-  // These ports are not encrypted, so they must not become public.
+  // Listen on loopback, because these ports are not encrypted and must not become public.
   ['SOUK_HTTP', '127.0.0.1'],
   ['SOUK_ADMIN_HTTP', '127.0.0.1'],
 ])
@@ -52,7 +55,10 @@ export function isHostSpecific(variable: string, value: string): boolean {
   return !['127.0.0.1', '::1', 'localhost'].includes(splitHostPort(value).host)
 }
 
-/** Returns the shared settings as another host can use them. Of a host's own address, the port remains. */
+/**
+ * Returns the shared settings in a form that another host can use. A listen address with this host's own IP
+ * address keeps only its port.
+ */
 export function toPortable(variables: Variables): Variables {
   const entries = Object.entries(filterVariables(variables, isShared)).map(([name, value]) => [
     name,
@@ -61,7 +67,10 @@ export function toPortable(variables: Variables): Variables {
   return Object.fromEntries(entries) as Variables
 }
 
-/** Returns what `souk configure --sync` copies. Each host keeps its addresses for peers and operators. */
+/**
+ * Returns the variables that `souk configure --sync` copies. It leaves out the currency, and each host's own
+ * addresses for peers and operators.
+ */
 export function listSyncedVariables(): string[] {
   return [...sharedVariables].filter((name) => !/^SOUK_(P2P|HTTP|ADMIN_HTTP|CURRENCY)$/.test(name))
 }
@@ -80,8 +89,8 @@ export function filterVariables(variables: Variables, keep: (variable: string) =
 }
 
 /**
- * Replaces the value of each variable that names a file, such as its path by its content. An empty one stays
- * empty.
+ * Replaces the value of each variable that names a file, for example its path by its content. Empty values
+ * are left alone.
  */
 export function mapFiles(variables: Variables, replace: (value: string, name: string) => string): Variables {
   return Object.fromEntries(

@@ -21,9 +21,12 @@ const variables = z.record(z.string().max(64), z.string())
 /** Validates a change. Whoever applies it must also check the names and values of its settings. */
 export const changeSchema = z.object({
   id: changeId,
-  /** Each file's content is in the place of its path. An empty value removes a setting. */
+  /**
+   * The new values, by environment variable. A setting that names a file has the file's content instead of
+   * its path. An empty value removes the setting.
+   */
   changes: variables,
-  /** Whether it takes back an earlier change, which needs no checks. */
+  /** Whether this change undoes an earlier one. An undo needs no checks. */
   isUndo: z.boolean(),
   skipChecks: z.array(z.string().max(16)).max(16),
   yes: z.boolean(),
@@ -35,10 +38,10 @@ const progressSchema = z.object({
   state: z.enum(['running', 'done', 'failed', 'needs-confirmation']),
   /** What the host has reported so far. After a failure, the last entry says why. */
   lines: z.array(z.string()),
-  /** The changes that take this one back, once it is done. */
+  /** The changes that would undo this change. They are set once it is done. */
   undo: variables,
 })
-/** How far a host has come with a change. */
+/** A host's progress in applying a change. */
 export type Progress = z.infer<typeof progressSchema>
 
 const requestSchema = z.discriminatedUnion('kind', [
@@ -86,8 +89,9 @@ async function respond(
 }
 
 /**
- * Creates the node's side. The signature covers both peer ids of the connection, so it is of no use on any
- * other. A request without it learns nothing.
+ * Creates the node's handler of `souk configure` requests from other hosts. A request must be signed with the
+ * cluster secret, or it is refused. The signature covers both peer ids of the connection, so it can't be
+ * replayed on another connection.
  */
 export function createChangeHandler(ports: NodePorts): EnrollmentHandler {
   return async (text, { binding, host }) => {
@@ -101,7 +105,7 @@ export function createChangeHandler(ports: NodePorts): EnrollmentHandler {
   }
 }
 
-/** The side of `souk configure`. */
+/** Sends the requests of `souk configure` to the other members. */
 export class ChangeClient {
   readonly #keyrings: readonly Keyring[]
   readonly #send: typeof requestEnrollment
@@ -113,8 +117,10 @@ export class ChangeClient {
   }
 
   /**
-   * Sends a request to a member. Returns the progress of a change that is polled, or null.
-   * @throws `conflict` if it has had no effect; `outcome-unknown` if the response is missing.
+   * Sends a request to a member. For a `poll` request, returns the change's progress if there is any;
+   * otherwise returns null.
+   * @throws `conflict` if the request had no effect, or `outcome-unknown` if it was sent but no response
+   * came.
    */
   async request(
     { p2p, peerId }: { readonly p2p: string; readonly peerId: string },
@@ -123,7 +129,8 @@ export class ChangeClient {
     const request = JSON.stringify(body)
     let isSent = false
     const createRequest = (binding: string): string => {
-      // The request holds secrets, and the address may be somebody else's by now.
+      // Check the peer's id before sending. The request contains secrets, and another machine may have the
+      // member's address by now.
       if (!binding.endsWith(` ${peerId}`)) throw new Error('another node has that address')
       const signatures = this.#keyrings.flatMap((one) => one.sign('configure', `${binding} ${request}`))
       const text = JSON.stringify({ request, signatures })

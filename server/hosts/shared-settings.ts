@@ -10,7 +10,10 @@ import { nodeFlags, type NodeFlags } from '#server/flags/flags.ts'
 import { Keyring } from '#server/secrets/keyring.ts'
 import { isShared } from './host-settings.ts'
 
-/** Shared flags that may differ, that the cluster checks itself, or that count as another flag. */
+/**
+ * The shared flags that are not compared: they may differ between hosts, the cluster checks them itself, or
+ * they are compared as part of another flag.
+ */
 const ignoredFlags: readonly string[] = [
   'http',
   'admin-http',
@@ -23,7 +26,10 @@ const ignoredFlags: readonly string[] = [
   'heartbeat-url-file',
 ] satisfies (keyof typeof nodeFlags)[]
 
-/** Returns null for a file that can't be read. The node has checked those that it needs. */
+/**
+ * Returns a file's trimmed text, or null if it can't be read. That needs no error here, because the node has
+ * already checked the files that it needs.
+ */
 function readText(path: string | null | undefined): string | null {
   try {
     return path ? readFileSync(path, 'utf8').trim() : null
@@ -40,13 +46,16 @@ function toForm(value: unknown): string {
 const toForms = (values: object): SharedSettings =>
   Object.fromEntries(Object.entries(values).map(([flag, value]) => [flag, [toForm(value)]]))
 
-/** Returns the values of the flags whose text says nothing about agreement, such as a path. */
+/**
+ * Returns the values to compare for flags whose text is not enough, such as the content of a file instead of
+ * its path.
+ */
 function readContents(flags: NodeFlags) {
   const { backups } = flags
   const s3 = typeof backups?.to === 'object' ? readS3Credentials(flags.s3CredentialsFile) : null
   return {
     https: flags.https !== null,
-    // Each host may have a certificate of its own.
+    // Compare only whether the flag is set, because each host may have its own certificate.
     'tls-cert-file': flags.tlsCertFile !== null,
     'secret-file': new Keyring(readText(flags.secretFile) ?? '').sign('hello', ''),
     'admin-token-file': readText(flags.adminTokenFile),
@@ -55,7 +64,8 @@ function readContents(flags: NodeFlags) {
     'stripe-key-file': readText(flags.stripeKeyFile),
     'stripe-webhook-secret-file': readText(flags.stripeWebhookSecretFile),
     'paypal-credentials-file': readText(flags.paypalCredentialsFile),
-    // Each host may mount the directory elsewhere, and gets temporary credentials of its own.
+    // Compare neither a backup directory's path nor temporary credentials. Each host may mount the directory
+    // elsewhere, and gets temporary credentials of its own.
     'backup-to': typeof backups?.to === 'string' ? 'directory' : backups?.to.url,
     's3-credentials-file': s3?.sessionToken === undefined ? s3 : 'temporary',
   }
@@ -89,9 +99,10 @@ export function createSettingsReader(
       const value = derived[flag] ?? flags[toCamelCase(flag) as keyof NodeFlags]
       return [flag, [toForm(value), `given ${variables[environmentName(flag)] ?? ''}`]] as const
     })
-  // The node reads these files only at its start.
+  // Read these files only once, because the node also reads them only at its start, and not on a reload.
   const fixed = toForms({
-    // Their order is that of their parts in a slot.
+    // Don't sort the extensions. Their order must agree too, because it decides the order of their content in
+    // a page's slots.
     extension: extensions.map(({ name, hash }) => `${name} ${hash}`).join(),
     'backup-key-file': readBackupKey(flags.backupKeyFile)?.identity,
     NODE_EXTRA_CA_CERTS: readText(variables['NODE_EXTRA_CA_CERTS']),

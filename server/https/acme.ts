@@ -16,7 +16,7 @@ import { readAtMost } from '#util/streams.ts'
 import { exponentialDelayMs } from '#util/timing.ts'
 import { getCertificateId, parseCertificate } from './certificate.ts'
 
-/** The largest response is a chain, which has about 4 kB. */
+/** The size limit of a CA's response. The largest real response is a certificate chain of about 4 kB. */
 const responseSizeBytesMax = 64 * 1024
 const pollDelay = { minMs: 250, maxMs: 4_000 }
 const renewalInfoTimeoutMs = 10_000
@@ -59,7 +59,10 @@ async function send(url: string, options: RequestInit) {
   return { response, data: await readText(response), retryAfterMs }
 }
 
-/** The library knows no renewal information, and these two requests need no signature. */
+/**
+ * Asks the CA when a certificate should be renewed (RFC 9773). This uses plain `fetch`, because `acme-client`
+ * doesn't support renewal information, and the two requests need no signature.
+ */
 async function fetchRenewalInfo(options: AcmeOptions, chain: string): Promise<RenewalInfo> {
   let retryAfterMs = 0
   const get = async (url: string): Promise<unknown> => {
@@ -88,7 +91,10 @@ async function fetchRenewalInfo(options: AcmeOptions, chain: string): Promise<Re
 class OrderRun {
   readonly #options: OrderOptions
   #kind: OrderFailure['kind'] = 'other'
-  /** What the CA's latest response said. The library's errors carry only a text. */
+  /**
+   * Details of the CA's latest response. They are recorded here because the library's errors carry only a
+   * message.
+   */
   #last = { isError: false, problem: '', retryAfterMs: 0 }
 
   constructor(options: OrderOptions) {
@@ -117,8 +123,8 @@ class OrderRun {
   }
 
   /**
-   * Returns the library's transport. Its default has no time limit, and sleeps for as long as Retry-After
-   * says.
+   * Returns an HTTP adapter for the library that obeys `signal`. The default adapter has no time limit, and
+   * sleeps for as long as Retry-After says.
    */
   #createAdapter(signal: AbortSignal): NonNullable<typeof axios.defaults.adapter> {
     return async (config) => {
@@ -151,7 +157,10 @@ class OrderRun {
     }
   }
 
-  /** An order that names the certificate it replaces is exempt from Let's Encrypt's rate limits. */
+  /**
+   * Creates the order. For a renewal, it names the certificate being replaced, which exempts the order from
+   * Let's Encrypt's rate limits.
+   */
   async #create(client: Client): Promise<Order> {
     const { name, replacedChain } = this.#options
     const plain = { identifiers: [{ type: 'dns', value: name }] }
@@ -162,7 +171,8 @@ class OrderRun {
     } catch (error) {
       const { isError, problem, retryAfterMs } = this.#last
       if (!isError || problem === 'rateLimited' || retryAfterMs > 0) throw error
-      // An interrupted order has claimed the certificate, or it belongs to a former account.
+      // Retry without naming the old certificate. The CA refuses `replaces` if an interrupted order has
+      // already named that certificate, or if it belongs to a former account.
       return await client.createOrder(plain)
     }
   }

@@ -6,7 +6,7 @@ import { SoukError } from '#util/errors.ts'
 
 /** The tags in a certificate (RFC 5280, sections 4.1 and 4.2.1.1). */
 const derTags = { integer: 0x02, octets: 0x04, objectId: 0x06, sequence: 0x30, keyId: 0x80, extensions: 0xa3 }
-/** 2.5.29.35, as hex. */
+/** The object id of the authority key identifier extension, 2.5.29.35, in hex. */
 const authorityKeyObjectId = '551d23'
 
 function invalid(message: string, cause?: unknown): SoukError {
@@ -32,7 +32,7 @@ export function parseCertificate(chain: string, key: string, name: string): Cert
     'the key is not an unencrypted private key in PEM format',
   )
   if (!leaf.checkPrivateKey(privateKey)) throw invalid('the key does not belong to the first certificate')
-  // Browsers ignore the common name.
+  // Match the name only against the subject alternative names, because browsers ignore the common name.
   const match = isIP(name) === 0 ? leaf.checkHost(name, { subject: 'never' }) : leaf.checkIP(name)
   if (match === undefined)
     throw invalid(`the certificate is for ${leaf.subjectAltName ?? 'no name'}, not for ${name}`)

@@ -17,12 +17,12 @@ import { isSoukError } from '#util/errors.ts'
 import { createAcmeClient } from './acme.ts'
 import { parseCertificate } from './certificate.ts'
 
-/** Enough for TCP, TLS and a request between continents. */
+/** The timeout of a probe. It is enough for TCP, TLS and a request between continents. */
 const probeTimeoutMs = 1_500
 const addressesMax = 32
 /**
- * Debian's /etc/hosts maps the host's own name to this address, which hides DNS if the host is named like the
- * shop.
+ * Debian's /etc/hosts maps the host's own name to this address. It is ignored in lookups, where it appears
+ * instead of the real addresses if the host is named like the shop.
  */
 const ownHostAddress = '127.0.1.1'
 
@@ -55,15 +55,16 @@ export function readOwnCertificate(
 }
 
 /**
- * Sends a GET on a new connection, and returns what `read` makes of a 200. Returns null for any other
- * outcome.
+ * Sends a GET on a new connection, and returns the result of `read` for a 200 response. Returns null for any
+ * other outcome.
  */
 async function probe(
   send: (options: RequestOptions) => ClientRequest,
   read: (response: IncomingMessage) => Promise<string> | string | null,
 ): Promise<string | null> {
   const request = send({ agent: false, signal: AbortSignal.timeout(probeTimeoutMs) })
-  // An error after the response's head also ends the body, where `read` sees it.
+  // Prevent an unhandled `error` event. An error after the response's headers also ends the body, so `read`
+  // notices it.
   request.on('error', () => undefined)
   try {
     const [response] = (await once(request, 'response')) as [IncomingMessage]
@@ -90,10 +91,11 @@ export function createHttpsPorts(
   const { name, otherNames, files, redirect } = config
   const url = new URL(config.origin)
   const headers = { Host: url.host }
-  // If the shop is at the standard port, so is the redirect, whichever local ports they are forwarded to.
+  // If the shop's URL has the standard HTTPS port, probe ports 443 and 80, even if a firewall forwards them
+  // to other local ports.
   const [port, challengePort] = url.port === '' ? [443, 80] : [Number(url.port), redirect?.port]
-  // This host need not trust the shop's CA. The probe sends no secret, and its result matters only to a node
-  // that is impaired.
+  // Don't verify the certificate chain, because this host may not trust the shop's CA. That is safe: the
+  // probe sends no secret, and its result only decides whether an impaired node closes its ports.
   const tls = { servername: isIP(name) === 0 ? name : '', rejectUnauthorized: false }
   const addresses = new Map<string, readonly string[]>()
   return {

@@ -67,7 +67,8 @@ export function readReloadableConfig(
   flags: NodeFlags,
   gateways: readonly GatewayDefinition[] = listBuiltInGateways(flags),
 ) {
-  // A new key takes effect at a restart, which it must not fail.
+  // Validate the backup key file, although a new key takes effect only at the next restart. That way a reload
+  // reports an invalid key before it can make the restart fail.
   readBackupKey(flags.backupKeyFile)
   return {
     keyring: new Keyring(readFile(flags.secretFile, 'secret-file')),

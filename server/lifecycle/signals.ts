@@ -34,7 +34,10 @@ export function handleSignals(parts: ProcessParts, shutdown: Shutdown): void {
   process.on('unhandledRejection', (error) => onUnhandled(parts, error, 'an unexpected rejection'))
 }
 
-/** An extension's error has not touched the node's own state, so the node goes on. */
+/**
+ * Handles an uncaught error. If it came from an extension, it is reported and the node keeps running, because
+ * it hasn't touched the node's own state. Any other error ends the process.
+ */
 function onUnhandled(parts: ProcessParts, error: unknown, what: string): void {
   const scopes = parts.extensions.map(({ scope }) => scope)
   const culprit = findCulprit(scopes, error)

@@ -12,7 +12,10 @@ import { seePage } from '#util/pages.ts'
 import type { ProcessParts } from './context.ts'
 import type { Shutdown } from './stop.ts'
 
-/** The HTTP ports open after this long in any case, so that a node with a failing disk responds to probes. */
+/**
+ * The HTTP ports open after this long even if startup hasn't finished, so that a node with a failing disk
+ * responds to probes.
+ */
 const httpDelayMaxMs = 2 * startupWaitMaxMs
 
 /** Logs which member, release and extensions are starting. */
@@ -50,8 +53,8 @@ export async function startServing(parts: ProcessParts, shutdown: Shutdown): Pro
   const adminServers = adminHttp === null ? [] : await createServers(parts, adminHttp, 'everybody')
   if (https !== null) await httpApp.listenPublic(https, audience, (host) => findListenHosts(host, dns))
   const started = startNode(parts)
-  // An open port would hold shoppers' requests until the node has reached the other members. After a
-  // refused connection, clients and load balancers try another node.
+  // Open the HTTP ports only once the node has reached the other members. An open port would make shoppers'
+  // requests wait, whereas a refused connection makes clients and load balancers try another node.
   await Promise.race([started.then(() => node.parts.homes.startup.pending), sleep(httpDelayMaxMs)])
   if (shutdown.hasBegun) return
   await openServers(parts, servers, audience)
@@ -92,7 +95,8 @@ async function expand(dns: DnsResolver, { host, port }: Address): Promise<Addres
 async function checkPorts({ flags, dns }: ProcessParts): Promise<void> {
   const { http, adminHttp, https, p2pListen } = flags
   const given = [http, adminHttp, https?.address, https?.redirect].flatMap((address) => address ?? [])
-  // The transport reports its other failures better.
+  // Check the p2p address only if an HTTP address has the same port. For any other problem with it, the
+  // transport gives a better error.
   const p2p = parseAddress(p2pListen)
   if (given.some(({ port }) => port === p2p.port)) given.push(p2p)
   await checkBindable((await Promise.all(given.map((address) => expand(dns, address)))).flat())

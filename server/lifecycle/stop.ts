@@ -65,8 +65,8 @@ export function fail(logger: ProcessLog, error: unknown, what: string): never {
 }
 
 /**
- * Exits on an unexpected error, unless the node has already stopped serving after a storage failure, which
- * makes work in progress fail.
+ * Exits on an unexpected error, unless the node has already stopped serving after a storage failure. Work in
+ * progress is expected to fail then.
  */
 export function failUnlessFenced({ storageGuard, logger }: ProcessParts, error: unknown, what: string): void {
   if (!storageGuard.isFenced) fail(logger, error, what)

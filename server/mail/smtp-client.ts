@@ -14,11 +14,20 @@ const timeouts = {
 }
 const poolOptions = {
   pool: true,
-  /** Postfix's limit for one client. The dispatcher keeps the whole cluster within a lower one. */
+  /**
+   * Postfix's default limit for one client. The mail dispatcher keeps the whole cluster below a lower limit
+   * anyway.
+   */
   maxConnections: 50,
-  /** Short, because providers count idle connections too. It also closes those of a former sender. */
+  /**
+   * Close idle connections soon, because providers count them toward their limit. This also closes the
+   * connections of a pool that was replaced.
+   */
   idleTimeout: 5_000,
-  /** For a connection that the server has closed meanwhile. No byte of the message was sent on it. */
+  /**
+   * How often a message is retried if the server had already closed the pooled connection. That is safe,
+   * because no byte of the message was sent.
+   */
   maxRequeues: 2,
 } as const
 
@@ -32,7 +41,7 @@ function chooseClientName(machine: string, from: string): string {
 }
 
 async function createPool({ host, port, tls, auth }: SmtpServer, name: string) {
-  // Imported here, so that a node without an SMTP server never loads it.
+  // Import nodemailer lazily, so that a node without an SMTP server never loads it.
   const { createTransport } = await import('nodemailer')
   return createTransport({
     host,
@@ -54,12 +63,12 @@ async function createPool({ host, port, tls, auth }: SmtpServer, name: string) {
 function toMessage({ from, senderName, to, replyTo, attachments, ...content }: OutgoingMail) {
   return {
     ...content,
-    // As objects, the addresses are not parsed as lists.
+    // Pass the addresses as objects, so that nodemailer doesn't parse them as comma-separated lists.
     from: { name: senderName, address: from },
     to: { name: '', address: to },
     ...(replyTo === undefined ? {} : { replyTo: { name: '', address: replyTo } }),
     attachments: attachments.map((one) => ({ ...one, content: Buffer.from(one.content) })),
-    // RFC 3834: out-of-office assistants do not answer it.
+    // Mark the e-mail as automatic, so that out-of-office assistants don't reply to it (RFC 3834).
     headers: { 'Auto-Submitted': 'auto-generated' },
   }
 }
@@ -69,12 +78,15 @@ function findFailedStep({ code, command, message }: NodemailerError): SmtpRespon
   if (code === 'EMESSAGE' || command === 'DATA') return 'message'
   if (code === 'EENVELOPE')
     return command === 'MAIL FROM' || message.startsWith('Invalid sender') ? 'sender' : 'recipient'
-  // A failed handshake has the code of any other socket error.
+  // Recognize a failed TLS handshake by its message, because it has the same code as any other socket error.
   const isTls = code === 'ETLS' || (code === 'ESOCKET' && /certificate|SSL routines/i.test(message))
   return isTls ? 'tls' : 'connection'
 }
 
-/** Removes the password, also as AUTH encodes it, in case the server repeats what it was sent. */
+/**
+ * Removes the SMTP password from a text, also in the base64 forms that AUTH uses, in case the server echoes
+ * what it was sent.
+ */
 function redactPassword(text: string, { auth }: SmtpServer): string {
   if (auth === null) return text
   const encoded = [`\0${auth.user}\0${auth.pass}`, auth.pass].map((one) =>
@@ -84,10 +96,14 @@ function redactPassword(text: string, { auth }: SmtpServer): string {
 }
 
 /**
- * Returns a client that reuses its connections while e-mails follow. `machine` is this machine's host name.
+ * Returns an SMTP client that reuses its connections for consecutive e-mails. `machine` is this machine's
+ * host name.
  */
 export function createSmtpClient(server: SmtpServer, machine = hostname()): SmtpClient {
-  /** A pool that is replaced needs no closing, because its connections end when they are idle. */
+  /**
+   * The connection pool for the current EHLO name. A replaced pool needs no closing, because its connections
+   * end once they are idle.
+   */
   let current: { readonly name: string; readonly pool: ReturnType<typeof createPool> } | null = null
   return {
     connectionsMax: server.connectionsMax,
@@ -96,7 +112,8 @@ export function createSmtpClient(server: SmtpServer, machine = hostname()): Smtp
       if (current?.name !== name) current = { name, pool: createPool(server, name) }
       const used = current
       try {
-        // With one recipient, a refusal always rejects, so `rejected` needs no check.
+        // There is no need to check the result's `rejected` list. With a single recipient, `sendMail` throws
+        // if the server refuses it.
         const { response } = await withDeadline(sendTimeoutMs, async (signal) =>
           (await used.pool).sendMail({ ...toMessage(mail), signal }),
         )
@@ -104,7 +121,8 @@ export function createSmtpClient(server: SmtpServer, machine = hostname()): Smtp
       } catch (caught) {
         const error = caught as NodemailerError
         const failedAt = findFailedStep(error)
-        // The refusal may concern this session alone, as when its login or its quota of messages has ended.
+        // If the server refused the sender, use new connections for the next e-mail. The refusal may concern
+        // only this session, for example if its login has expired or it has reached its message quota.
         if (failedAt === 'sender' && current === used) current = null
         const text = redactPassword(error.response ?? error.message, server)
         return { failedAt, status: error.responseCode ?? null, text }

@@ -59,7 +59,8 @@ export function parseSmtpUrl(text: string, flag: string): SmtpServer {
   }
   const isLocal = loopback.test(host)
   if (isPlain && auth !== null && !isLocal) throw invalid('a password is sent only over TLS; remove tls=off')
-  // A local server may accept a password only over TLS, with a certificate for its public name.
+  // For a server on this machine, use TLS if it is offered, without verifying the certificate. Such a server
+  // may accept a password only over TLS, but its certificate is for its public name.
   const upgrade = isLocal ? 'opportunistic' : 'starttls'
   return { host, port: Number(url.port || 587), tls: isPlain ? 'off' : upgrade, auth, connectionsMax }
 }

@@ -1,4 +1,4 @@
-/** Downloads remote images under the address policy of webhooks, which applies again at each redirect. */
+/** Downloads remote images. It applies the same SSRF protection as webhooks, again at each redirect. */
 
 import type { IncomingMessage } from 'node:http'
 import type { Download, DownloadResult } from '#features/remote-images/node/port.ts'
@@ -19,7 +19,10 @@ import {
 const defaultTimeouts = { headMs: 15_000, totalMs: 60_000 }
 const redirectsMax = 5
 const redirectStatuses: ReadonlySet<number> = new Set([301, 302, 303, 307, 308])
-/** Naming WebP here would make CDNs send a lossy conversion instead of the original. */
+/**
+ * The headers of a download. `accept` doesn't name WebP, because CDNs would then send a lossy conversion
+ * instead of the original.
+ */
 const headers = { accept: 'image/*', 'user-agent': 'Souk (copying product images)' }
 
 type Options = {
@@ -33,8 +36,8 @@ function refused(reason: Message): DownloadResult {
 }
 
 /**
- * Where the policy forbids plain HTTP, requests the same URL by HTTPS, as browsers do for the images of a
- * secure page.
+ * Sends a GET. If the address policy forbids plain HTTP, retries the same URL with HTTPS, as browsers do for
+ * the images of a secure page.
  */
 async function get(send: Send, url: URL, signal: AbortSignal): Promise<IncomingMessage> {
   try {
@@ -71,7 +74,7 @@ export function createDownloader(options: Options, findHost?: ResolveHost): Down
     try {
       if (status === 200) return await readBody(response, sizeBytesMax)
     } finally {
-      // Closes the connection only if the body is unread.
+      // Release the response. This closes the connection only if the body has not been read.
       response.destroy()
     }
     if (!redirectStatuses.has(status) || received.location === undefined)

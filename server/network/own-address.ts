@@ -1,4 +1,4 @@
-/** Keeps the address that a node announces right when its host gets another IP address. */
+/** Updates the address that a node announces to its peers when its host gets a new IP address. */
 
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
@@ -29,7 +29,10 @@ export function listInterfaces(): string[] {
 
 /** The `NodeConfig` of a running node, whose addresses follow its host. */
 export class OwnAddress {
-  /** The node updates its member record whenever `p2p` or `nodeUrl` differs from it. */
+  /**
+   * The node's configuration, with getters for the current `p2p` and `nodeUrl`. The node updates its member
+   * record whenever they change.
+   */
   readonly nodeConfig: NodeConfig
   readonly #flags: NodeFlags
   readonly #ports: AddressPorts
@@ -54,7 +57,8 @@ export class OwnAddress {
   }
 
   /**
-   * Checks the address now, and every 15 seconds. A name follows its host through DNS, and needs no check.
+   * Checks the address now, and every 15 seconds. It does nothing if the node announces a host name, which
+   * DNS keeps current, or listens on one specific address.
    */
   start(context: { readonly clock: Clock; readonly logger: Logger }): void {
     const { nodeConfig, p2pListen } = this.#flags
@@ -66,7 +70,10 @@ export class OwnAddress {
       .then(() => repeatingTask(context, checkIntervalMs, check, failure))
   }
 
-  /** Announces another address if the present one is no longer this host's, and one like it is. */
+  /**
+   * Switches to another address if the announced one no longer belongs to this host, and the host has another
+   * of the same kind, such as a private IPv4 address.
+   */
   async check(logger: Logger): Promise<void> {
     const found = await this.#find()
     if (found === null || found === this.#current) return
@@ -79,7 +86,9 @@ export class OwnAddress {
     const { https, nodeConfig } = this.#flags
     const { host, port } = splitHostPort(nodeConfig.p2p)
     const given = ipaddr.parse(host)
-    // A private address never replaces a public one, or the reverse: NAT may just not lead back to its host.
+    // Consider only addresses of the same family and range, so that a private address never replaces a public
+    // one or the reverse. A public address may be right even if this host can't reach itself through it,
+    // because some NATs don't route back inside.
     const isAlike = (other: typeof given): boolean =>
       other.kind() === given.kind() && other.range() === given.range()
     const interfaces = this.#ports.listInterfaces().map((cidr) => ipaddr.parseCIDR(cidr))

@@ -12,7 +12,10 @@ type FetchRequest = { readonly origin: string; readonly method: string; readonly
 type Reading = { readonly dateMs: number; readonly leadMs: number; readonly atMs: number }
 
 const servicesMax = 32
-/** A later response may have waited for a paused process, so its date says little. */
+/**
+ * A response that takes longer than this is ignored. It may have waited while this process was paused, so its
+ * date is unreliable.
+ */
 const responseMsMax = 10_000
 
 /** Returns a header from a list in which names and values alternate. */
@@ -25,7 +28,7 @@ function findHeader(headers: readonly unknown[], name: string): string | undefin
 export class ServiceClocks {
   readonly #clock: Pick<Clock, 'monotonicMs' | 'wallMs'>
   readonly #sentAtMs = new WeakMap<object, number>()
-  /** By host, oldest first. */
+  /** The latest reading of each service, by host, oldest first. */
   readonly #readings = new Map<string, Reading>()
   readonly #listeners = Object.entries({
     'undici:request:create': (message: unknown) => {
@@ -57,9 +60,9 @@ export class ServiceClocks {
   }
 
   /**
-   * Returns how far the wall clock is ahead of each service that has responded within a day. A correction of
-   * the clock shows at once. A jump shows only after the next response, because a machine that wakes from a
-   * suspension has one too.
+   * Returns how far this host's wall clock is ahead of each service that has responded within a day. When the
+   * clock is corrected, the result improves immediately. When it jumps away, the result changes only after
+   * the next response, because a machine that wakes from suspension shows a harmless jump too.
    */
   readLeadsMs(): number[] {
     const nowMs = this.#clock.monotonicMs()
@@ -72,7 +75,10 @@ export class ServiceClocks {
     })
   }
 
-  /** An anonymous read, such as the download of an image, may go to anybody's server, or to a cache. */
+  /**
+   * Starts timing a request if it is authenticated or a POST. Other requests, such as image downloads, are
+   * ignored, because they may go to anybody's server or to a cache.
+   */
   #onRequest(request: { readonly method: string }, isAuthorized: boolean): void {
     if (isAuthorized || request.method === 'POST') this.#sentAtMs.set(request, this.#clock.monotonicMs())
   }

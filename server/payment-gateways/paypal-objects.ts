@@ -2,11 +2,11 @@
 
 import type { GatewayHost, GatewayNotice, GatewayRefund } from '#node/shop/payments/gateway.ts'
 
-/** `value` is a decimal number. */
+/** An amount of money. `value` is a decimal number, such as `12.50`. */
 export type Money = { currency_code: string; value: string }
 /** A related object, page or action. */
 export type Link = { rel: string; href: string }
-/** A payment. Only its events have `supplementary_data`. */
+/** A captured payment. It has `supplementary_data` only as the resource of an event. */
 export type Capture = {
   id: string
   status: string
@@ -15,13 +15,18 @@ export type Capture = {
   custom_id?: string
   supplementary_data?: { related_ids?: { order_id?: string } }
 }
-/** A refund. The hold of a dispute, its settlement and a reversal look the same. */
+/**
+ * A refund. PayPal also uses this shape for a dispute's hold, a dispute's settlement and a reversal, with no
+ * field that tells them apart.
+ */
 export type Refund = Omit<Capture, 'supplementary_data'> & {
   invoice_id?: string
   create_time?: string
   links?: Link[]
 }
-/** A session. Souk's have one purchase unit. */
+/**
+ * A PayPal order, which Souk calls a payment session. The orders that Souk creates have one purchase unit.
+ */
 export type Order = {
   id: string
   status: string
@@ -33,7 +38,9 @@ export type Order = {
   }[]
 }
 type Movement = { party?: string; affected_party?: string; type: string; reason: string; amount?: Money }
-/** An inquiry, a claim or a chargeback. An item of the list has only the first six fields. */
+/**
+ * An inquiry, a claim or a chargeback. An item in PayPal's list of disputes has only the first six fields.
+ */
 export type Dispute = {
   dispute_id: string
   status: string
@@ -55,11 +62,16 @@ export type Event = { event_type?: string; create_time: string; resource?: objec
 
 /** The event of money that PayPal or a bank has taken back. */
 export const reversedEvent = 'PAYMENT.CAPTURE.REVERSED'
-/** The id of a capture, a refund or a reversal. That of a dispute differs. */
+/** Matches the id of a capture, a refund or a reversal. A dispute's id has another format. */
 export const transactionIdPattern = /^[0-9A-Z]{17}$/
-/** A webhook may have no more notices. */
+/**
+ * The most payments that are read from one dispute, because one webhook may produce only this many notices.
+ */
 const disputedPaymentsMax = 10
-/** A refund from the dashboard inherits the `custom_id` of its order, so a token needs a mark. */
+/**
+ * Matches the `custom_id` of a refund that Souk created, and captures its token. The prefix is needed because
+ * a refund from PayPal's dashboard also has a `custom_id`, inherited from its order.
+ */
 const markPattern = /^souk-refund\.[\w-]+\.(.{1,100})$/
 const refundStatuses: Record<string, GatewayRefund['status']> = {
   COMPLETED: 'succeeded',
@@ -94,7 +106,7 @@ export function isHeld({ status, status_details: details }: Capture): boolean {
  */
 export function readAmount(host: GatewayHost, { currency_code: code, value }: Money): number {
   if (code !== host.currency.code) throw host.error('rejected', `PayPal reports an amount in ${code}`)
-  // A reversal may have a negative amount.
+  // Drop the sign, because a reversal may have a negative amount.
   return host.fromDecimal(value.replace('-', ''))
 }
 
@@ -103,7 +115,7 @@ export function findToken({ custom_id: custom = '', invoice_id: invoice = '' }: 
   return (markPattern.exec(custom) ?? markPattern.exec(invoice))?.[1] ?? null
 }
 
-/** Converts what is known to be a refund. */
+/** Converts a PayPal refund. The caller must know that it is a real refund, and not a hold or a reversal. */
 export function toRefund(host: GatewayHost, remote: Refund): GatewayRefund {
   const status = refundStatuses[remote.status] ?? 'pending'
   const reason = remote.status_details?.reason
@@ -128,7 +140,10 @@ export function toDisputeNotices(dispute: Dispute, payments = listPayments(dispu
   return payments.map((payment) => ({ kind: 'dispute', id: dispute.dispute_id, payment, version }))
 }
 
-/** Returns what an event says to ask about. */
+/**
+ * Converts an event into notices, which name the session, payment or dispute that Souk should fetch from
+ * PayPal.
+ */
 export function toNotices({
   event_type: type = '',
   create_time: version,

@@ -1,7 +1,7 @@
 /**
- * Reads what has happened to the money of a payment at PayPal. Its order lists refunds, the holds of disputes
- * and their settlements alike, so only a dispute or an event that names one of them says what it is. See
- * docs/internals/real-services.md for the sources.
+ * Works out which refunds and disputes a PayPal payment has. PayPal's order lists real refunds, the holds of
+ * disputes and their settlements all as refunds. Only a dispute or an event that names such an item reveals
+ * what it is. See docs/internals/real-services.md for the sources.
  */
 
 import type { GatewayDispute, GatewayHost, GatewayPayment, Turn } from '#node/shop/payments/gateway.ts'
@@ -18,7 +18,9 @@ import {
   type Refund,
 } from './paypal-objects.ts'
 
-/** What PayPal shows of a payment. A dispute is null if it is known, but can't be read. */
+/**
+ * The data that PayPal returns about a payment. A dispute is null if it is known to exist, but can't be read.
+ */
 type Shown = {
   readonly unit: Order['purchase_units'][number]
   readonly disputes: readonly (Dispute | null)[]
@@ -31,10 +33,13 @@ const turns: Record<string, Turn> = {
   WAITING_FOR_SELLER_RESPONSE: 'merchant',
   WAITING_FOR_BUYER_RESPONSE: 'shopper',
 }
-/** The reasons of an outcome that the merchant has offered or agreed to. */
+/** Matches the reasons of a dispute outcome that the merchant has offered or agreed to. */
 const agreedPattern = /^(INQUIRY_OFFER|PARTIAL_REFUND|SELLER_(AGREED|ISSUED|ACCEPTED))_/
 const buyerOutcomes = new Set(['RESOLVED_BUYER_FAVOUR', 'ACCEPTED'])
-/** With `RESOLVED_WITH_PAYOUT`, PayPal pays the buyer and the seller keeps the money. */
+/**
+ * The dispute outcomes in which the seller keeps the money. With `RESOLVED_WITH_PAYOUT`, PayPal pays the
+ * buyer from its own funds.
+ */
 const sellerOutcomes = new Set([
   'RESOLVED_SELLER_FAVOUR',
   'RESOLVED_WITH_PAYOUT',
@@ -43,18 +48,27 @@ const sellerOutcomes = new Set([
   'NONE',
 ])
 
-/** Returns whether Souk has created a refund, or has recorded it as one. */
+/**
+ * Returns whether an item in the order's list of refunds was created by Souk, or is already recorded as a
+ * refund.
+ */
 export function isKnownRefund(refund: Refund, { recorded, disputes }: GatewayPayment): boolean {
   return findToken(refund) !== null || (recorded.includes(refund.id) && !disputes.includes(refund.id))
 }
 
-/** Returns whether an item has moved no money. A real refund that is pending or has failed is an eCheck. */
+/**
+ * Returns whether an item in the order's list of refunds is really a dispute's hold, which has moved no
+ * money. That is any unknown item that isn't completed, except an eCheck, the only real refund that can be
+ * pending or failed.
+ */
 export function isHold(refund: Refund, payment: GatewayPayment): boolean {
   const isReal = refund.status === 'COMPLETED' || refund.status_details?.reason === 'ECHECK'
   return !isReal && !isKnownRefund(refund, payment)
 }
 
-/** What is older than a dispute can't be its settlement. */
+/**
+ * Returns whether a refund was created before a dispute, in which case it can't be that dispute's settlement.
+ */
 function precedes({ create_time: time = '' }: Refund, dispute: Dispute): boolean {
   return Date.parse(time) < Date.parse(dispute.create_time)
 }
@@ -102,7 +116,8 @@ function sumTaken(host: GatewayHost, dispute: Dispute, refunds: readonly Refund[
     .filter(({ id }) => refunds.every((one) => one.id !== id))
     .flatMap(({ gross_amount: amount }) => amount ?? [])
   const refunded = refunds.filter((one) => !precedes(one, dispute)).map(({ amount }) => amount)
-  // A refund that the dispute names may be among its movements, as far as the others leave room for it.
+  // Don't count refunds twice: a refund that the dispute names may also be among its debits. Subtract the
+  // refunds, but only up to the debits that the dispute's other transactions don't explain.
   const counted = Math.min(sumMoney(host, refunded), Math.max(0, debited - sumMoney(host, others)))
   return debited - counted - sumOf('CREDIT')
 }
@@ -126,14 +141,18 @@ function readOutcome(dispute: Dispute, taken: number, hasRefund: boolean): Gatew
   if (sellerOutcomes.has(code)) return 'won'
   if (!buyerOutcomes.has(code)) return 'unclear'
   if (hasRefund) return 'refunded'
-  // The merchant has sent a replacement, or PayPal has paid the buyer itself.
+  // The buyer won, but no money was taken. That counts as won for the merchant only if there is an
+  // explanation: the merchant sent a replacement, or PayPal paid the buyer itself.
   const isFree = isAgreed(dispute)
     ? Number(refunded?.value ?? 0) === 0 && !why.includes('REFUND')
     : hasAdjudication(dispute, 'PAYOUT_TO_BUYER') && !hasAdjudication(dispute, 'RECOVER_FROM_SELLER')
   return isFree ? 'won' : 'unclear'
 }
 
-/** Returns whether a dispute's money may be in the books already, under an id that is not among its `own`. */
+/**
+ * Returns whether Souk may have recorded a dispute's money already, as a reversal or refund whose id is not
+ * in `own`, the dispute's own transactions.
+ */
 function mayBeBooked(
   payment: GatewayPayment,
   shown: Shown,
@@ -149,8 +168,9 @@ function mayBeBooked(
 }
 
 /**
- * Returns the transactions of a dispute that are older than the first decision against the merchant, and are
- * not known as reversals. Beside a later one, they are refunds, as when a settled dispute has reopened.
+ * Returns the transactions that a dispute names, that predate the first decision against the merchant, and
+ * that aren't known reversals. If the dispute also names a later transaction, these earlier ones are refunds,
+ * as when a settled dispute has reopened.
  */
 function listUndecided(payment: GatewayPayment, { unit, reversals }: Shown, remote: Dispute): Refund[] {
   const decisions = (remote.adjudications ?? []).filter(({ type }) => type === 'RECOVER_FROM_SELLER')
@@ -178,11 +198,13 @@ function readDispute(host: GatewayHost, payment: GatewayPayment, shown: Shown, r
   const isOpen = remote.status !== 'RESOLVED'
   const outcome = isOpen ? 'open' : readOutcome(remote, taken, hasRefund)
   const own = named.length > 0 ? named : shown.reversals.map(({ id }) => id)
-  // An agreement that follows a decision does not say which of their transactions is its refund.
+  // If the merchant agreed to a settlement after a decision, the dispute names several transactions without
+  // saying which is the agreed refund. The dispute is then unclear.
   const isMixed = hasAgreement(remote) && named.length - refunds.length > 1
   const isClear = taken === 0 || (taken > 0 && !isMixed && !mayBeBooked(payment, shown, remote, own))
   const status = isClear ? outcome : 'unclear'
-  // The money moves minutes before the outcome says whether the merchant has agreed to it.
+  // Record a chargeback only once PayPal has decided against the merchant. The money moves minutes before the
+  // outcome shows whether the merchant agreed, which would make it a refund instead.
   const isDecided = isOpen ? isRecovered && hasAdjudication(remote, 'RECOVER_FROM_SELLER') : !isAgreed(remote)
   const isBooked = isDecided && status !== 'unclear'
   const wasDebited = listMovements(remote).length > 0
@@ -200,11 +222,15 @@ function readDispute(host: GatewayHost, payment: GatewayPayment, shown: Shown, r
     updatedMs: Date.parse(remote.update_time ?? remote.create_time),
     ...(status === 'open' && {
       turn: turns[remote.status] ?? 'provider',
-      // PayPal refuses a refund once the buyer has gone to their bank.
+      // An `EXTERNAL` dispute is not refundable: PayPal refuses a refund once the buyer has complained to
+      // their bank.
       isRefundable: isAllowed && remote.dispute_channel !== 'EXTERNAL' && taken === 0,
     }),
   }
-  /** Whether the order may list money of this dispute that it does not name. */
+  /**
+   * Whether an item in the order's list of refunds may belong to this dispute, although the dispute doesn't
+   * name it.
+   */
   const mayOwnMore = isOpen || status === 'unclear' || (wasDebited && reversals.length + refunds.length === 0)
   return { remote, dispute, refunds, mayOwnMore }
 }
@@ -214,12 +240,14 @@ function listHolds({ fund_movements: movements = [] }: Dispute): (Money | undefi
 }
 
 /**
- * Compares the order's holds with those of the disputes. `held` is money on hold without an open dispute, and
- * `unlisted` has the holds of the disputes if the order shows fewer.
+ * Compares the holds in the order with those in the disputes. `held` is money on hold without an open
+ * dispute. `lacksDispute` means that some dispute is not visible yet. `unlisted` has the disputes' holds if
+ * the order shows fewer.
  */
 function compareHolds(holds: readonly Refund[], { unit, disputes: all }: Shown) {
   const disputes = all.filter((one) => one !== null)
-  // A dispute may show its hold later than the order does.
+  // Check whether the order has more holds than the disputes explain. Allow each dispute at least one,
+  // because a dispute may show its hold later than the order does.
   const hasMore =
     holds.length > disputes.reduce((total, one) => total + Math.max(1, listHolds(one).length), 0)
   const pending = holds.findLast(({ status }) => hasMore && status !== 'FAILED' && status !== 'CANCELLED')
@@ -234,8 +262,8 @@ function compareHolds(holds: readonly Refund[], { unit, disputes: all }: Shown) 
 }
 
 /**
- * Returns a payment's refunds and disputes, in which each amount counts once. Money that may belong to a
- * dispute which has not named it is neither: it is reported as `unclear` until PayPal says more.
+ * Returns a payment's refunds and disputes, counting each amount once. An amount that may belong to a dispute
+ * that hasn't named it is reported as an `unclear` dispute until PayPal shows more.
  */
 export function readStatement(host: GatewayHost, payment: GatewayPayment, shown: Shown) {
   const { refunds: listed = [] } = shown.unit.payments ?? {}

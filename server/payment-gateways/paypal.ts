@@ -1,6 +1,6 @@
 /**
- * The gateway to PayPal, by Orders v2. A session is a PayPal order, and a payment is its capture. It uses
- * only what an extension gets.
+ * The gateway to PayPal, through its Orders v2 API. Souk's session is a PayPal order, and Souk's payment is
+ * that order's capture. This file uses only the interfaces that an extension's gateway has too.
  */
 
 import type {
@@ -55,21 +55,24 @@ const currencies = new Set(
     ' ',
   ),
 )
-/** Only an account in the currency's own country can take these. */
+/** The currencies that only a PayPal account in the currency's own country can accept. */
 const domesticCurrencies = new Set(['BRL', 'CNY', 'MYR'])
-/** ISO 4217 has two decimal places for HUF and TWD, and PayPal has none. */
+/** The currencies that have no decimal places at PayPal, although ISO 4217 has two for HUF and TWD. */
 const wholeCurrencies = new Set(['HUF', 'JPY', 'TWD'])
-/** The issues which say that another request has done the same, or is doing it. */
+/**
+ * Matches PayPal's error codes which mean that another request has already done the same thing, or is doing
+ * it.
+ */
 const repeatedIssues = /_IN_PROGRESS$|^DUPLICATE_/
 const eventsKeptMs = 30 * 24 * 3_600_000
 const eventsPath = '/v1/notifications/webhooks-events'
 const disputesPath = '/v1/customer/disputes'
-/** PayPal refuses a time that is more than 180 days ago. */
+/** How far back disputes are listed. PayPal refuses a start time that is more than 180 days ago. */
 const disputesKeptMs = 179 * 24 * 3_600_000
 /** The most disputes that one call reads by their ids. */
 const disputesMax = 20
 const cachedDisputesMax = 10_000
-/** The reasons for a pending capture that PayPal does not end by itself. */
+/** The reasons for a pending capture that need the merchant to act. PayPal resolves all others by itself. */
 const pendingTurns: Record<string, Turn> = {
   INTERNATIONAL_WITHDRAWAL: 'merchant',
   RECEIVING_PREFERENCE_MANDATES_MANUAL_ACTION: 'merchant',
@@ -83,7 +86,10 @@ const captureStatuses: Record<string, GatewaySession['status']> = {
   DECLINED: 'failed',
   FAILED: 'failed',
 }
-/** An order that is `COMPLETED` has a capture, which decides. */
+/**
+ * Maps the status of a PayPal order that has no capture. A `COMPLETED` order normally has a capture, whose
+ * status is used instead.
+ */
 const orderStatuses: Record<string, GatewaySession['status']> = {
   APPROVED: 'approved',
   COMPLETED: 'processing',
@@ -130,7 +136,7 @@ function toShipping({ name, line1, line2, postalCode, city, region, country }: R
 }
 
 function readCapture(capture: Capture): Pick<GatewaySession, 'status' | 'turn' | 'reason'> {
-  // The money of a capture that a dispute holds has arrived.
+  // A capture that a dispute has put on hold counts as paid, because its money did arrive.
   const status = isHeld(capture) ? 'paid' : (captureStatuses[capture.status] ?? 'processing')
   const reason = capture.status_details?.reason
   if (status === 'paid' || reason === undefined) return { status }
@@ -138,7 +144,10 @@ function readCapture(capture: Capture): Pick<GatewaySession, 'status' | 'turn' |
   return { status, reason: toWords(reason), turn: pendingTurns[reason] ?? 'provider' }
 }
 
-/** Returns the cursor of a list's next page. It has no host, so the token goes to no other. */
+/**
+ * Returns the cursor of a list's next page, or null. The cursor is only the link's query string, so the
+ * access token is never sent to another host.
+ */
 function findNext(links: readonly Link[], items: readonly object[]): string | null {
   const next = links.find(({ rel }) => rel === 'next')?.href
   return next === undefined || items.length === 0 ? null : new URL(next).search
@@ -154,7 +163,7 @@ function hasIssue({ json }: GatewayResponse, pattern: RegExp): boolean {
   return (json as Problem | undefined)?.details?.some(({ issue = '' }) => pattern.test(issue)) === true
 }
 
-/** Returns whether PayPal has refused a request for good, so that it had no effect. */
+/** Returns whether PayPal has definitely refused a request, so that it had no effect. */
 function isRefusal(response: GatewayResponse): boolean {
   return response.status === 422 && !hasIssue(response, repeatedIssues)
 }
@@ -165,7 +174,7 @@ class PayPalGateway implements PaymentGateway {
   readonly #host: GatewayHost
   readonly #credentials: ReturnType<typeof parseCredentials>
   readonly #apiUrl: string
-  /** The payments of each dispute, which never change. */
+  /** A cache of the payments that each dispute concerns, by dispute id. They never change. */
   readonly #disputed = new Map<string, string[]>()
   #token: { readonly value: string; readonly untilMs: number } | null = null
   #tokenRequest: Promise<string> | null = null
@@ -198,7 +207,10 @@ class PayPalGateway implements PaymentGateway {
     return await (this.#tokenRequest ??= this.#requestToken().finally(() => (this.#tokenRequest = null)))
   }
 
-  /** Sends a GET, or a POST if there is a body. PayPal may end a token early, so a 401 is tried again. */
+  /**
+   * Sends a GET, or a POST if there is a body. After a 401 it retries once with a new access token, because
+   * PayPal may expire a token early.
+   */
   async #send(path: string, body?: string, key?: string): Promise<GatewayResponse> {
     const send = async () => {
       const authorization = `Bearer ${await this.#getToken()}`
@@ -249,7 +261,8 @@ class PayPalGateway implements PaymentGateway {
     this.#token = null
     await this.#getToken()
     if (!domesticCurrencies.has(currency.code)) return
-    // Nobody gets this order's page, and PayPal discards it.
+    // Check that the account accepts this currency by creating a test order. Nobody gets the order's payment
+    // page, and PayPal discards it later.
     const body = {
       intent: 'CAPTURE',
       purchase_units: [{ amount: { currency_code: currency.code, value: '10.00' } }],
@@ -264,11 +277,12 @@ class PayPalGateway implements PaymentGateway {
   async createSession(session: NewSession, key: string): Promise<GatewaySession> {
     const amount = this.#toMoney(session.amount)
     if (amount === null) throw this.#host.error('amount', 'PayPal can’t charge this amount')
-    // A refund inherits it, and may then have no colon.
+    // Separate the parts with dots. A refund inherits this `custom_id`, and a refund's must not contain a
+    // colon.
     const owner = `souk.${session.shop}.${session.order}`
     const shipping = session.recipient && { shipping: toShipping(session.recipient) }
     const context = {
-      // The order has its address already, and the shopper must not choose another one here.
+      // Don't let the shopper choose a shipping address at PayPal, because the shop's order already has one.
       shipping_preference: session.recipient === null ? 'NO_SHIPPING' : 'SET_PROVIDED_ADDRESS',
       user_action: 'PAY_NOW',
       return_url: session.paidUrl,
@@ -280,13 +294,15 @@ class PayPalGateway implements PaymentGateway {
       payment_source: { paypal: { experience_context: context } },
     }
     const order = this.#read<Order>(await this.#send('/v2/checkout/orders', JSON.stringify(body), key))
-    // The response may be minimal, whatever the request prefers.
+    // Fall back to the purchase units that were sent. PayPal may return a minimal response, even though the
+    // request asks for a full one.
     return this.#toSession({ ...order, purchase_units: order.purchase_units ?? body.purchase_units })
   }
 
   async getSession(id: string): Promise<GatewaySession | null> {
     const response = await this.#send(`/v2/checkout/orders/${id}`)
-    // PayPal discards an order that is not captured within some hours.
+    // Return null for an order that no longer exists. PayPal discards an order that is not captured within
+    // some hours.
     const isGone = response.status === 404 && (response.json as Problem)?.name === 'RESOURCE_NOT_FOUND'
     return isGone ? null : this.#toSession(this.#read<Order>(response))
   }
@@ -294,7 +310,8 @@ class PayPalGateway implements PaymentGateway {
   async captureSession(id: string, key: string): Promise<GatewaySession> {
     const response = await this.#send(`/v2/checkout/orders/${id}/capture`, '{}', key)
     if (!isRefusal(response)) this.#read(response)
-    // A capture's response lacks fields of the order, and a refusal may only mean that it is captured.
+    // Fetch the order instead of using the capture's response. That response lacks some of the order's
+    // fields, and a refusal may only mean that the order was already captured.
     const session = this.#toSession(this.#read<Order>(await this.#send(`/v2/checkout/orders/${id}`)))
     const isDeclined = isRefusal(response) && !hasIssue(response, /^ORDER_ALREADY_CAPTURED$/)
     if (!isDeclined || session.payment !== null) return session
@@ -307,7 +324,8 @@ class PayPalGateway implements PaymentGateway {
     const money = this.#toMoney(amount)
     if (money === null) return refused('PayPal can’t refund this fraction of the currency')
     const mark = `souk-refund.${payment}.${token}`
-    // PayPal refuses a second refund with the same `invoice_id`, even after it has forgotten the key.
+    // Put the refund's token into `invoice_id` too. PayPal refuses a second refund with the same
+    // `invoice_id`, even after it has forgotten the idempotency key.
     const body = { amount: money, custom_id: mark, invoice_id: mark }
     const response = await this.#send(`/v2/payments/captures/${payment}/refund`, JSON.stringify(body), key)
     if (isRefusal(response)) return refused(describe(response))
@@ -318,7 +336,10 @@ class PayPalGateway implements PaymentGateway {
     return this.#read<Order>(await this.#send(`/v2/checkout/orders/${session}`)).purchase_units[0]!
   }
 
-  /** Only an event tells a reversal without a dispute from a refund. */
+  /**
+   * Returns a payment's reversals from PayPal's list of events. For a reversal without a dispute, only its
+   * event shows that it isn't a refund.
+   */
   async #fetchReversals({ id }: GatewayPayment): Promise<Refund[]> {
     const response = await this.#send(`${eventsPath}?page_size=100&event_type=${reversedEvent}`)
     const { events = [] } = this.#read<{ events?: Event[] }>(response)
@@ -326,13 +347,20 @@ class PayPalGateway implements PaymentGateway {
     return reversals.map(({ resource }) => resource as Refund).filter((one) => findCapture(one) === id)
   }
 
-  /** Returns null if PayPal does not show it. `listChanges` reports an app that may read no disputes. */
+  /**
+   * Fetches a dispute, or returns null if PayPal responds with 403 or 404. A missing permission is reported
+   * by `listChanges` instead.
+   */
   async #fetchDispute(id: string): Promise<Dispute | null> {
     const response = await this.#send(`${disputesPath}/${id}`)
     return response.status === 403 || response.status === 404 ? null : this.#read<Dispute>(response)
   }
 
-  /** A new dispute can be read by its id minutes before the list has it, and the list has no movements. */
+  /**
+   * Fetches each of a payment's disputes by its id, because PayPal's list omits the money movements. It
+   * includes the ids that Souk already knows, because a new dispute can be read minutes before the list shows
+   * it.
+   */
   async #fetchDisputes(payment: GatewayPayment): Promise<(Dispute | null)[]> {
     const response = await this.#send(`${disputesPath}?disputed_transaction_id=${payment.id}`)
     const { items = [] } = response.status === 403 ? {} : this.#read<{ items?: Dispute[] }>(response)
@@ -343,7 +371,10 @@ class PayPalGateway implements PaymentGateway {
     return await Promise.all([...ids].slice(-disputesMax).map((id) => this.#fetchDispute(id)))
   }
 
-  /** The order is read first, so that the disputes are new enough to name all that it lists. */
+  /**
+   * Fetches the disputes and reversals that explain the refunds in `unit`. The caller must have read `unit`
+   * first, so that the disputes are recent enough to name every item in it.
+   */
   async #fetchStatement(payment: GatewayPayment, unit: Order['purchase_units'][number]) {
     const [disputes, reversals] = await Promise.all([
       this.#fetchDisputes(payment),
@@ -365,7 +396,10 @@ class PayPalGateway implements PaymentGateway {
     return (await this.#fetchStatement(payment, await this.#fetchUnit(payment))).disputes
   }
 
-  /** The list need not name the payments of a dispute. */
+  /**
+   * Returns the ids of a listed dispute's payments. If the list item doesn't name them, fetches the full
+   * dispute.
+   */
   async #findPayments(item: Dispute): Promise<string[]> {
     const known = this.#disputed.get(item.dispute_id) ?? listPayments(item)
     if (known.length > 0) return known
@@ -413,7 +447,8 @@ class PayPalGateway implements PaymentGateway {
     } catch {
       throw invalid('the body is not JSON')
     }
-    // The signature covers the body's exact bytes, so it is embedded as it came. It is one JSON value.
+    // Embed the body in the verification request exactly as it arrived, because the signature covers its
+    // bytes. That is safe because `JSON.parse` above has shown that it is a single JSON value.
     const signature = JSON.stringify({ ...Object.fromEntries(fields), webhook_id: webhookId })
     const request = `${signature.slice(0, -1)},"webhook_event":${body}}`
     const response = await this.#send('/v1/notifications/verify-webhook-signature', request)

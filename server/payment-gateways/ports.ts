@@ -16,7 +16,10 @@ import { defineStripe, toServerConfig } from './stripe.ts'
 /** The secrets of each gateway, by its id. */
 export type GatewaySecrets = ReadonlyMap<string, GatewayHost['secrets']>
 
-/** A provider normally responds within a second, and a shopper may be waiting. */
+/**
+ * The timeout of a request to a payment provider. A provider normally responds within a second, and a shopper
+ * may be waiting.
+ */
 const fetchTimeoutMs = 6_000
 const responseSizeBytesMax = 4_000_000
 
@@ -81,7 +84,8 @@ export function readGatewaySecrets(definitions: readonly GatewayDefinition[]): G
   const secrets = new Map(definitions.map((definition) => [definition.id, readFiles(definition)]))
   for (const port of createGatewayPorts(definitions, () => secrets, null)) {
     const { creationError: error } = new GuardedGateway(port, createEnvironment(null))
-    // The shop's currency is not known yet. The node reports a gateway that refuses it.
+    // Ignore an error about the currency, because the shop's currency isn't known yet. The running node
+    // reports a gateway that refuses it.
     if (error !== null && getFailure(error) !== 'currency')
       throw new UsageError(`gateway ${port.definition.id}: ${error.message}`)
   }
@@ -116,7 +120,8 @@ export async function listRefusals(
   const refusals = ports.map((port) =>
     new GuardedGateway(port, createEnvironment(currencyCode)).verify().then(
       () => [],
-      // Shoppers can pay although a permission is missing, and the nodes report that as a trouble.
+      // Don't count a missing permission as a failure. Shoppers can still pay, and the running nodes report
+      // it as a health issue.
       (error: Error) =>
         getFailure(error) === 'forbidden' ? [] : [`${port.definition.name}: ${error.message}`],
     ),

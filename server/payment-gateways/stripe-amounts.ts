@@ -11,8 +11,8 @@ const zeroDecimal = new Set('BIF CLP DJF GNF JPY KMF KRW MGA PYG RWF VND VUV XAF
 const threeDecimal = new Set('BHD JOD KWD OMR TND'.split(' '))
 
 /**
- * Returns the digits that Stripe has beyond the shop's. ISK and UGX have no minor unit, but two digits at
- * Stripe.
+ * Returns how many more decimal digits Stripe uses for a currency than the shop does. For example, ISK and
+ * UGX have no minor unit, but two digits at Stripe.
  */
 function countExtraDigits({ code, digits }: Currency): number {
   return (zeroDecimal.has(code) ? 0 : threeDecimal.has(code) ? 3 : 2) - digits
@@ -37,7 +37,7 @@ export function fromStripeAmount(amount: number, currency: Currency): number {
   return Math.ceil(shift(amount, -countExtraDigits(currency)))
 }
 
-/** The smallest charge in Stripe's units, where it is not 50. */
+/** The smallest charge in Stripe's units, for the currencies in which it is not 50. */
 const chargesMin: { readonly [code: string]: number } = {
   AED: 200,
   BGN: 100,
@@ -54,12 +54,15 @@ const chargesMin: { readonly [code: string]: number } = {
   SEK: 300,
   THB: 1_000,
 }
-/** The digits of the largest charge that every payment method takes, where they are not 8. */
+/**
+ * The number of digits of the largest charge that every payment method accepts, for the currencies in which
+ * it is not 8.
+ */
 const chargeDigitsMax: { readonly [code: string]: number } = { COP: 10, IDR: 12, INR: 9 }
 
 /**
- * Returns whether Stripe charges an amount in the shop's minor units. An account that settles in another
- * currency may need more.
+ * Returns whether an amount in the shop's minor units is within Stripe's limits for a charge. An account that
+ * settles in another currency may have a higher minimum.
  */
 export function canChargeAtStripe(amount: number, currency: Currency): boolean {
   const units = toStripeAmount(amount, currency)

@@ -1,10 +1,13 @@
-/** Reads what a dispute at Stripe has taken from its balance transactions. */
+/** Converts a Stripe dispute, and computes from its balance transactions how much money it has taken. */
 
 import type { Stripe } from 'stripe'
 import type { GatewayDispute, GatewayHost, Turn } from '#node/shop/payments/gateway.ts'
 import { fromStripeAmount } from './stripe-amounts.ts'
 
-/** The statuses of an open dispute. Those with `warning` are an inquiry's, and an appeal follows a loss. */
+/**
+ * The statuses of an open dispute, each with the party that must act next. The `warning_` statuses belong to
+ * an inquiry, and the `appeal_` statuses follow a lost dispute.
+ */
 const turns: Readonly<Record<string, Turn>> = {
   warning_needs_response: 'merchant',
   warning_under_review: 'provider',
@@ -24,14 +27,18 @@ function sumTaken({ amount: disputed, currency, balance_transactions: all }: Str
   const amounts = transactions.map(({ amount, currency: own, exchange_rate: given }) => {
     if (own === currency) return amount
     const rate = given ?? withdrawn / disputed
-    // Stripe has rounded, so converting back could miss the whole amount by some units.
+    // If the transaction equals the disputed amount at this rate, use the disputed amount itself. Stripe has
+    // rounded the conversion, so converting back could be off by a few units.
     const isWhole = Math.abs(Math.abs(amount) - disputed * rate) < 1
     return isWhole ? Math.sign(amount) * disputed : Math.round(amount / rate)
   })
   return amounts.reduce((total, amount) => total - amount, 0)
 }
 
-/** Returns the state of a dispute. It is `unclear` if its status is new, or its money contradicts it. */
+/**
+ * Returns the state of a dispute. It is `unclear` if Souk doesn't know its status, or if its balance
+ * transactions contradict the status.
+ */
 export function toDispute(
   remote: Stripe.Dispute,
   payment: string,
@@ -45,11 +52,13 @@ export function toDispute(
   if (!(taken >= 0) || remote.currency !== currency.code.toLowerCase()) return unclear
   const turn = turns[status]
   if (turn !== undefined) {
-    // Stripe withdraws the money when a dispute opens. Until the first decision, that is a hold.
+    // Count the money as charged back only during an appeal. Stripe withdraws the money as soon as a dispute
+    // opens, but until the first decision that is only a hold.
     const chargedBack = status.startsWith('appeal_') ? taken : 0
     return { ...dispute, status: 'open', chargedBack, turn, isRefundable }
   }
-  // A card network may prevent a dispute by refusing it, or by returning the money.
+  // A `prevented` dispute may or may not have taken money: the card network prevents it either by refusing
+  // it, or by returning the money to the shopper.
   const mayTake = status === 'prevented' || (status === 'lost' && remote.balance_transactions.length > 0)
   if (taken > 0) return mayTake ? { ...dispute, status: 'lost', chargedBack: taken } : unclear
   return mayTake || status === 'won' || status === 'warning_closed' ? { ...dispute, status: 'won' } : unclear

@@ -22,7 +22,7 @@ import { toDispute } from './stripe-disputes.ts'
 
 type Currency = GatewayHost['currency']
 
-/** Stripe normally responds within a second, and a shopper may be waiting. */
+/** The timeout of a request. Stripe normally responds within a second, and a shopper may be waiting. */
 const timeoutMs = 6_000
 const pageSize = 100
 const refundsMax = 500
@@ -31,7 +31,10 @@ const refundsMax = 500
  * the clocks.
  */
 const sessionLifetimeMs = { min: 31 * 60_000, max: (24 * 60 - 5) * 60_000 }
-/** The earliest expiry is rounded up to this, so that a retry usually has the same idempotency key. */
+/**
+ * The earliest expiry is rounded up to a multiple of this. The expiry is part of the idempotency key, so a
+ * retry then usually has the same key.
+ */
 const expiryStepMs = 2 * 60_000
 const withPayment = { expand: ['payment_intent'] }
 const listedEvents = [
@@ -88,7 +91,8 @@ function classify({ statusCode = 0, code = '' }: Stripe.errors.StripeError): Fai
   if (statusCode === 403) return 'forbidden'
   if (code === 'resource_missing') return 'missing'
   if (code === 'amount_too_small' || code === 'amount_too_large') return 'amount'
-  // Stripe also responds with 429 while another request has locked the object.
+  // Don't report a lock timeout as rate limiting. Stripe also responds with 429 while another request has
+  // locked the object.
   if (code === 'lock_timeout') return 'unreachable'
   if (statusCode === 429 || code === 'rate_limit') return 'rate-limited'
   return statusCode === 400 || statusCode === 402 ? 'rejected' : 'unreachable'
@@ -102,8 +106,8 @@ function toSessionStatus(session: Stripe.Checkout.Session): GatewaySession['stat
   const { status, payment_status: paymentStatus, payment_intent: intent } = session
   if (paymentStatus === 'paid') return 'paid'
   if (status !== 'complete') return status === 'expired' ? 'expired' : 'open'
-  // A session whose delayed payment has failed looks like one that is processing. Only its PaymentIntent
-  // tells.
+  // Read the PaymentIntent's status. The session alone looks the same whether its delayed payment has failed
+  // or is still processing.
   const intentStatus = typeof intent === 'object' ? intent?.status : undefined
   return intentStatus === 'requires_payment_method' || intentStatus === 'canceled' ? 'failed' : 'processing'
 }
@@ -112,7 +116,8 @@ function toSessionStatus(session: Stripe.Checkout.Session): GatewaySession['stat
 function explain({ status, next_action: action, last_payment_error: error }: Stripe.PaymentIntent) {
   if (status === 'requires_capture') return { turn: 'merchant', reason: 'requires capture' } as const
   if (status !== 'requires_action') return error?.code ? { reason: error.code.replaceAll('_', ' ') } : {}
-  // Each kind of action has its page in a field of its own, such as `hosted_voucher_url`.
+  // Find the URL of the page on which the shopper must act. Each kind of action names that field differently,
+  // such as `hosted_voucher_url`.
   const details = Object.entries((action && Reflect.get(action, action.type)) ?? {})
   const [, url = null] = details.find(([name]) => /^(hosted_\w+_)?url$/.test(name)) ?? []
   const reason = (action?.type ?? status).replaceAll('_', ' ')
@@ -137,7 +142,7 @@ function toRefund(remote: Stripe.Refund, currency: Currency): GatewayRefund {
   if (status === 'failed' || status === 'canceled')
     return { ...refund, status: 'failed', failure: (reason ?? status).replaceAll('_', ' ') }
   const pending = { ...refund, status: 'pending', failure: null } as const
-  // Stripe asks a shopper who has paid with a voucher for their bank account.
+  // A refund requires action if the shopper paid with a voucher, and Stripe is asking for their bank account.
   if (status === 'requires_action') return { ...pending, turn: 'shopper', reason: 'requires action' }
   if (!remote.pending_reason) return pending
   const turn = remote.pending_reason === 'insufficient_funds' ? 'merchant' : 'provider'
@@ -170,13 +175,13 @@ function toSessionParams(
   const { shop, order, title, email, recipient, locale, paidUrl, unpaidUrl } = session
   const metadata = { souk_shop: shop, souk_order: order }
   const [language = ''] = locale.toLowerCase().split('-')
-  // One line for the whole amount, so that Stripe computes no tax, discount or rounding of its own.
+  // Send the whole amount as one line item, so that Stripe computes no tax, discount or rounding of its own.
   const price = { currency: currency.toLowerCase(), unit_amount: amount, product_data: { name: title } }
   return {
     mode: 'payment',
     line_items: [{ quantity: 1, price_data: price }],
-    // An account may default to either. The first makes Stripe the seller, and the second converts the price
-    // for a fee.
+    // Turn both features off explicitly, because an account may have them on by default. Managed payments
+    // make Stripe the seller, and adaptive pricing converts the price for a fee.
     managed_payments: { enabled: false },
     adaptive_pricing: { enabled: false },
     client_reference_id: order,
@@ -205,7 +210,10 @@ export async function loadStripeSdk(): Promise<typeof Stripe> {
 /** A refusal or failure of Stripe. */
 type Failed = { readonly failure: Failure; readonly message: string }
 
-/** It leaves retries to the primary, which uses the same idempotency keys. */
+/**
+ * The gateway to Stripe. The SDK's own retries are off, because the primary retries with the same idempotency
+ * keys.
+ */
 class StripeGateway implements PaymentGateway {
   readonly isLive: boolean
   readonly acceptsWebhooks: boolean
@@ -240,7 +248,7 @@ class StripeGateway implements PaymentGateway {
       // don't report it as a refusal.
       const failure =
         error.rawType === 'idempotency_error' || error.statusCode === 409 ? 'server-error' : classify(error)
-      // Stripe's messages may quote a part of the key.
+      // Remove API keys from the message, because Stripe's errors may quote part of the key.
       return { failure, message: error.message.replace(/\b[sr]k_\S+/g, '…') }
     }
   }
@@ -254,7 +262,10 @@ class StripeGateway implements PaymentGateway {
     return this.#require(await this.#try(request))
   }
 
-  /** Stripe answers 401 to a wrong key, and 403 to a restricted one that lacks a permission. */
+  /**
+   * Checks the API key with two reads. Stripe responds with 401 to a wrong key, and with 403 to a restricted
+   * key that lacks a permission.
+   */
   async verify(): Promise<void> {
     await this.#send((sdk) => sdk.events.list({ types: listedEvents, limit: 1 }))
     await this.#send((sdk) => sdk.disputes.list({ limit: 1 }))
@@ -274,19 +285,23 @@ class StripeGateway implements PaymentGateway {
         if (expiry !== undefined) params.expires_at = expiry
         return this.#try((sdk) => sdk.checkout.sessions.create(params, { idempotencyKey }))
       }
-      // Stripe rejects a key that returns with other parameters.
+      // Include the expiry in the idempotency key, because Stripe rejects a key that is reused with different
+      // parameters.
       const ownKey = `${key}-${expiry ?? 0}${suffix}`
       const result = await send(session, ownKey)
-      // Stripe accepts fewer email addresses than the shop. Without one, its page asks the shopper.
+      // If Stripe rejects the request, retry without the e-mail address. Stripe accepts fewer addresses than
+      // the shop does, and without one, its page asks the shopper.
       const isRejected = 'failure' in result && result.failure === 'rejected' && session.email !== null
       return isRejected ? await send({ ...session, email: null }, `${ownKey}-anonymous`) : result
     }
     const expiry = computeExpiry(session.payByMs, nowMs())
     let result = await create(expiry)
     const failure = 'failure' in result ? result.failure : null
-    // The cluster's clocks may be wrong. The primary ends the session at the order's deadline anyway.
+    // If Stripe rejects the request, retry without an expiry, which may be invalid because the cluster's
+    // clocks are wrong. The primary ends the session at the order's deadline anyway.
     if (failure === 'rejected' && expiry !== undefined) result = await create(undefined)
-    // Stripe repeats a 500 for a day. A session that it may have created is harmless: nobody gets its URL.
+    // After a server error, retry with a new idempotency key, because Stripe would replay the 500 for a day.
+    // If the first request did create a session, that is harmless: nobody gets its URL.
     if (failure === 'server-error') result = await create(expiry, `-${Math.floor(nowMs() / 1_000)}`)
     return toSession(this.#require(result), this.#currency)
   }
@@ -351,13 +366,15 @@ class StripeGateway implements PaymentGateway {
       try {
         return webhooks.signature!.verifyHeader(body, signature, secret, webhooks.DEFAULT_TOLERANCE)
       } catch {
-        // Not every malformed header causes the SDK's error for signatures.
+        // Treat any error as an invalid signature, because some malformed headers throw something other than
+        // the SDK's signature error.
         return false
       }
     }
     if (this.#secrets.webhookSecrets.some(isSignedWith)) {
       const event = JSON.parse(body) as Stripe.Event
-      // A thin event has no snapshot of its object.
+      // Ignore events of the other mode (live or test), and Stripe's "thin" events, which don't include their
+      // object.
       return event.object === 'event' && event.livemode === this.isLive
         ? toNotices(event, this.#currency)
         : []
@@ -369,7 +386,7 @@ class StripeGateway implements PaymentGateway {
   }
 }
 
-/** Returns the gateway to Stripe Checkout. `secretFiles` are the paths by the names of their flags. */
+/** Returns the gateway to Stripe Checkout. `secretFiles` maps each flag's name to the path of its file. */
 export function defineStripe(
   secretFiles: { readonly [flag: string]: string },
   config: Stripe.StripeConfig = {},

@@ -1,6 +1,7 @@
 /**
- * `souk recover`: turns one node, the survivor, into a new cluster. It reopens a shop that has lost a
- * majority of its voters for good, or that is on hold after a snapshot, a clone or a move.
+ * `souk recover`: turns one node, the survivor, into a new cluster. It reopens a shop that has permanently
+ * lost a majority of its voters, or that is on hold (elects no primary) after a snapshot, a clone or a move
+ * of its hosts.
  */
 
 import type { MemberRecord } from '#node/core/cluster/member.ts'
@@ -31,7 +32,8 @@ const confirmationDigits = 8
 export type RecoveryStores = CoreRecoveryStores & ShopStores
 
 /**
- * The decisions of a recovery, from which an interrupted one resumes. It rewrites what they were based on.
+ * The decisions of a recovery, saved so that an interrupted recovery can resume. They can't be recomputed,
+ * because the recovery rewrites the data that they were based on.
  */
 type RecoveryMarker = {
   readonly from: ClusterId
@@ -43,7 +45,7 @@ type RecoveryMarker = {
   readonly replaces: ClusterIndexes
 }
 
-/** What the operator asks for. */
+/** The options that the operator has passed to `souk recover`. */
 export type RecoveryChoice = { readonly confirm: string | null; readonly copy: boolean }
 
 /** A summary of the surviving node's data. */
@@ -198,13 +200,19 @@ function applyThrough({ log, shop }: RecoveryStores, index: LogIndex, logger: Lo
 type RecoveryPorts = CatchUpPorts & {
   readonly random: Random
   readonly logger: Logger
-  /** Null if the shop has no `--backup-to`. */
+  /** Compares the survivor with the shop's backup. It is null if the shop has no `--backup-to`. */
   readonly compare: ((survivor: SurvivorPosition) => Promise<BackupComparison>) | null
-  /** Looks for the other members, and stops them. Without it, they are known to be lost. */
+  /**
+   * Used to look for running members, and to stop them. If it is absent, the other members are assumed to be
+   * lost.
+   */
   readonly takeover?: TakeoverPorts
 }
 
-/** Compares the survivor with the backup. One that can't be read counts as having more. */
+/**
+ * Compares the survivor with the backup. A backup that can't be read is treated as if it had changes that the
+ * survivor lacks.
+ */
 async function compare(
   { shop }: RecoveryStores,
   { clusterId: cluster, hasOrders, committedIndex }: Survivor,
@@ -235,8 +243,9 @@ async function compare(
 }
 
 /**
- * Compares the survivor with the backup, once the other members no longer write to it.
- * @throws `conflict` if they still run, unless the recovery is forced.
+ * Checks that the old shop has stopped, or stops it with `--force`, and compares the survivor with the backup
+ * that the shop has left.
+ * @throws `conflict` if the other members are still running and `--force` was not given.
  */
 async function compareAfterFencing(
   stores: RecoveryStores,
@@ -246,7 +255,8 @@ async function compareAfterFencing(
 ): ReturnType<typeof compare> {
   const backup = await compare(stores, survivor, ports)
   if (ports.takeover === undefined) return backup
-  // This node's own address counts too: its directory may be a copy from a host that runs.
+  // Probe all members, including this node's own address. This directory may be a copy from a host that is
+  // still running.
   const shop = { origin: stores.shop.timelines.origin()!, members: stores.shop.members.all() }
   const isConfirmed = [backup.lacks.length > 0, true].some(
     (lacks) => confirm === confirmationFor(survivor, lacks),
@@ -276,7 +286,8 @@ function recover(stores: RecoveryStores, marker: RecoveryMarker, ports: Recovery
     forkOnce(stores, marker)
     const applyRest = () => applyThrough(stores, stores.log.lastIndex(), ports.logger)
     if (hasOrders) applyRenumbered(stores.shop, stores.connections.shop, applyRest)
-    // The review comes last, because the rows of those entries would undo it.
+    // Put the old orders in review only now, because the rows of the log entries applied above would
+    // overwrite the review state.
     holdOldOrders(stores)
     const member = { ...survivor.member, eligible: true, draining: false }
     stores.rebindShop(marker.to, member, computeLogStart(stores, survivor, marker.to))
@@ -332,14 +343,18 @@ function listRenumbered({ shop }: RecoveryStores): string[] {
   )
 }
 
-/** Records the decisions of a recovery, once the log has what the backup adds. */
+/**
+ * Builds the marker with the recovery's decisions. Call it after the backup's entries have been added to the
+ * log.
+ */
 function createMarker(
   stores: RecoveryStores,
   { clusterId: from, member, hasOrders, committedIndex: ownIndex }: Survivor,
   { isCopy, backup }: { readonly isCopy: boolean; readonly backup: BackupComparison | null },
   to: ClusterId,
 ): RecoveryMarker {
-  // The bucket may have replaced entries that this node took for committed.
+  // Limit the committed index to the end of the log. Catching up from the bucket may have replaced entries
+  // that this node had inferred to be committed.
   const committedIndex = Math.min(
     Math.max(ownIndex, backup?.reachIndex ?? 0),
     Math.max(stores.log.lastIndex(), stores.shop.applied().index),
@@ -364,9 +379,9 @@ function listNextSteps({ shop }: RecoveryStores, { isCopy }: RecoveryMarker): st
 }
 
 /**
- * Returns the confirmation with which the operator says that the shop was only moved, or null if the data may
- * lack something. The node must have stopped cleanly on its old machine, and the backup must have nothing
- * more.
+ * Returns the `--confirm` text with which the operator declares that the shop was only moved to another
+ * machine. Returns null if data may be missing: the node must have stopped cleanly on its old machine, and
+ * the backup must have nothing newer.
  */
 function findMoveConfirmation(
   { local }: RecoveryStores,
@@ -401,7 +416,8 @@ export async function runRecovery(
   const unfinished = readMarker(stores)
   const isCopy = unfinished?.isCopy ?? (copy || stores.shop.timelines.isCopy())
   const to = ports.random.bytes(16).toHex() as ClusterId
-  // A copy shows what is on this disk, and an unfinished recovery has made its choice.
+  // Skip the comparison with the backup for a copy, which contains only what is on this disk, and for an
+  // interrupted recovery, which has already made its decisions.
   const backup =
     unfinished !== null || isCopy ? null : await compareAfterFencing(stores, survivor, { confirm, to }, ports)
   const move = findMoveConfirmation(stores, survivor, backup)
@@ -426,16 +442,17 @@ export async function runRecovery(
             `them, then repeat with --confirm ${expected}`),
     )
   try {
-    // Keep the node from starting if this command is interrupted. The added entries could end a hold, and the
-    // node would then sell without having skipped any numbers.
+    // Mark the directory as unusable first, so that the node can't start if this command is interrupted. The
+    // entries from the bucket could end the node's hold, and it would then take orders without having skipped
+    // to new order numbers.
     if (backup !== null)
       stores.log.markStale('a recovery of this directory is unfinished; repeat `souk recover`')
     const damage = (await backup?.catchUp?.(stores, ports)) ?? null
     const shortfall =
       damage && `${damage.description}, so the bucket's entries after ${damage.reachIndex} are not added`
     if (shortfall !== null && !isWithoutBackup) {
-      // The operator may still decide against the recovery. The node then finds again that the bucket has
-      // more.
+      // Put the directory's previous mark back, because the operator may now decide against the recovery. If
+      // the node starts, it will detect again that the bucket has later changes.
       stores.log.markStale(survivor.staleReason)
       throw new SoukError(
         'needs-confirmation',

@@ -56,7 +56,7 @@ export class RestoreWorkspace implements Disposable {
       storage?.release()
       if (target !== null && !this.#isTouched) remove(isNew ? target : join(target, lockName))
     })
-    // The files hold personal data, so an interruption must not leave them behind.
+    // Clean up on SIGINT and SIGTERM too, because the temporary files hold personal data.
     const interrupt = (signal: NodeJS.Signals): void => {
       this.#cleanup.dispose()
       process.kill(process.pid, signal)
@@ -75,7 +75,10 @@ export class RestoreWorkspace implements Disposable {
     }
   }
 
-  /** Moves the closed node into the data directory. No node starts there before that is complete. */
+  /**
+   * Moves the restored node's files, which must be closed, into the data directory. No node can start there
+   * until the move is complete.
+   */
   commit(): void {
     const target = this.#target!
     this.#isTouched = true

@@ -25,7 +25,10 @@ import type { ClusterId } from '#util/ids.ts'
 import { RestoreWorkspace } from './restore-workspace.ts'
 import { createTakeoverPorts, type TakeoverFlags } from './takeover-ports.ts'
 
-/** How often a restore starts over because a running shop has changed the bucket under it. */
+/**
+ * The most attempts of a restore. It starts over if it finds damage and a running shop has changed the bucket
+ * meanwhile.
+ */
 const attemptsMax = 3
 
 type ProcessPorts = Omit<RestorePorts, 'erased' | 'storeImage'> & {
@@ -36,7 +39,10 @@ type Destination = { readonly data: string | null; readonly yes: boolean }
 /** The lines of a restore's report, and the time of the newest state in its backup. */
 type Report = { readonly facts: string[]; readonly atMs: number }
 
-/** The time of the newest state in a backup. A bucket has the `location` that its shop's status shows. */
+/**
+ * The time of the newest state in a backup. For a bucket, `location` is the hash that identifies the bucket
+ * in the shop's status.
+ */
 export type BackupDate = { readonly atMs: number; readonly location: string | null }
 
 function formatAge(ms: number): string {
@@ -96,7 +102,10 @@ export async function restoreFile(
   return { facts: [...facts, ...notes, ...nextSteps], atMs }
 }
 
-/** Returns the step that stops the old shop. It runs last, so that a restore that fails stops nothing. */
+/**
+ * Returns a function that stops the old shop. The caller runs it last, so that a failed restore stops
+ * nothing.
+ */
 function prepareFencing({ shop }: RestoringStores, { members }: Summary, { takeover }: ProcessPorts) {
   const replaced = { origin: shop.timelines.origin()!, members }
   const successor = shop.timelines.current()!
@@ -132,7 +141,10 @@ function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
   ]
 }
 
-/** Returns null if it has stopped a running shop, and must read the bucket again. */
+/**
+ * Restores from one listing of the bucket. Returns null if it has stopped a running shop, in which case the
+ * caller must list the bucket again and repeat the restore.
+ */
 async function restoreListed(
   bucket: Bucket,
   listing: Listing,
@@ -176,7 +188,8 @@ async function restoreBucket(
   choice: RestoreChoice & Destination,
   ports: ProcessPorts,
 ): Promise<Report> {
-  // Going back in time, or past a damaged backup, may need a backup that is older than all that exist.
+  // With `--to` or `--allow-incomplete`, also list old deleted backups. Such a restore may need a backup that
+  // is older than every one that still exists.
   const isThorough = choice.toMs !== null || choice.allowIncomplete
   let listing = await listBucket(bucket, { withDeleted: true, isThorough })
   for (let attempt = 1; ; attempt += 1)

@@ -18,7 +18,10 @@ export type TakeoverFlags = Partial<FlagValues<typeof takeoverFlags>> & {
   readonly report?: (line: string) => void
 }
 
-/** A proxy in front of dead hosts responds too, but without a node's header. */
+/**
+ * Returns whether a Souk node responds at `url`. It checks for the `souk-node` header, because a proxy in
+ * front of dead hosts responds too.
+ */
 async function isServedByNode(url: string): Promise<boolean> {
   try {
     const options = { redirect: 'manual', signal: AbortSignal.timeout(shopTimeoutMs) } as const

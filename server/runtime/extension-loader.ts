@@ -18,11 +18,14 @@ type ImportedModule = {
   /** Its default export. */
   readonly exported: unknown
   readonly url: string
-  /** Covers the contents of its file and of all that it has imported, but not their paths. */
+  /** A hash of the contents of the module's file and of all files that it imports, without their paths. */
   readonly hash: string
 }
 
-/** No timer of the main thread fires during an endless loop, so a thread ends the process. */
+/**
+ * The source of a thread that kills the process if an extension takes too long to load. A timer on the main
+ * thread would never fire during an endless loop.
+ */
 const watchdogSource = `
   const { workerData } = process.getBuiltinModule('node:worker_threads')
   setTimeout(() => {
@@ -30,7 +33,7 @@ const watchdogSource = `
     process.kill(process.pid, 'SIGKILL')
   }, workerData.delayMs)`
 
-/** Returns the files that each file imports, as far as they are resolved until the result is disposed of. */
+/** Records which files each file imports, from now until the result is disposed. */
 function recordImports(): { readonly imports: Map<string, Set<string>> } & Disposable {
   const imports = new Map<string, Set<string>>()
   const hooks = registerHooks({
@@ -50,7 +53,7 @@ async function importModule(file: string, imports: Map<string, Set<string>>): Pr
   const { default: exported } = (await import(entry)) as { default?: unknown }
   const urls = new Set([entry])
   for (const url of urls) for (const imported of imports.get(url) ?? []) urls.add(imported)
-  // Native code differs between architectures.
+  // Leave native addons out of the hash, because they differ between CPU architectures.
   const portable = [...urls].filter((url) => !url.endsWith('.node'))
   const digests = portable.map((url) => hash('sha256', readFileSync(new URL(url)))).sort()
   const digest = createHash('sha256').update(digests.join()).digest('hex')
@@ -75,7 +78,8 @@ async function supervise<Result>(subject: string, timeoutMs: number, load: () =>
   const timer = setTimeout(() => reject(new Error(reason)), timeoutMs)
   process.on('uncaughtException', reject).on('unhandledRejection', reject)
   try {
-    // Node.js reports an unhandled rejection before the next turn of the event loop.
+    // Wait one more turn of the event loop after loading, so that Node.js reports any unhandled rejection
+    // from the extension first.
     return await Promise.race([load().then((result) => setImmediate(result)), failure])
   } finally {
     clearTimeout(timer)

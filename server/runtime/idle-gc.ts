@@ -5,11 +5,14 @@ import { runInNewContext } from 'node:vm'
 const idlePercentMax = 10
 /** Consecutive load samples (one per second) that must find the node idle before a GC is forced. */
 const idleSamplesMin = 10
-/** After this many busy load samples, a node has optimized code that is worth keeping. */
+/**
+ * After this many busy load samples, V8 has optimized code that is worth keeping, and that a forced GC would
+ * discard.
+ */
 const busySamplesMin = 3
 /**
- * Heap growth since the last forced GC that justifies losing that code. Serving shoppers stays below it; an
- * import does not.
+ * The heap growth since the last forced GC that justifies another, despite the loss of optimized code.
+ * Serving shoppers stays below it; an import does not.
  */
 const growthBytesMin = 256 * 1024 * 1024
 

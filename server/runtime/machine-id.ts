@@ -1,6 +1,9 @@
 import { readFileSync } from 'node:fs'
 
-/** Only root can read the first file, so the package's systemd service copies it to the second. */
+/**
+ * The files that may hold the machine's UUID. Only root can read the first, so the package's systemd service
+ * copies it to the second.
+ */
 const uuidFiles = ['/sys/class/dmi/id/product_uuid', '/run/souk-product-uuid']
 
 /**
@@ -10,7 +13,7 @@ const uuidFiles = ['/sys/class/dmi/id/product_uuid', '/run/souk-product-uuid']
 export function readMachineId(files = uuidFiles): string | null {
   for (const file of files)
     try {
-      // Linux printed the UUID in upper case before version 4.17.
+      // Convert to lower case, because Linux printed the UUID in upper case before version 4.17.
       return readFileSync(file, 'utf8').trim().toLowerCase() || null
     } catch {
       // The file is missing or forbidden, as in most containers. Try the next one.

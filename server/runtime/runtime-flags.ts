@@ -1,8 +1,8 @@
 /**
- * The Node.js and V8 flags of a node's process, which shorten its start, keep it fast after a rest and limit
- * its garbage (see README.md). They must be on the command line: `NODE_OPTIONS` rejects some, and V8 creates
- * its heap before any code runs. `scripts/souk` repeats them, and `scripts/package/souk` those that a bundle
- * needs.
+ * The Node.js and V8 flags of a node's process. They shorten its start, keep it fast after an idle period,
+ * and limit its garbage (see README.md). They must be on the command line: `NODE_OPTIONS` rejects some, and
+ * V8 creates its heap before any code runs. `scripts/souk` repeats them all, and `scripts/package/souk`
+ * repeats those that a bundle needs.
  */
 export const runtimeFlags = [
   '--no-memory-reducer',

@@ -198,16 +198,19 @@ const logExitWaitMs = 2_000
 
 /** Returns a descriptor of stdout whose writes fail with `EAGAIN` instead of waiting for a slow reader. */
 function openStandardOutput(): number {
-  // Creating `process.stdout` makes a pipe or a socket non-blocking, but not a terminal.
+  // Access `process.stdout` first. Creating that stream makes a pipe or a socket non-blocking, though not a
+  // terminal.
   const { fd } = process.stdout
   try {
-    // Open a terminal or a pipe again. The new descriptor has its own flags, so another process that shares
-    // stdout can't make it blocking. A file has no reader to wait for, and must keep its offset.
+    // Reopen a terminal or a pipe. The new descriptor has its own flags, so another process that shares
+    // stdout can't make it blocking. Use a regular file as it is: it has no reader to wait for, and must keep
+    // its offset.
     return fstatSync(fd).isFile()
       ? fd
       : openSync('/dev/stdout', constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY)
   } catch {
-    // A socket can't be opened again, and neither can a pipe or a terminal of another user.
+    // Fall back to the original descriptor. A socket can't be reopened, and neither can another user's pipe
+    // or terminal.
     return fd
   }
 }
@@ -227,7 +230,8 @@ function standardOutput(reportDropped: (count: number) => void): DestinationStre
     retryEAGAIN: () => performance.now() < waitUntilMs,
   })
   const flush = (): void => {
-    // An empty write sends the buffered lines, even if the buffer is full. It returns whether few are left.
+    // Write an empty string to flush the buffered lines, which works even if the buffer is full. It returns
+    // true once the buffer has mostly drained, and only then are the dropped lines reported.
     if (!lines.write('') || droppedCount === 0) return
     reportDropped(droppedCount)
     droppedCount = 0

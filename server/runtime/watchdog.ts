@@ -3,7 +3,10 @@
 import type { Clock, Logger } from '#util/clock.ts'
 import { every } from '#util/timing.ts'
 
-/** Frequent notifications leave nearly the whole timeout to a stall. Each is one datagram. */
+/**
+ * How many notifications are sent per watchdog timeout. With frequent ones, a stall may last nearly the whole
+ * timeout. Each costs only one datagram.
+ */
 const notificationsPerTimeout = 8
 /** The timeout after `relax`: one hour. */
 const relaxedTimeoutUs = 3_600_000_000
@@ -44,7 +47,8 @@ export class Watchdog {
     const timeoutUs = Number(environment['WATCHDOG_USEC'])
     if (!(timeoutUs > 0)) return
     this.#notify = notify
-    // A process that has replaced itself with `execve` still has the relaxed timeout.
+    // Reset the watchdog's timeout. A process that has restarted itself with `execve` would otherwise still
+    // have the long timeout from `relax`.
     notify(`WATCHDOG_USEC=${timeoutUs}`)
     every(clock, timeoutUs / 1_000 / notificationsPerTimeout, () => notify('WATCHDOG=1'))
   }

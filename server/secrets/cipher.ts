@@ -30,7 +30,8 @@ function decrypt(key: Buffer, ciphertext: string): string | null {
 
 /** Returns AES-256-GCM under keys that are derived from the keyring's current keys. */
 export function createCipher(keyring: Keyring): Cipher {
-  // The ids in the secret file would not do: after a restore, `k1` may name another key.
+  // Identify keys by a fingerprint instead of their ids in the secret file. After a restore, the id `k1` may
+  // name another key.
   const fingerprints = (): string[] =>
     keyring.sign('certificate', 'fingerprint').map((mac) => mac.slice(0, fingerprintLength))
   const listKeys = () => {

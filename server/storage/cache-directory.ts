@@ -41,7 +41,7 @@ export class CacheDirectory implements CacheStorage {
 
   async write(name: string, buffers: readonly Uint8Array[]): Promise<void> {
     const path = this.#getPath(name)
-    // A crash may have left it.
+    // Delete a partial file that a crash may have left.
     await removeInSteps(`${path}.part`)
     await writeAtomically(path, `${path}.part`, async (file) => {
       const needsFlush = createFlushCounter()

@@ -1,6 +1,6 @@
 /**
- * When the integrity check runs. It reads every page, which takes minutes in a large shop, so a restart must
- * not repeat it.
+ * Decides when the integrity check of the databases runs. The check reads every page, which takes minutes in
+ * a large shop, so a restart must not repeat it.
  */
 
 import { readFile, rm, writeFile } from 'node:fs/promises'
@@ -10,8 +10,8 @@ import { ownerOnly } from '#node/core/sqlite/open.ts'
 import type { Clock } from '#util/clock.ts'
 
 /**
- * The least delay before the first check, by the size of the databases. The check saturates the disk, from
- * which a node that has just started reads its catalog on the event loop.
+ * The minimum delay before the first check after a start, by the size of the databases. The check saturates
+ * the disk, which would block the event loop while a newly started node is still reading its catalog.
  */
 const firstDelaysMs = { small: 5_000, large: 120_000 }
 /** The pause between checks is at least this, and at least `pauseFactor` times the last check's duration. */
@@ -43,8 +43,9 @@ export class CheckSchedule {
   }
 
   /**
-   * Returns the pause after a start: what remains of the previous run's, unless its record is unreadable or
-   * from the future. `sizeBytes` is that of all databases.
+   * Returns the pause before the first check after a start: the rest of the previous run's pause, but at
+   * least the minimum delay. A record that is unreadable or dated in the future is ignored. `sizeBytes` is
+   * the size of all databases.
    */
   async readFirstPauseMs(sizeBytes: number): Promise<number> {
     const firstDelayMs = firstDelaysMs[sizeBytes > smallSizeBytesMax ? 'large' : 'small']
@@ -58,8 +59,8 @@ export class CheckSchedule {
   }
 
   /**
-   * Records a check, and returns the pause before the next. A record that can't be written only costs an
-   * early check.
+   * Records a check, and returns the pause before the next. A failure to write the record is ignored, because
+   * it only causes an early check after a restart.
    */
   async record({ durationMs, sizeBytes, isClean }: FinishedCheck): Promise<number> {
     const pauseMs = Math.max(intervalMs, pauseFactor * durationMs)

@@ -14,7 +14,9 @@ const tempSuffix = '.part'
 /** Directory entries handled per event loop tick. */
 const entriesPerRead = 1_000
 const smallReadSizeBytesMax = 256 * 1024
-/** Plain descriptors, because a `FileHandle` costs more than the read of a photo. */
+/**
+ * File functions that use plain descriptors, because creating a `FileHandle` costs more than reading a photo.
+ */
 const files = {
   open: promisify(open),
   stat: promisify(fstat),
@@ -56,7 +58,7 @@ export class ImageDirectory implements ImageStorage {
   constructor(path: string) {
     this.#path = path
     makeDirectory(path)
-    // A crash may have left partial files.
+    // Delete partial files that a crash may have left.
     for (const name of readdirSync(path)) if (name.endsWith(tempSuffix)) rmSync(join(path, name))
   }
 
@@ -64,7 +66,8 @@ export class ImageDirectory implements ImageStorage {
     const descriptor = await unlessMissing(files.open(join(this.#path, name), 'r'))
     if (descriptor === null) return null
     try {
-      // Each call is a trip through the thread pool, so only a large read asks how much there is.
+      // Look up the file's size only for a large read, to avoid an oversized buffer. For a small read, the
+      // extra trip through the thread pool would cost more.
       const restBytes =
         sizeBytes > smallReadSizeBytesMax ? (await files.stat(descriptor)).size - start : sizeBytes
       const buffer = Buffer.allocUnsafeSlow(Math.max(0, Math.min(sizeBytes, restBytes)))

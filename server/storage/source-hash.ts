@@ -21,7 +21,7 @@ const importPattern = /(?:^(?:import|export) (?!type )[\w\s{},*]*|\bimport\()'([
 export function hashSources(entryPath: string): string {
   const hash = createHash('sha256')
   const paths = new Set([findPackageJSON(pathToFileURL(entryPath))!, entryPath])
-  // The loop also visits the paths that it adds.
+  // Iterating a `Set` also visits the paths that are added meanwhile, so this follows imports transitively.
   for (const path of paths) {
     const source = readFileSync(path, 'utf8')
     hash.update(source)

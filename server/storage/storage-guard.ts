@@ -55,7 +55,7 @@ const remedies = {
 export type GuardedNode = {
   readonly stores: OpenedStores
   readonly imageDirectory: string
-  /** Stops the node synchronously. */
+  /** Makes the node stop serving, synchronously, while the process keeps running. */
   readonly fence: (fence: { readonly error: SoukError; readonly isSafeToKill: () => boolean }) => void
   readonly scrubber: Pick<
     Scrubber,
@@ -140,7 +140,7 @@ export class StorageGuard {
       { reason: failure.message, remedy },
       'the files of this node are lost or damaged; it acknowledges nothing more',
     )
-    // The error is sent to unauthenticated clients, so omit the path.
+    // Name the file without its directory, because this error is sent to unauthenticated clients.
     const detail =
       'This node acknowledges nothing more. ' + `${basename(failure.file)}: ${failure.reason}. ${remedy}`
     this.#watched.fence({

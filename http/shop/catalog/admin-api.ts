@@ -24,7 +24,8 @@ import { serializeProductList, toProductResponse } from './serializers.ts'
 
 /**
  * Returns the catalog version in a product's ETag, or null for any other tag. It ignores the ETag's optional
- * suffix, which reflects the sold-out variants, so that a sale doesn't make a conditional write fail.
+ * suffix, which reflects the variants' availability, so that a variant selling out doesn't make a conditional
+ * write fail.
  */
 function parseEtag(tag: string): number | null {
   const digits = /^"(\d{1,15})(?:-[0-9a-f]{12})?"$/.exec(tag)?.[1]

@@ -8,7 +8,7 @@ export function findBackorderDate(shop: SharedContext, { id, requiresShipping }:
   return requiresShipping && shop.node.stock.isBackordered(id) ? getBackorderDate(shop) : null
 }
 
-/** Returns the instant by which what is backordered today is expected to ship. */
+/** Returns the instant by which an item that is backordered today is expected to ship. */
 export function getBackorderDate({ node }: SharedContext): string {
   const { shipsWithinDays } = node.settings.read(backorderSetting).value
   return new Date(node.stock.todayMs() + shipsWithinDays * dayMs + dayMs / 2)

@@ -10,7 +10,10 @@ export function hasOtherPrices({ variants }: Product): boolean {
   return variants.some(({ price }) => price.amount !== variants[0]?.price.amount)
 }
 
-/** Returns the first of the cheapest variants. Lists show its unit price and its terms. */
+/**
+ * Returns the cheapest variant, or the first of several. Product lists show this variant's unit price and its
+ * tax and shipping notes.
+ */
 export function findCheapestVariant({ variants }: Pick<Product, 'variants'>): Variant {
   return variants.reduce((cheapest, one) => (one.price.amount < cheapest.price.amount ? one : cheapest))
 }
@@ -22,7 +25,10 @@ export function formatListPrice(i18n: I18n, product: Product): string {
   return hasOtherPrices(product) ? i18n.t('catalog.over', { price: money }) : money
 }
 
-/** Screen readers don't announce that text is struck out, so both prices get a label. */
+/**
+ * Renders a price next to its struck-out former price, if there is one. Both get a visually hidden label,
+ * because screen readers don't announce that text is struck out.
+ */
 function withFormerPrice(i18n: I18n, current: string, former: Money | null): Html | string {
   if (former === null) return current
   return html`<span class="visually-hidden">${i18n.t('product.salePrice')}</span> ${current}

@@ -12,6 +12,7 @@ import type { Money } from '#util/money.ts'
 import { type VariantBody, productBody, productPatchBody } from './schemas.ts'
 
 /**
+ * Converts a price in a request to `Money`.
  * @throws `invalid-request` if the price's `digits` differ from the shop's, since its amount would be misread
  */
 function toMoney({ digits, ...money }: z.output<typeof priceBody>, path: string, currency: Currency): Money {
@@ -57,8 +58,8 @@ export function toProductPatch(body: z.output<typeof productPatchBody>, currency
   const merge = Object.fromEntries(fields) as ProductPatch
   if (variants === undefined) return merge
   const changed = { ...merge, variants: toVariants(variants, currency) }
-  // Only the state machine knows the options that a variant inherits, so it derives the product's options
-  // then.
+  // If a variant omits `options`, it retains its stored option values, which are not known here. So leave it
+  // to the state machine to derive the product's options when it applies the change.
   if (variants.some(({ options }) => options === undefined)) return changed
   return { ...changed, options: merge.options ?? deriveOptions(variants) }
 }

@@ -125,7 +125,10 @@ const facetsResponse = z
   })
   .openapi('Facets', { description: 'Only with `facets=true`' })
 
-/** The query that stood in for one without results. */
+/**
+ * The response schema of the corrected query, such as another spelling, that was used because the original
+ * search had no results.
+ */
 export const nearestSchema = z
   .object({
     q: z.string().describe('The query that was used instead'),

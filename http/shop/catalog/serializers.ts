@@ -47,7 +47,7 @@ function addPricesPerUnit(json: string, currency: Currency): string {
 
 type Availability = Pick<SharedContext['node']['stock'], 'isSoldOut' | 'isBackordered'>
 
-/** Matches like `variantPattern`, or else the field of a variant that is shipped. */
+/** Matches the start of a variant, like `variantPattern`, or else a variant's `"requiresShipping":true`. */
 const stockPattern = new RegExp(`${variantPattern.source}|"requiresShipping":true`, 'g')
 
 /** Adds `available` to each variant, and `backordered` to those that ship later. */
@@ -90,8 +90,8 @@ function omitPrivateFields(whole: string): string {
 }
 
 /**
- * Omits a product's metadata and scheduled sales, and applies `limitToPriorPrices`, without parsing one that
- * has no compare-at price.
+ * Returns a product's JSON for shoppers. It omits the metadata and scheduled sales, and applies
+ * `limitToPriorPrices`. The JSON is parsed only if that limit can apply.
  */
 function toPublicJson(node: SharedContext['node'], whole: string): string {
   const json = omitPrivateFields(whole)
@@ -125,8 +125,9 @@ export function serializeProductList(
 }
 
 /**
- * Returns a product's ETag: the catalog version that last changed it and a hash of what else decides its
- * JSON, if anything.
+ * Returns a product's ETag. It is the catalog version that last changed the product. If variants are sold out
+ * or backordered, or compare-at prices are limited, a hash of those facts is appended, because they change
+ * the response too.
  */
 function formatProductEtag(
   { stock }: SharedContext['node'],

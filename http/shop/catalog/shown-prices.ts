@@ -1,6 +1,6 @@
 /**
- * The prices that shoppers see, which the law may make differ from those that staff enter (Directive 98/6/EC,
- * articles 2 and 6a).
+ * Converts the prices that staff enter to the prices that shoppers see. The law can require adding tax, and
+ * limits struck-through prices (Directive 98/6/EC, articles 2 and 6a).
  */
 
 import type { AppContext, SharedContext } from '#http/core/context.ts'
@@ -15,15 +15,17 @@ import type { Money } from '#util/money.ts'
 type Node = SharedContext['node']
 
 /**
- * Returns whether a struck-through price may not exceed the lowest price of the 30 days before the reduction.
+ * Returns whether the EU's prior price rule applies to the shop: a struck-through price may not exceed the
+ * lowest price of the 30 days before the reduction.
  */
 export function needsPriorPrice(node: Node): boolean {
   return isInEuropeanUnion(node.quotes.settings().value.country)
 }
 
 /**
- * Lowers or clears the compare-at prices that the shop may not show. Returns `product` itself if there are
- * none.
+ * Applies the EU's prior price rule: it lowers each compare-at price to the variant's lowest price of the 30
+ * days before the reduction, or clears it if that is no reduction. Returns `product` itself if nothing
+ * changes.
  */
 export function limitToPriorPrices(node: Node, product: Product): Product {
   if (!product.variants.some(exceedsPriorPrice) || !needsPriorPrice(node)) return product
@@ -46,7 +48,10 @@ export function addsTax(node: Node): boolean {
   return !pricesIncludeTax && country !== null && !expectsNetPrices(country)
 }
 
-/** Returns the percentage that the storefront adds to a variant's prices. */
+/**
+ * Returns the tax rate, as a percentage, that the storefront adds to a variant's entered prices for display.
+ * It is `'0'` if none is added.
+ */
 export function findAddedRate(
   node: Node,
   { taxable, taxClass }: Pick<Variant, 'taxable' | 'taxClass'>,
@@ -59,15 +64,18 @@ export function addTax(amount: number, rate: string): number {
   return amount + scale(amount, parsePercent(rate), wholePercent)
 }
 
-/** Returns the highest amount that is at most `gross` with tax. `gross` must not be negative. */
+/**
+ * Reverses `addTax`: returns the highest net amount whose price with tax is at most `gross`. `gross` must not
+ * be negative.
+ */
 export function removeTax(gross: number, rate: string): number {
   const nearest = scale(gross, wholePercent, wholePercent + parsePercent(rate))
   return addTax(nearest, rate) > gross ? nearest - 1 : nearest
 }
 
 /**
- * Returns a product with the prices that pages, structured data and the feed show. Convert a product only
- * once.
+ * Returns a product with the prices that pages, structured data and the feed show. Don't apply it to its own
+ * result, which would add tax twice.
  */
 export function toShownProduct(node: Node, stored: Product): Product {
   const product = limitToPriorPrices(node, stored)
@@ -98,7 +106,10 @@ export function toShownItems(node: AppContext['node'], cart: CartView): readonly
   })
 }
 
-/** The search knows only entered prices, so its bounds are converted at this class's rate. */
+/**
+ * The search index has only the prices that staff entered. Price filters are converted to and from shown
+ * prices at the standard tax rate, whatever a product's tax class.
+ */
 const standardGoods = { taxable: true, taxClass: null }
 
 /** Converts the bounds of a shopper's price filter to entered prices. */

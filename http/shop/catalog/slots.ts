@@ -1,4 +1,4 @@
-/** What other features can add to the pages of products. */
+/** The slots (extension points) through which other features add to the product pages. */
 
 import type { AppContext, SharedContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
@@ -14,29 +14,37 @@ import type { SoukError } from '#util/errors.ts'
 /** A product with the prices that shoppers see, and its chosen variant. */
 export type ShownProduct = { readonly product: Product; readonly variant: Variant }
 
-/** The product page, below the description. */
+/** A slot for content on the product page, below the description. */
 export const productBlocks = defineSharedSlot<ShownProduct>()
 
-/** The add-to-cart form, above its button. `typed` is the page's query. */
+/** A slot for inputs in the add-to-cart form, above its button. `typed` is the page's query. */
 export const productInputs = defineSharedSlot<{ readonly product: Product; readonly typed: FormValues }>()
 
-/** A product's card, below its price. The card is a link. */
+/**
+ * A slot for notes on a product's card, below its price. The whole card is a link, so notes must not contain
+ * links.
+ */
 export const productCardNotes = defineSharedSlot<Product>()
 
-/** Further properties of a product's structured data. They replace none. */
+/**
+ * A slot for extra properties in a product's structured data. They can't override the built-in properties.
+ */
 export const productData = defineSlot<{
   readonly read: (shop: SharedContext, product: Product) => object | null
 }>()
 
-/** The product page's breadcrumbs. A part gets the stored product, and renders `<li>` elements. */
+/**
+ * A slot for the product page's breadcrumbs. Each contribution gets the stored product, and renders `<li>`
+ * elements.
+ */
 export const productBreadcrumbs = defineSharedSlot<Product>()
 
-/** Adds to the view of the product page. */
+/** A slot for modifying the product page's view, such as by adding data for scripts. */
 export const productViews = defineSlot<{
   readonly extend: (shop: SharedContext, view: ViewParts, shown: ShownProduct) => ViewParts
 }>()
 
-/** Further paths for the sitemap. */
+/** A slot for extra paths in the sitemap. */
 export const sitemapPaths = defineSlot<{ readonly list: (shop: AppContext) => readonly string[] }>()
 
 /** A section of the product form, with what was typed into it. */
@@ -48,22 +56,34 @@ export type ProductSection = {
   readonly save: () => Promise<{ readonly error: SoukError; readonly message: string } | null>
 }
 
-/** The admin's form of an existing product, below its variants. `form` is empty until it is submitted. */
+/**
+ * A slot for sections in the admin's form of an existing product, below its variants. `form` is empty until
+ * the form is submitted.
+ */
 export const productSections = defineSlot<{
   readonly read: (visit: AdminVisit, form: FormValues) => ProductSection
 }>()
 
-/** The admin's list of products, after the status. `label` is marked with `msg`. */
+/**
+ * A slot for columns in the admin's product list, after the status column. `label` must be marked for
+ * translation with `msg`.
+ */
 export const productColumns = defineSlot<{
   readonly label: string
   /** Returns one cell for each product. */
   readonly render: (shop: AppContext, products: readonly Product[]) => Promise<Html[]>
 }>()
 
-/** A list of products with a checkbox in each row, of the `total` that match its filter. */
+/**
+ * The rendered product `list`, with a checkbox in each row, along with its `filter` and the `total` number of
+ * matching products.
+ */
 export type SelectableProducts = { readonly filter: FormValues; readonly total: number; readonly list: Html }
 
-/** The form around the admin's list of products. Only the first part is used. */
+/**
+ * A slot for the form that wraps the admin's product list, for bulk actions. Only the first contribution is
+ * used.
+ */
 export const productSelectionForms = defineSlot<{
   readonly render: (shop: AppContext, products: SelectableProducts) => Html
 }>()

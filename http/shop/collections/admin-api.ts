@@ -34,7 +34,7 @@ const collectionResponse = collectionSchema
 
 function toResult(shop: AppContext, collection: Collection): JsonResult {
   const { records, collections } = shop.node
-  // The local replica may not have a new collection yet.
+  // If this node's replica doesn't have the new collection yet, report the last position.
   const position = records.findPosition(collectionRecords, collection.handle) ?? collections.all.length + 1
   return new JsonResult({ ...collection, position }, toEtagHeader(getRevision(collection)))
 }

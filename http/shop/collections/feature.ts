@@ -12,7 +12,10 @@ import { collectionRoutes } from './store-api.ts'
 import { collectionBreadcrumbs, collectionsInSitemap } from './storefront/fills.ts'
 import { collectionPages } from './storefront/pages.ts'
 
-/** Collections. */
+/**
+ * The collections feature. A collection is a group of products with its own page, either chosen by hand or
+ * defined by a saved filter.
+ */
 export const collectionsFeature = defineFeature({
   needs: [catalogFeature, imagesFeature],
   routes: [

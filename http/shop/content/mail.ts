@@ -51,8 +51,9 @@ function toLines(markup: string, shopUrl: string): string {
 }
 
 /**
- * Returns the withdrawal notice and the terms in full, if the shop sells in the EEA. The confirmation of a
- * contract must be on a durable medium (Directive 2011/83/EU, article 8(7)), and a link is none.
+ * Returns the full withdrawal policy and terms for an order confirmation e-mail, if the shop sells in the
+ * EEA. A contract's confirmation must be on a durable medium (Directive 2011/83/EU, article 8(7)), and a link
+ * does not qualify.
  */
 export function listLegalTexts({ node, shopUrl }: AppContext): Block[] {
   if (!node.content.sellsInEea()) return []
@@ -62,7 +63,10 @@ export function listLegalTexts({ node, shopUrl }: AppContext): Block[] {
   )
 }
 
-/** Returns the shop's name, its seller and a link to it. Customers also get the legal links. */
+/**
+ * Returns the frame around an e-mail's content: the shop's name, the seller's address and a link to the shop.
+ * E-mails to customers also get links to the legal pages.
+ */
 export function createFrame(shop: AppContext, isForCustomer: boolean): Frame {
   const { node, i18n, branding, shopUrl } = shop
   const { name, footer } = branding.brand

@@ -1,6 +1,6 @@
 /**
- * Which parts of the branding the role `catalog` may change: those that put no words on an order, an email or
- * an invoice. Only owners change the payment texts.
+ * Restricts who may change the branding. The role `catalog` may change only the parts whose text never
+ * appears on an order, an e-mail or an invoice. Only owners may change the texts about payment.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -14,7 +14,10 @@ import { invalidRequest, requireValid } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
-/** These texts of the catalog are also in the menu of every page, or in the list of orders. */
+/**
+ * Texts with the prefix `catalog.` that also appear in every page's menu or in the order list. So the role
+ * `catalog` may not change them.
+ */
 const sharedTexts: ReadonlySet<string> = new Set([
   'catalog.title',
   'catalog.collections',
@@ -33,8 +36,8 @@ export function isCatalogText(key: string): boolean {
 }
 
 /**
- * Returns the parts of a brand that only an owner or a manager may change. A new field or text is among them
- * by default.
+ * Returns the parts of a brand that only an owner or a manager may change. Any field or text that is added in
+ * the future is restricted by default.
  */
 export function pickRestricted({ texts = {}, ...fields }: Brand): Brand {
   return {
@@ -50,8 +53,8 @@ function toPaths(brand: Brand): Map<string, unknown> {
 }
 
 /**
- * @throws `forbidden`, naming the fields, if two brands differ in a part that only an owner or a manager may
- * change
+ * Checks that two brands are equal in all parts that only an owner or a manager may change.
+ * @throws `forbidden`, naming the fields that differ
  */
 function requireSameRestricted(before: Brand, after: Brand): void {
   const old = toPaths(before)
@@ -78,8 +81,8 @@ export function allowPaymentTexts(staff: Staff, keys: readonly string[]): void {
 }
 
 /**
- * Like `allowPaymentTexts`, for a change that shoppers see at once. It also needs a fresh login, and all
- * owners are told of it.
+ * Like `allowPaymentTexts`, for a change that shoppers see immediately. It also requires a recent login, and
+ * all owners are notified by e-mail.
  */
 export function allowLivePaymentTexts(visit: AdminVisit, keys: readonly string[]): void {
   allowPaymentTexts(visit.staff, keys)
@@ -87,14 +90,15 @@ export function allowLivePaymentTexts(visit: AdminVisit, keys: readonly string[]
 }
 
 /**
- * Stores the merchant's brand.
- * @throws `forbidden`, `invalid-request` for an invalid logo, and like `settings.write`
+ * Stores the merchant's brand, after checking that the staff member may make these changes.
+ * @throws `forbidden`, `invalid-request` for an invalid logo, or the errors of `settings.write`
  */
 export async function writeBrand(visit: AdminVisit, brand: Brand, revision: number): Promise<void> {
   const { staff } = visit
   const { themes } = visit.shop.node
   const current = themes.readBrand()
-  // The comparisons must be with the revision that the write replaces.
+  // Reject the write if this node's copy of the brand is not the revision that it replaces. The permission
+  // checks below compare with this node's copy, so they could otherwise miss a restricted change.
   if (
     current.revision !== revision &&
     !hasPermission(staff, 'system') &&

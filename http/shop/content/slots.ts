@@ -1,4 +1,4 @@
-/** What other features can add to the frame of e-mails. */
+/** The slots (extension points) through which other features add to the frame of e-mails. */
 
 import type { AppContext } from '#http/core/context.ts'
 import { defineSlot } from '#http/core/slots.ts'
@@ -6,5 +6,5 @@ import { defineSlot } from '#http/core/slots.ts'
 /** A link to a page of the storefront. */
 export type MailLink = { readonly label: string; readonly path: string }
 
-/** The footer of e-mails to customers, after the legal pages. */
+/** A slot for links in the footer of e-mails to customers, after the legal pages. */
 export const mailFooterLinks = defineSlot<{ readonly list: (shop: AppContext) => readonly MailLink[] }>()

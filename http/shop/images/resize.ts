@@ -99,7 +99,7 @@ export async function resizeImage(bytes: Uint8Array): Promise<ImageSize[]> {
 /**
  * Encodes a logo for e-mails, as a PNG of twice its displayed size. It gets an opaque `background` and a
  * margin, so that it stays visible when a mail client darkens the page.
- * @throws like `resizeImage`
+ * @throws the same errors as `resizeImage`
  */
 export async function flattenLogo(bytes: Uint8Array, background: string): Promise<ImageSize> {
   return await resizing.run(async () => {
@@ -116,7 +116,7 @@ export async function flattenLogo(bytes: Uint8Array, background: string): Promis
 
 /**
  * Fits a photo into a white square, as a JPEG file, which every mail client shows.
- * @throws like `resizeImage`
+ * @throws the same errors as `resizeImage`
  */
 export async function toSquareJpeg(bytes: Uint8Array, side: number): Promise<Uint8Array> {
   return await resizing.run(async () => {
@@ -131,9 +131,9 @@ export async function toSquareJpeg(bytes: Uint8Array, side: number): Promise<Uin
 }
 
 /**
- * Decodes a logo for a PDF, to RGB pixels on white. Every machine gets the same pixels, because none is
- * interpolated.
- * @throws like `resizeImage`
+ * Decodes a logo for a PDF, to RGB pixels on white. It scales without interpolation, so that every machine
+ * produces exactly the same pixels.
+ * @throws the same errors as `resizeImage`
  */
 export async function rasterizeLogo(bytes: Uint8Array): Promise<ImageSize> {
   const sharp = await getSharp()

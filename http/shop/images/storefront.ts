@@ -29,7 +29,10 @@ async function readDrawing(name: string): Promise<Representation> {
   return { type: 'image/svg+xml', body: await readFile(url, 'utf8'), headers }
 }
 
-/** Returns a size of an image, which the node has verified. `file` is `640.webp` or `2048x1536.webp`. */
+/**
+ * Returns an uploaded image in the requested width. The node has verified its content. `file` looks like
+ * `640.webp` or `2048x1536.webp`.
+ */
 async function readImage({ node }: AppContext, params: SharedVisit['params']): Promise<Representation> {
   const { data: name } = imageNameSchema.safeParse(params['name'])
   const [, width] = /^(\d{1,5})(?:x\d{1,5})?\.webp$/.exec(params['file'] ?? '') ?? []
@@ -38,7 +41,10 @@ async function readImage({ node }: AppContext, params: SharedVisit['params']): P
   return { type: 'image/webp', body: new Uint8Array(size.bytes) }
 }
 
-/** A missing image costs extra, because this node then asks every member for it. */
+/**
+ * The rate limit cost of an image request. A missing image costs extra, because this node then asks every
+ * cluster member for it.
+ */
 const imageCost = { budget: 'files', ms: 0.3, failureMs: 20 } as const
 
 /** The uploaded images and the built-in drawings. */

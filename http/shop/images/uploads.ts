@@ -88,6 +88,7 @@ export const getUploader = defineService(({ node }) => new ImageUploader(node.im
 /** The limits of an admin form that may have images attached. */
 export const imageFormLimits = {
   ...largeForm,
-  // Browsers send several images at once only without JavaScript. The form is held in memory.
+  // The form is held in memory, so its size is limited. It contains several images only without JavaScript,
+  // which otherwise uploads them one by one.
   uploadSizeBytesMax: 64 * 1024 * 1024,
 }

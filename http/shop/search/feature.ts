@@ -7,7 +7,7 @@ import { synonymPages } from './admin.ts'
 import { synonymRoutes, suggestionsRoute } from './api.ts'
 import { suggestionsPage } from './storefront.ts'
 
-/** Suggestions and synonyms. */
+/** The search feature: suggestions while typing, and synonyms. */
 export const searchFeature = defineFeature({
   needs: [catalogFeature],
   routes: [tagged('catalog', [suggestionsRoute]), suggestionsPage, synonymRoutes, synonymPages],

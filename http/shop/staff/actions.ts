@@ -9,7 +9,8 @@ import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 
 /**
- * Names that people and API keys may not have, because order and catalog histories use them for other actors.
+ * Names that people and API keys may not have, because the change histories of orders and the catalog use
+ * them for other actors.
  */
 const reservedNames = ['admin', 'system', 'user', 'stripe', 'paypal']
 
@@ -26,8 +27,8 @@ export function parseNewName(raw: string | undefined): string {
 }
 
 /**
- * Returns whether the person who created a key was removed or is no longer an owner. They may know its
- * secret.
+ * Returns whether an API key is still valid although the person who created it was removed or is no longer an
+ * owner. That person may still know its secret.
  */
 export function isOrphaned({ people, apiKeys }: AppContext, key: ApiKey): boolean {
   return key.byPerson !== undefined && people.find(key.byPerson)?.role !== 'owner' && !apiKeys.isExpired(key)
@@ -36,7 +37,7 @@ export function isOrphaned({ people, apiKeys }: AppContext, key: ApiKey): boolea
 /**
  * Creates or updates an API key. A new key's secret is derived from the idempotency key `requestKey`, so a
  * retry returns the same secret.
- * @throws like `ApiKeys.put`
+ * @throws the errors of `ApiKeys.put`
  */
 export async function putKey(
   { shop, staff }: { readonly shop: AppContext; readonly staff: Staff },
@@ -62,8 +63,9 @@ export async function hashNewPassword(
 }
 
 /**
- * Returns the person with this address and password. A wrong one is limited, and recorded in the audit log.
- * @throws `unauthorized` with `message`, `too-many-requests`
+ * Returns the staff member with this e-mail address and password. Failed attempts are rate-limited, and
+ * recorded in the audit log.
+ * @throws `unauthorized` with `message`, or `too-many-requests`
  */
 export async function verifyPassword(
   { shop, context }: AppRequest,
@@ -71,10 +73,12 @@ export async function verifyPassword(
   message: string,
 ): Promise<Person> {
   const { node, people, attempts, clientIps, auth } = shop
-  // The prefix keeps a shopper's account with the same address from resetting the count.
+  // Count failed attempts under the key `staff EMAIL`. Without the prefix, logging in to a shopper's account
+  // with the same address would reset the count.
   return await attempts.withPassword(`staff ${email}`, clientIps.of(context), 'unauthorized', async () => {
     const person = people.findByEmail(email)
-    // Hash even for an unknown address, so that timing does not reveal staff.
+    // Hash the password even for an unknown address, so that the response time doesn't reveal which addresses
+    // belong to staff.
     const isRight = await node.hasher.verify(password, person?.passwordHash ?? null)
     if (person !== null && isRight) return person
     auth.accessLog.failed(context, person, 'password')

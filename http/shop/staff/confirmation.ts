@@ -21,7 +21,8 @@ function getMethod({ person }: StaffSession): LoginMethod {
 
 function formHtml(request: SessionRequest, { action, fields }: Prompt): Html {
   const { person } = request.session
-  // Unlike `hidden`, this keeps empty fields.
+  // Carry the original form's fields along as hidden inputs. The `hidden` helper is not used, because it
+  // drops empty fields.
   const held = Object.entries(fields).map(
     ([name, value]) => html`<input type="hidden" name="${name}" value="${value}" />`,
   )
@@ -61,5 +62,8 @@ async function verify(request: SessionRequest, typed: FormValues): Promise<void>
   shop.auth.accessLog.loggedIn(context, session.staff, getMethod(session), 'login.confirmed')
 }
 
-/** Asks for the passkey of those who have one, and otherwise for the password, the key or the admin token. */
+/**
+ * The login confirmation before a sensitive change. A person with a passkey must use it. Anybody else enters
+ * their password, API key or the admin token again.
+ */
 export const confirmationFill = loginConfirmation.fill({ render, verify })

@@ -5,7 +5,10 @@ import { textLink } from '#http/core/ui/components.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 
-/** Renders the keys and invitations that would end with a key or an owner, if there are any. */
+/**
+ * Renders a warning that lists the API keys and invitations that would be revoked along with this key or
+ * owner. It renders nothing if there are none.
+ */
 export function dependentsNotice({ apiKeys }: AppContext, grantor: Pick<Staff, 'kind' | 'id'>): Html | '' {
   const { keys, invited } = apiKeys.findDependents(grantor)
   if (keys.length + invited.length === 0) return ''

@@ -1,4 +1,4 @@
-/** What the pages for logging in and the profile share. */
+/** Helpers that the login pages and the profile page share. */
 
 import { html } from 'hono/html'
 import type { AppRequest } from '#http/core/context.ts'
@@ -82,7 +82,7 @@ export function actionForm<Of extends Inputs, Request extends AppRequest = AppRe
   return { show, submit }
 }
 
-/** Returns the input for a password that exists. */
+/** Returns the input for entering one's current password. */
 export function currentPassword(input: InputTypes, label = t('Password')): Input<string> {
   return input.text(label, { ...secret, autocomplete: 'current-password' })
 }

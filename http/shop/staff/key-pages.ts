@@ -129,7 +129,8 @@ const editor = new Editor({
           lengthMax: 60,
           hint: t('Shown in the change history.'),
         }),
-    // An operator may do what an owner may.
+    // Don't offer the role `owner` unless the key already has it, because `operator` has the same
+    // permissions.
     role: input.radios(
       t('Role'),
       toRoleChoices(roles.toReversed().filter((role) => role !== 'owner' || role === stored?.value.role)),

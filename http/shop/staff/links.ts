@@ -1,6 +1,6 @@
 /**
- * The links with which staff choose a password. They are signed and never stored, and no event, preview or
- * log has them.
+ * The invitation and reset links with which staff choose a password. They are signed and never stored, and
+ * they appear in no event, e-mail preview or log.
  */
 
 import { z } from 'zod'
@@ -17,8 +17,8 @@ import { hourMs } from '#util/durations.ts'
 /** The page that a link opens. */
 export const linkPath = '/admin/new-password'
 /**
- * The most reset e-mails that a node sends to one person in an hour. Each link lasts that long, so the limit
- * locks nobody out.
+ * The most reset e-mails that a node sends to one person in an hour. A link is also valid for an hour, so a
+ * person who has reached the limit still has a working link.
  */
 export const resetMailsPerHourMax = 3
 
@@ -26,7 +26,10 @@ const claimsSchema = z.object({
   id: z.string(),
   version: z.int(),
   expiresAt: z.string(),
-  /** Set in an invitation that was made with the admin token, which ends with that token. */
+  /**
+   * Set if the invitation was created with the admin token. The link then stops working when that token is
+   * replaced.
+   */
   proof: z.array(z.string()).optional(),
 })
 const getResetCounter = defineService(() => new WindowCounter(hourMs))
@@ -45,7 +48,8 @@ function createUrl(
 }
 
 /**
- * Returns the person for whom a link is valid, or null. Choosing a password ends all of the person's links.
+ * Returns the person whom a link is for, or null if the link is no longer valid. Choosing a password
+ * invalidates all of the person's links.
  */
 export async function findLinkedPerson(
   { staffTokens, people, auth }: AppContext,
@@ -58,7 +62,8 @@ export async function findLinkedPerson(
   const person = people.find(claims.id)
   if (person?.version !== claims.version) return null
   if (person.passwordHash === null) return person.invitation === null ? null : person
-  // Otherwise a mailbox would be enough to add the passkey that the shop requires.
+  // Reject a reset link if the shop requires passkeys and this person has none yet. Otherwise anybody with
+  // access to their mailbox could reset the password and add their own passkey.
   return people.mustEnroll(person) ? null : person
 }
 
@@ -100,7 +105,9 @@ export async function deliverInvitation(
   sendEmail: boolean,
 ): Promise<InvitationLink> {
   const expiresAt = person.invitation?.expiresAt ?? shop.people.now()
-  // The admin may have an address of its own (--admin-http), which only the owner's browser knows.
+  // Unless the admin's URL is configured, build the link from the origin of the page that sent this request.
+  // The admin may be served at a separate address (`--admin-http`), whose public form only the owner's
+  // browser knows.
   const isFromPage = context.req.header('sec-fetch-site') === 'same-origin'
   const origin = isFromPage ? URL.parse(context.req.header('origin') ?? '')?.origin : undefined
   const url = createUrl(shop, shop.hosts.adminUrl ?? origin ?? shop.shopUrl, person, expiresAt)
@@ -113,13 +120,17 @@ export async function deliverInvitation(
   return { url, expiresAt, emailed: sendEmail && (await send(shop, person, content)) }
 }
 
-/** E-mails a reset link if the address belongs to a person with a password. It writes no log entry. */
+/**
+ * E-mails a reset link if the address belongs to a person with a password. It writes nothing to the
+ * replicated log.
+ */
 export async function sendResetLink(shop: AppContext, email: string): Promise<void> {
   const { people } = shop
   const person = people.findByEmail(email)
   const counter = getResetCounter(shop)
   if (person === null || person.passwordHash === null) return
-  // With the version, a link that was used or has ended does not count.
+  // Count e-mails per person and `version`. The version changes when a link is used or invalidated, so links
+  // that no longer work don't count toward the limit.
   const key = `${person.id} ${person.version}`
   if (counter.count(key) >= resetMailsPerHourMax) return
   counter.increment(key)

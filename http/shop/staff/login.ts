@@ -28,13 +28,13 @@ import {
 } from './passkeys.ts'
 
 const path = '/admin/login'
-/** How long a person has for their passkey, after they gave their password. */
+/** How long a person has to present their passkey after entering their password. */
 const secondFactorMs = 10 * minuteMs
 const ticketSchema = z.object({ id: z.string(), version: z.int(), atMs: z.number() })
 
 /**
- * The cost of checking a password or a passkey. A flood of shoppers' requests does not use its time budget
- * up.
+ * The rate limit cost of checking a password or a passkey. It is charged to the `system` budget, so a flood
+ * of shoppers' requests can't lock staff out.
  */
 export const credentialCost = { budget: 'system', ms: 1, counts: 'passwords' } as const
 
@@ -48,22 +48,27 @@ export function findSession({ shop, context }: AppRequest): StaffSession | null 
   return shop.auth.staffSessions.find(shop.auth.readStaffToken(context))
 }
 
-/** Redirects with the cookie of a session. The session that the browser had before ends. */
+/**
+ * Responds with a redirect that sets the cookie of a new session. It ends the browser's previous session, if
+ * there was one.
+ */
 export async function enter(
   { shop, context }: AppRequest,
   token: string,
   location: string,
 ): Promise<Response> {
-  // A full disk must not keep operators out.
+  // Ignore a failure to end the previous session, such as from a full disk, so that operators can still log
+  // in to fix the problem.
   await shop.auth.staffSessions.end(shop.auth.readStaffToken(context)).catch(ignoreExpected)
-  // This lists the session, so that it can be ended even if it never opens a page.
+  // Record a first use of the new session. That adds it to the list of sessions, so an owner can end it even
+  // if it never opens a page.
   shop.auth.staffSessions.use(context, token)
   return seeOther(shop, location, shop.auth.createAdminCookie(context, adminCookie, token))
 }
 
 /**
- * Starts the session of a person who has shown every factor.
- * @throws `forbidden` until a restored list is reviewed
+ * Starts the session of a person who has passed every login factor.
+ * @throws `forbidden` for anybody but an owner after a restore, until an owner has confirmed the staff list
  */
 async function admit(request: AppRequest, person: Person, next: string | undefined): Promise<Response> {
   const { people, auth } = request.shop
@@ -79,7 +84,10 @@ async function admit(request: AppRequest, person: Person, next: string | undefin
   return await enter(request, auth.staffSessions.issueForPerson(person), safeRedirectPath(next))
 }
 
-/** Continues the login of a person who has given their password: with their passkey if they have one. */
+/**
+ * Continues a login after the password was verified. It asks for the person's passkey if they have one, and
+ * otherwise starts their session.
+ */
 export async function continueLogin(
   request: AppRequest,
   person: Person,
@@ -99,8 +107,8 @@ export async function continueLogin(
 }
 
 /**
- * Returns the person who gave their password.
- * @throws `unauthorized`
+ * Returns the person for a ticket, which is the signed proof that they recently entered their password.
+ * @throws `unauthorized` if the ticket is invalid or has expired
  */
 async function readTicket(
   { shop: { staffTokens, people, node } }: AppRequest,

@@ -1,4 +1,4 @@
-/** The e-mails that tell all owners of a sensitive change. */
+/** The e-mails that notify all owners of a sensitive change, such as a new API key. */
 
 import { defineService, type AppRequest } from '#http/core/context.ts'
 import type { SensitiveChange } from '#http/core/routes/sensitive.ts'
@@ -10,7 +10,10 @@ import type { Audited } from '#util/audit.ts'
 import { indexBy } from '#util/lists.ts'
 import { send } from './links.ts'
 
-/** The most changes whose e-mails wait on one node. */
+/**
+ * The maximum number of notifications that can be queued on one node. Further notifications are dropped, with
+ * a warning in the log.
+ */
 const waitingMax = 1_000
 /** The most lines of an e-mail. The audit log has the rest. */
 const linesMax = 100
@@ -19,8 +22,9 @@ const lineLengthMax = 2_500
 const getOutbox = defineService(() => ({ waiting: 0, last: Promise.resolve() }))
 
 /**
- * E-mails `lines` to all owners in the background, and to the owners among `peopleBefore`. `by` names who
- * made the change. A failure is logged.
+ * E-mails `lines` to all owners, in the background. It also e-mails the owners in `peopleBefore`, the staff
+ * list before the change, so that an owner who was just removed is notified too. `by` names who made the
+ * change. A failure is only logged.
  */
 export function tellOwners(
   { shop, context }: AppRequest,
@@ -65,7 +69,10 @@ function describe({ action, subject, changes }: Audited): string[] {
   return [`${label(nouns, noun)} ${name}: ${label(verbs, verb)}`, ...fields]
 }
 
-/** Tells the owners what the audit log has of a change, or else which request made it. */
+/**
+ * Notifies the owners of a sensitive change. The e-mail lists the change's audit log entries, or the
+ * request's method and path if there are none.
+ */
 export function reportChange(change: SensitiveChange): void {
   const { context, staff, entries, peopleBefore } = change
   const by = staff.kind === 'person' ? staff.name : `${staff.name} (${label(actorKinds, staff.kind)})`

@@ -9,7 +9,8 @@
  * @property {string[]} origins
  */
 
-// Browsers convert options and credentials to JSON by themselves only from Safari 18.4.
+// Convert options and credentials to and from JSON by hand, because Safari has the built-in conversions only
+// since 18.4.
 /** @param {string} text */
 const fromBase64url = (text) =>
   Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (letter) => letter.charCodeAt(0))
@@ -62,7 +63,7 @@ async function submitWithPasskey(form, data) {
     form.elements.credential.value = JSON.stringify(await askForPasskey(data))
     form.submit()
   } catch {
-    // Browsers don't say whether the person canceled or has no passkey.
+    // Show a generic error, because browsers don't reveal whether the person canceled or has no passkey.
     form.querySelector('[role=alert]')?.removeAttribute('hidden')
   }
 }

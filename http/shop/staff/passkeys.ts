@@ -1,4 +1,7 @@
-/** WebAuthn. The library is loaded by the first passkey that a node verifies. */
+/**
+ * Registers and verifies passkeys (WebAuthn). The WebAuthn library is loaded lazily, when a node first
+ * verifies a passkey.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -79,9 +82,11 @@ function getExpectations(request: AppRequest) {
   const origins = listOrigins(request)
   return {
     expectedOrigin: origins.map(({ origin }) => origin),
-    // A passkey from before `--admin-url` has the shop's name. The origin shows that no snippet has asked.
+    // Also accept the shop's host name as the RP ID, because passkeys created before `--admin-url` was set
+    // are bound to it. That is safe: the origin check still rejects a request made by a third-party script in
+    // the storefront.
     expectedRPID: [...origins, new URL(request.shop.shopUrl)].map(({ hostname }) => hostname),
-    // `readChallenge` checks it.
+    // Skip the library's check of the challenge, because `readChallenge` verifies it.
     expectedChallenge: () => true,
   }
 }
@@ -107,7 +112,8 @@ async function verifying<Result>(
 }
 
 /**
- * Adds the passkey that a browser has created, and ends the person's sessions, which did not need it.
+ * Adds the passkey that a browser has created. It also ends the person's existing sessions, which were
+ * started without this passkey.
  * @throws `unauthorized`, `conflict`
  */
 export async function addPasskey(
@@ -123,7 +129,8 @@ export async function addPasskey(
     const { verifyRegistrationResponse } = await import('@simplewebauthn/server')
     const { decodeAttestationObject } = await import('@simplewebauthn/server/helpers')
     const attestation = decodeAttestationObject(Buffer.from(response.response.attestationObject, 'base64url'))
-    // No certificates were asked for, and checking them could make this node fetch URLs that they name.
+    // Reject an attestation with certificates. The registration options ask for none, and verifying them
+    // could make this node fetch URLs that they contain.
     if (!['none', 'packed'].includes(attestation.get('fmt')) || attestation.get('attStmt').get('x5c'))
       return null
     const checks = {
@@ -157,9 +164,11 @@ function findHolder({ people }: AppContext, id: string): Person | undefined {
 }
 
 /**
- * Returns the person whose passkey has signed a challenge, and uses the challenge up through the log. `known`
- * is the person who has given their password. Without one, the device must have verified its user.
- * @throws `unauthorized`, and the errors of a log proposal
+ * Verifies a passkey login, and returns the passkey's owner. It records the challenge as used through the
+ * replicated log, so that the response can't be replayed at any node.
+ * @param known The person who has already entered their password. If it is null, the passkey is the only
+ * factor, so the device must have verified its user (by PIN or biometrics).
+ * @throws `unauthorized`, or the errors of a log proposal
  */
 export async function verifyPasskey(
   request: AppRequest,
@@ -190,8 +199,8 @@ export async function verifyPasskey(
   })
   return await shop.people.changeOwn(person, ({ passkeys, challengeAtMs }) => {
     if (atMs <= challengeAtMs) throw notAccepted()
-    // Writing a setting's current value succeeds, so without `loginId` two nodes could both accept one
-    // response.
+    // Add a random `loginId`, so that every login writes a different value. A write of a setting's current
+    // value always succeeds, so two nodes could otherwise both accept the same passkey response.
     const used = { challengeAtMs: atMs, loginId: randomUUID() }
     return { ...used, passkeys: passkeys.map((one) => (one.id === id ? { ...one, counter } : one)) }
   })
@@ -226,8 +235,8 @@ export function toRequestOptions({ shop, context }: AppRequest, known: Person | 
 }
 
 /**
- * Lets the admin's host use the passkeys of the shop's name even if it is no subdomain of that name (WebAuthn
- * Level 3, related origins).
+ * Serves the WebAuthn Level 3 "related origins" file. It lets the admin's host use passkeys that are bound to
+ * the shop's host name, even if it is not a subdomain of that name.
  */
 export const relatedOriginsFile = publicFile('/.well-known/webauthn', { cost: costs.file }, (shop) => {
   if (shop.hosts.adminUrl === null) throw new SoukError('not-found', 'there is no such file')
@@ -235,8 +244,8 @@ export const relatedOriginsFile = publicFile('/.well-known/webauthn', { cost: co
 })
 
 /**
- * Renders a form that asks the browser for a passkey, and submits it as `credential`. It says so where
- * passkeys can't work.
+ * Renders a form that asks the browser for a passkey, and submits it as `credential`. Where passkeys can't
+ * work, the page shows an explanation instead.
  */
 export function passkeyForm(request: AppRequest, action: string, options: object, content: Content): Html {
   const origins = listOrigins(request).map(({ origin }) => origin)

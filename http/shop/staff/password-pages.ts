@@ -35,7 +35,8 @@ const forgotForm = actionForm({
   inputs: (input) => ({ email: input.email(t('Email address'), { autocomplete: 'username' }) }),
   run({ email }, { shop, context }) {
     shop.attempts.count('passwordLinksPerHour', shop.clientIps.of(context))
-    // The response does not wait, so that its timing does not reveal staff.
+    // Send the link in the background, so that the response time doesn't reveal which addresses belong to
+    // staff.
     setImmediate()
       .then(() => sendResetLink(shop, email))
       .catch((error: unknown) => shop.logger.error({ err: error }, 'failed to send a reset link to staff'))
@@ -95,7 +96,8 @@ const passwordForm = actionForm({
 export const passwordPages = [
   entryPage.get(forgotPath, { cost: costs.system }, (request) => forgotForm.show(request)),
   entryPage.post(forgotPath, { cost: costs.system }, (request) => forgotForm.submit(request)),
-  // Only submitting the form uses a link up, because e-mail scanners open links.
+  // Opening a link only shows the form, and doesn't use the link up, because e-mail security scanners open
+  // links automatically.
   entryPage.get(linkPath, { cost: costs.system, hasLinkToken: true }, async (request) => {
     const token = readLink(request)?.token ?? ''
     const person = await findLinkedPerson(request.shop, token)

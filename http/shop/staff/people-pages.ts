@@ -81,7 +81,10 @@ function subpageView(title: string, body: Content): View {
   return settingsView(title, html`${breadcrumb(path, t('Staff'))} ${pageHead(title)} ${body}`)
 }
 
-/** Renders a new invitation's link. No other page shows it, so it ends with the rights of whoever saw it. */
+/**
+ * Renders a new invitation's link, and e-mails it if requested. No other page shows the link, so only the
+ * inviter has seen it, and the invitation is canceled if the inviter loses access.
+ */
 async function linkView(visit: AdminVisit, person: Person, sendEmail: boolean): Promise<View> {
   const { url, emailed } = await deliverInvitation(visit, person, sendEmail)
   const values = { name: person.name, email: formatEmail(person.email) }
@@ -203,7 +206,7 @@ const personForm = actionForm({
   },
 })
 
-/** Defines a button's route. If it is refused, the list says why. */
+/** Defines the route of a button. If the action fails, the staff list is shown with the error. */
 function action(name: string, run: (visit: AdminVisit) => Promise<Awaited<PageResult> | void>): Page {
   return owners.post(`${path}/${name}`, sensitive, (visit) =>
     attempt(

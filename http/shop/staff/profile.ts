@@ -117,8 +117,8 @@ function profileView(visit: OwnVisit, message: Content, typed: FormValues = {}, 
 }
 
 /**
- * Defines one of the page's forms. `run` returns the changed person, with whom this browser's session
- * continues.
+ * Defines the route of one of the profile's forms. If `run` returns the changed person, this browser gets a
+ * new session for them, since the change may have ended all of their sessions.
  */
 function action<Name extends keyof AllInputs>(
   name: string,
@@ -163,7 +163,8 @@ export const profilePages = [
         <p>${text}</p>`,
     )
   }),
-  // Histories show only the name, so whoever could choose their own could pose as somebody else.
+  // Only an owner may change their own name. Change histories show only the name, so anybody who could choose
+  // theirs could pose as somebody else.
   action(
     'name',
     ['name'],
@@ -174,7 +175,7 @@ export const profilePages = [
     { isSensitive: true },
   ),
   action('password', ['current', 'password'], async ({ current, password }, visit) => {
-    // The current password is the fresh login.
+    // Entering the current password counts as the recent login that a sensitive change requires.
     await verifyPassword(visit, { email: visit.person.email, password: current }, t('the password is wrong'))
     markSensitive(visit)
     const passwordHash = await hashNewPassword(visit.shop, password, visit.person)

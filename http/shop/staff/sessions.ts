@@ -16,7 +16,10 @@ import { findSession } from './login.ts'
 /** The page with everybody's sessions. */
 export const sessionsPath = '/admin/staff/sessions'
 
-/** Renders sessions. Each but the current one has a button that posts its `id` to `action`. */
+/**
+ * Renders a table of sessions. Every session except the current one has an "End session" button, which posts
+ * the session's `id` to `action`.
+ */
 export function sessionsTable(visit: AdminVisit, sessions: readonly ListedSession[], action: string): Html {
   const { shop } = visit
   const current = findSession(visit)?.id
@@ -33,7 +36,7 @@ export function sessionsTable(visit: AdminVisit, sessions: readonly ListedSessio
   return html`${listTable('list', heads, rows, t('No other sessions.'))}`
 }
 
-/** Ends the sessions on every node, and records that. */
+/** Ends the sessions on every node, and records that in the audit log. */
 export async function endSessions(visit: AdminVisit, sessions: readonly ListedSession[]): Promise<void> {
   const { staffSessions, accessLog } = visit.shop.auth
   for (const session of sessions) {

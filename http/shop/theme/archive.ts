@@ -48,7 +48,7 @@ async function* listEntries({ shop, staff }: AdminVisit): AsyncGenerator<ZipEntr
       yield { name: `${stem}.${logoExtensions[logo.type]}`, input: Buffer.from(logo.base64, 'base64') }
   }
   for (const name of listImages(theme)) {
-    // The import names an image that the archive lacks.
+    // Skip an image that can't be found. Importing the archive later reports the missing image by name.
     const size = await shop.node.images.size(name, imageWidths.at(-1)!)
     if (size !== null) yield { name: toImagePath(name), input: size.bytes }
   }
@@ -74,7 +74,8 @@ async function unzip(bytes: Buffer): Promise<Map<string, Buffer>> {
     for await (const entry of archive.eachEntry()) {
       if (/(^|\/)(\.|__MACOSX\/)|\/$/.test(entry.fileName)) continue
       sizeBytes += entry.uncompressedSize
-      // yauzl stops at the size that an entry declares.
+      // Check the size that each entry declares before extracting it. That is safe against ZIP bombs, because
+      // yauzl fails if an entry exceeds its declared size.
       if (sizeBytes > archiveSizeBytesMax || entry.uncompressedSize > imageSizeBytesMax)
         throw new SoukError(
           'too-large',
@@ -86,7 +87,8 @@ async function unzip(bytes: Buffer): Promise<Map<string, Buffer>> {
     if (isSoukError(cause)) throw cause
     throw new SoukError('invalid-request', 'the file is not a ZIP archive, or is damaged', {}, { cause })
   }
-  // Whoever compresses a folder gets its name in every path.
+  // Find the folder that contains `theme.json` or `theme.css`, and strip it from all paths. Compressing a
+  // folder puts the folder's name in front of every path.
   const folder = files
     .map(([path]) => /^([^/]+\/)?theme\.(json|css)$/.exec(path))
     .find((match) => match !== null)
@@ -98,7 +100,10 @@ async function unzip(bytes: Buffer): Promise<Map<string, Buffer>> {
   )
 }
 
-/** Stores the images that the shop lacks, and returns the fields with their new names. */
+/**
+ * Uploads the archive's images that this node doesn't have. Returns the fields with their image URLs updated,
+ * because an image's name is a hash that changes when it is encoded again.
+ */
 async function storeImages(shop: AppContext, files: ThemeFiles, fields: ThemeFields, isDryRun: boolean) {
   let json = JSON.stringify(fields)
   for (const name of listImages(fields)) {
@@ -113,13 +118,16 @@ async function storeImages(shop: AppContext, files: ThemeFiles, fields: ThemeFie
   return JSON.parse(json) as ThemeFields
 }
 
-/** Snippets run scripts and have no draft, so an owner must ask for them. */
+/**
+ * The options of a theme import. Snippets are imported only if `snippets` is set, because they run scripts
+ * and go live at once, without a draft.
+ */
 type ImportOptions = { readonly dryRun?: boolean | undefined; readonly snippets?: boolean | undefined }
 
 /**
- * Puts the theme of an archive into the draft. A field or a text that the archive lacks stays as it is.
- * Returns the fields that change, and what is left out or won't be shown.
- * @throws `invalid-request`, `too-large`, and like `editDraft`
+ * Imports the theme in an archive into the draft. Fields and texts that the archive lacks are left unchanged.
+ * Returns the names of the changed fields, and warnings about what was skipped or won't be shown.
+ * @throws `invalid-request`, `too-large`, or the errors of `editDraft`
  */
 export async function importTheme(
   visit: AdminVisit,
@@ -141,7 +149,8 @@ export async function importTheme(
     snippets?.prepare(visit, parseJson(decodeText(snippetsFile, snippetsPath), snippetsPath), snippetsPath)
   const before = readDraft(shop).theme
   const texts = fields.texts && { ...before.texts, ...fields.texts }
-  // A dry run must refuse them too, and no image is stored for an import that is refused.
+  // Check the permission to change payment texts now, although `editDraft` checks it too. A dry run must also
+  // be rejected, and a rejected import must store no images.
   allowPaymentTexts(staff, listChangedPaymentTexts(before.texts, texts ?? before.texts))
   const checked = checkChanges(before, { ...fields, texts })
   const changes = await storeImages(shop, files, checked, dryRun)

@@ -1,4 +1,4 @@
-/** Changes the draft of the theme in the name of a staff member, and publishes it. */
+/** Edits and publishes the theme's draft on behalf of a staff member, within the limits of their role. */
 
 import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -9,7 +9,10 @@ import { presets } from '#node/shop/theme/schema/presets.ts'
 import { applyFields, type Theme, type ThemeField, type ThemeFields } from '#node/shop/theme/schema/theme.ts'
 import { getRevision, requireRevision } from '#util/revisions.ts'
 
-/** The fields that the role `catalog` may change: those that put no words on the checkout or an order. */
+/**
+ * The fields that the role `catalog` may change: those whose text never appears at the checkout or on an
+ * order.
+ */
 const catalogFields: ReadonlySet<string> = new Set([
   ...Object.keys(presets.modern),
   'darkMode',
@@ -41,13 +44,16 @@ export function pickFields<Name extends ThemeField>(theme: Theme, names: readonl
   return Object.fromEntries(names.map((name) => [name, theme[name]])) as Pick<Theme, Name>
 }
 
-/** Returns a value with the revision that a form names, so that edits of different parts don't conflict. */
+/**
+ * Pairs a part of the theme with a revision computed from that part alone. Each form checks only its own
+ * part's revision, so concurrent edits of different parts don't conflict.
+ */
 export const withRevision = <Value extends object>(value: Value) => ({ value, revision: getRevision(value) })
 
 /**
- * Adds to the draft what `change` returns for the current draft theme. It may be called again after a
- * conflict.
- * @throws `forbidden`, `invalid-request`, the errors of `change`, and those of a setting's write
+ * Calls `change` with the current draft theme, and saves the fields that it returns to the draft. `change`
+ * may be called again after a conflict.
+ * @throws `forbidden`, `invalid-request`, the errors of `change`, or those of writing a setting
  */
 export async function editDraft(
   shop: AppContext,
@@ -58,8 +64,8 @@ export async function editDraft(
 }
 
 /**
- * Like `editDraft`, for the fields of a form.
- * @throws also `precondition-failed` if they had another `revision`
+ * Like `editDraft`, but replaces the fields `names` that a form edits.
+ * @throws also `precondition-failed` if those fields have changed since the form's `revision`
  */
 export async function replaceInDraft<Name extends ThemeField>(
   { shop, staff, revision }: { shop: AppContext; staff: Staff; revision: number },
@@ -73,8 +79,9 @@ export async function replaceInDraft<Name extends ThemeField>(
 }
 
 /**
- * Shows shoppers the changes that `staff` may make.
- * @throws like `ThemeService.publishDraft`
+ * Publishes those changes in the draft that the staff member's role may make. Other changes stay in the
+ * draft.
+ * @throws the errors of `ThemeService.publishDraft`
  */
 export async function publishDraft(visit: AdminVisit, revision: number | null): Promise<void> {
   const allow = (keys: readonly string[]): void => allowLivePaymentTexts(visit, keys)
@@ -82,8 +89,8 @@ export async function publishDraft(visit: AdminVisit, revision: number | null): 
 }
 
 /**
- * Drops the changes that `staff` may make.
- * @throws like `ThemeService.discardDraft`
+ * Discards those changes in the draft that the staff member's role may make. Other changes stay in the draft.
+ * @throws the errors of `ThemeService.discardDraft`
  */
 export async function discardDraft({ shop, staff }: AdminVisit, revision: number | null): Promise<void> {
   await shop.node.themes.discardDraft(toEditor(staff), revision)

@@ -1,4 +1,4 @@
-/** Reads the files of a theme, as an archive has them. */
+/** Parses the files in a theme's archive. */
 
 import { check, decodeText, parseJson } from '#http/core/routes/input.ts'
 import { checkBrand } from '#http/core/ui/theme/checks.ts'
@@ -41,7 +41,10 @@ function readLogo(files: ThemeFiles, { stem, sizeBytesMax }: (typeof logoFiles)[
   return { type: found.type, base64: bytes.toString('base64') }
 }
 
-/** The fonts belong to the stylesheet, so a theme with either replaces both. */
+/**
+ * Reads `theme.css` and the font files. The stylesheet refers to the fonts, so an archive that has either of
+ * them replaces both.
+ */
 function readCode(files: ThemeFiles): object {
   const css = files.get('theme.css')
   const fonts = [...files]

@@ -1,4 +1,4 @@
-/** Points out what shoppers won't see of a theme as the merchant has set it. */
+/** Lists warnings about the parts of a theme that shoppers won't see the way the merchant configured them. */
 
 import type { SharedContext } from '#http/core/context.ts'
 import { formatDecimal } from '#http/core/ui/forms/numbers.ts'
@@ -26,14 +26,14 @@ const adjustmentTexts = {
   ),
 }
 
-/** Lists the colors that fail contrast, with those that stand in for them. */
+/** Lists a warning for each color with too little contrast, naming the color that the shop uses instead. */
 export function listColorProblems(theme: Theme): string[] {
   return listAdjustments(theme).map(({ use, contrast, given, shown }) =>
     t(adjustmentTexts[use], { given, shown, contrast: formatDecimal(String(contrast), getAdminLanguage()) }),
   )
 }
 
-/** Lists what `theme.css` refers to and browsers won't load. */
+/** Lists a warning for each URL in `theme.css` that browsers won't load. */
 export function listCssProblems(theme: Theme): string[] {
   return listBrokenUrls(theme)
     .slice(0, 20)

@@ -1,4 +1,7 @@
-/** The home page as a welcome and a list of collections, which is how `/api/home` shows its sections. */
+/**
+ * A simplified view of the home page's sections, which `/api/home` uses: the "welcome" (heading, text, image
+ * and button of the first section) and a list of collections.
+ */
 
 import { isDeepStrictEqual } from 'node:util'
 import { z } from '@hono/zod-openapi'
@@ -50,7 +53,10 @@ function showCollections(collections: string[]): Section[] {
   return [createSection({ type: 'collection-list', collections }), ...rows]
 }
 
-/** Returns the sections with another welcome. Those that a welcome can't express stay. */
+/**
+ * Returns the home page's sections with a new welcome and list of collections. Other sections, such as text,
+ * are retained.
+ */
 function withWelcome(
   sections: readonly Section[],
   before: Welcome,
@@ -68,8 +74,8 @@ function withWelcome(
 }
 
 /**
- * Publishes what `change` makes of the welcome, and returns it.
- * @throws `invalid-request`, and like a setting's write
+ * Applies `change` to the home page's welcome, publishes the result immediately, and returns it.
+ * @throws `invalid-request`, or the errors of writing a setting
  */
 export async function updateWelcome(
   shop: AppContext,

@@ -30,7 +30,7 @@ function authorHtml(shop: AppContext, { by, at }: CatalogHistoryEntry): Html {
 async function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): Promise<Html> {
   const rows = []
   for (const entry of items) {
-    // Each title reads a product of up to 2 MB.
+    // Yield to the event loop for each row, because looking up a title parses a product of up to 2 MB.
     await setImmediate()
     const link = productLink(entry.handle, shop.node.catalog.product(entry.handle)?.title)
     rows.push([authorHtml(shop, entry), link, changeHtml(shop.i18n, entry)])
@@ -50,7 +50,7 @@ async function historyTable(shop: AppContext, items: readonly CatalogHistoryEntr
 function restoreForm(shop: AppContext, entry: CatalogHistoryEntry, current: number | null): Html | '' {
   const { handle, version } = entry
   if (version === current) return html`<small>${t('Current version')}</small>`
-  // Nodes retain about 2,000 versions.
+  // Offer no button if the version is no longer available. Nodes retain only about 2,000 catalog versions.
   if (shop.node.catalog.productAt(handle, version) === null) return ''
   const fields = hidden({ key: randomUUID(), to: String(version), version: current?.toString() })
   return buttonForm(`${productHref(handle)}/back`, t('Restore this version'), 'secondary outline', fields)
@@ -72,7 +72,8 @@ export async function productHistory(shop: AppContext, handle: Handle, current: 
     const { items, next } = await shop.node.catalog.history({ handle, limit: recentEntriesMax })
     const rows = []
     for (const entry of items) {
-      // Each restore button reads a version of up to 2 MB.
+      // Yield to the event loop for each row, because rendering its restore button reads a product version of
+      // up to 2 MB.
       await setImmediate()
       rows.push([authorHtml(shop, entry), changeHtml(shop.i18n, entry), restoreForm(shop, entry, current)])
     }

@@ -43,7 +43,7 @@ function priceRange(shop: AppContext, { variants }: Product): string {
   return Array.from(bounds, (amount) => formatMoney(shop, amount)).join(' – ')
 }
 
-/** Returns what to note below a product's price: its sale, and a lack of tax. */
+/** Returns the notes to show below a product's price in the admin list, such as "On sale" or "Untaxed". */
 function listPriceNotes(shop: AppContext, product: Product): string[] {
   const { variants } = product
   const [end] = variants.flatMap(({ saleEndsAt }) => saleEndsAt ?? []).sort()
@@ -79,7 +79,10 @@ export function productRow(shop: AppContext, product: Product): Html[] {
   ]
 }
 
-/** Renders the link that makes a collection of the active filters. A collection has no search text. */
+/**
+ * Renders the link that saves the active filters as a collection. It is omitted if there is a search text or
+ * the "untaxed" filter, which collections don't support.
+ */
 function saveFilterLink({ q, untaxed, category, tag, vendor, minPrice, maxPrice }: FormValues): Html | '' {
   const query = toQueryString({ category, tag, vendor, minPrice, maxPrice })
   if (query === '' || q !== undefined || untaxed !== undefined) return ''

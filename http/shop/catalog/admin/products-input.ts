@@ -1,4 +1,4 @@
-/** How staff name products in a form. */
+/** The form input in which staff list products, by handle, URL or title. */
 
 import type { AppContext } from '#http/core/context.ts'
 import { type Input, Invalid } from '#http/core/ui/forms/input.ts'
@@ -7,9 +7,9 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import { parseProducts } from '#http/shop/catalog/actions.ts'
 import type { Handle } from '#util/ids.ts'
 
-/** The most titles in one submission. Each costs a search. */
+/** The maximum number of products that one submission may name by title. Each title requires a search. */
 const titlesMax = 20
-/** The characters of a line that count. A link with a long handle fits. */
+/** Lines are truncated to this many characters, which is enough for a URL with a long handle. */
 const lineLengthMax = 500
 
 function findHandle({ node }: AppContext, text: string, kept: readonly string[]): string | null {
@@ -17,7 +17,10 @@ function findHandle({ node }: AppContext, text: string, kept: readonly string[])
   return kept.includes(handle) || node.catalog.hasProduct(handle as Handle) ? handle : null
 }
 
-/** Finds a product by its handle, its URL, or words that only it has. */
+/**
+ * Finds a product's handle from its handle, its URL, or search words that match only that product. The
+ * handles in `kept` are accepted even if their products no longer exist.
+ */
 export function findProduct(shop: AppContext, text: string, kept: readonly string[]): string | Invalid {
   const handle = findHandle(shop, text, kept)
   if (handle !== null) return handle
@@ -33,8 +36,8 @@ export function findProduct(shop: AppContext, text: string, kept: readonly strin
 }
 
 /**
- * Returns the input of a list of product handles, with a line for each. A handle in `kept` stays valid after
- * its product was deleted.
+ * Returns a form input for a list of products, one per line, that parses to their handles. `kept` lists the
+ * handles that are already saved, which remain valid even if their products were deleted.
  */
 export function productsInput(
   shop: AppContext,

@@ -9,7 +9,8 @@ import type { I18n } from '#http/core/ui/i18n/messages.ts'
 const daySchema = z.iso.date().startsWith('2')
 
 /**
- * Returns when a sale ends that lasts through `lastDay` in the shop's time zone. An empty day means never.
+ * Returns the instant at which a sale ends, given its `lastDay` in the shop's time zone. An empty `lastDay`
+ * means that the sale has no end.
  */
 export function readSaleEnd(
   { i18n, node }: AppContext,
@@ -34,7 +35,9 @@ export function readSaleStart(
     : { error: t('Enter the first day as a date, such as 2027-01-31.') }
 }
 
-/** Formats the last minute of a sale, which is clearer than midnight. */
+/**
+ * Formats a sale's end as its last minute, such as January 31, 23:59. That is clearer than February 1, 00:00.
+ */
 export function formatSaleEnd(i18n: I18n, endsAt: string): string {
   return i18n.time(toLastInstant(endsAt))
 }

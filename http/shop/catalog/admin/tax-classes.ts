@@ -1,4 +1,4 @@
-/** The choices of tax class that change many variants at once. */
+/** The tax class choices in the selects that change many variants at once. */
 
 import { t } from '#http/core/ui/i18n/admin.ts'
 

@@ -12,12 +12,18 @@ import { FeedSegments } from './segments.ts'
 /** The path of the product feed. */
 export const feedPath = '/feeds/google.xml'
 
-/** Enough for 100,000 products with descriptions of 1,000 characters. */
+/**
+ * The memory limit of the feed cache. It is enough for 100,000 products with descriptions of 1,000
+ * characters.
+ */
 const keptSizeBytesMax = 64 * 1024 * 1024
 
 const getSegments = defineService(() => new FeedSegments(keptSizeBytesMax))
 
-/** The feed depends on nothing in the request, so no request can make the node render it again. */
+/**
+ * Yields the feed as compressed chunks. The content depends on nothing in the request, so a client can't
+ * bypass the cache and force the node to render it again.
+ */
 async function* readFeed(shop: AppContext): AsyncGenerator<Chunk> {
   const { name, description = '' } = shop.branding.brand
   yield toChunk(`<?xml version="1.0" encoding="UTF-8"?>
@@ -45,7 +51,8 @@ function respond(shop: AppContext, context: Context): Response {
 }
 
 /**
- * The product feed. It is rendered after its handler has returned, so downloads are counted instead of timed.
+ * The route of the product feed. Its rate limit counts downloads instead of measuring their time, because the
+ * feed is streamed after the handler has returned.
  */
 export const productFeed = publicFile(
   feedPath,

@@ -1,18 +1,21 @@
 /**
- * Joins texts that were compressed separately into one gzip member (RFC 1952), as pigz does. Some clients
- * read only the first of several members.
+ * Joins separately compressed texts into a single gzip member (RFC 1952), as pigz does. Concatenating whole
+ * gzip members would be simpler, but some clients read only the first.
  */
 
 import { constants, crc32, deflateRawSync, inflateRawSync } from 'node:zlib'
 
-/** Deflate blocks that end on a byte boundary, and do not end the stream. */
+/**
+ * A compressed text: deflate blocks that end on a byte boundary and do not end the stream, so chunks can be
+ * concatenated.
+ */
 export type Chunk = {
   readonly deflated: Uint8Array
   /** The size of the text. */
   readonly sizeBytes: number
   /**
-   * The text's CRC-32 XOR that of as many zeros. A CRC is linear, so this extends the CRC of any prefix
-   * without the text.
+   * The CRC-32 of the text, XORed with the CRC-32 of the same number of zero bytes. Because a CRC is linear,
+   * `joinGzip` can use it to extend a running CRC without having the text.
    */
   readonly crcDelta: number
 }
@@ -21,7 +24,10 @@ const options = { level: 3, finishFlush: constants.Z_SYNC_FLUSH }
 /** The magic number and the method deflate. There are no flags, no time and no operating system. */
 const header = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff)
 const emptyFinalBlock = Uint8Array.of(3, 0)
-/** A chunk has a few kilobytes, and a write to a socket costs more than copying them. */
+/**
+ * How many chunks are joined into one socket write. A chunk has only a few kilobytes, and copying them is
+ * cheaper than writing each.
+ */
 const chunksPerWrite = 16
 const zeros = new Uint8Array(32 * 1024)
 
@@ -36,7 +42,8 @@ function extendByZeros(crc: number, sizeBytes: number): number {
 export function toChunk(text: string): Chunk {
   const bytes = Buffer.from(text)
   return {
-    // A copy, because zlib returns a view of a larger buffer.
+    // Copy the bytes. zlib returns a view of a larger buffer, which would otherwise stay in memory as long as
+    // the chunk.
     deflated: new Uint8Array(deflateRawSync(bytes, options)),
     sizeBytes: bytes.length,
     crcDelta: crc32(bytes) ^ extendByZeros(0, bytes.length),

@@ -46,7 +46,10 @@ function attribute(name: string, value: string | undefined): string {
   return value ? `<g:${name}>${escapeXml(value.slice(0, lengthsMax[name]))}</g:${name}>` : ''
 }
 
-/** Shortens the product's title rather than the variant's, which tells the items apart. */
+/**
+ * Returns an item's title, which joins the product's and the variant's title. If that is too long for Google,
+ * it shortens the product's part, because the variant's part distinguishes the items.
+ */
 function formatTitle({ title }: Product, { title: variantTitle }: Variant): string {
   const excess = fullTitle({ title, variantTitle }).length - lengthsMax['title']!
   const kept = excess > 0 ? title.slice(0, Math.max(title.length - excess, 70)) : title
@@ -64,14 +67,20 @@ const smallerUnits: { readonly [unit in Unit]?: Unit } = {
 }
 const baseMeasures = /^(?:(?:1|2|4|8|10|100) \w+|75 cl|750 ml|50 kg|1000 kg)$/
 
-/** Google has no millimeters, and allows two decimals. */
+/**
+ * Formats a measure for Google, which accepts no millimeters and at most two decimals. So 1.234 kg becomes
+ * `1234 g`.
+ */
 function formatMeasure(measure: Measure): string {
   const isTooPrecise = /\.\d{3}/.test(String(measure.value))
   const unit = measure.unit === 'mm' ? 'cm' : (isTooPrecise && smallerUnits[measure.unit]) || measure.unit
   return `${Number(convertMeasure(measure, unit).toFixed(2))} ${unitCodes[unit] ?? unit}`
 }
 
-/** Google chooses a base measure itself if it does not support the variant's. */
+/**
+ * Renders a variant's unit pricing attributes. The base measure is omitted if Google doesn't support it, and
+ * Google then chooses its own.
+ */
 function renderUnitPricing({ unitPriceMeasurement: measurement }: Variant): string {
   if (measurement === null) return ''
   const quantity = formatMeasure({ value: measurement.quantityValue, unit: measurement.quantityUnit })
@@ -97,8 +106,8 @@ function renderOffer({ node }: SharedContext, variant: Variant): string {
 }
 
 /**
- * Google fetches the feed daily, so it needs to know when a sale ends. The sale has begun by the product's
- * last change.
+ * Renders the period of a sale that has an end. Google fetches the feed only daily, so it must know the end
+ * in advance. The product's last change serves as the start, because the sale had begun by then.
  */
 function renderSalePeriod({ updatedAt }: Product, variant: Variant): string {
   if (variant.saleEndsAt === null || findFormerPrice(variant) === null) return ''
@@ -113,7 +122,10 @@ function renderAvailability(shop: SharedContext, variant: Variant, outOfStock: O
   return attribute('availability', state === 'sold-out' ? 'out_of_stock' : 'in_stock')
 }
 
-/** An option that Google has no attribute for becomes a product detail. */
+/**
+ * Renders a variant's option values. An option without a matching Google attribute (such as `color` or
+ * `size`) becomes a `product_detail`.
+ */
 function renderOptions({ options }: Variant, properties: ReadonlyMap<string, string>): string {
   const render = ([name, value]: [string, string]): string => {
     const property = properties.get(name)

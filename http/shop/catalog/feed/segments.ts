@@ -1,4 +1,7 @@
-/** Keeps the feed's items compressed, in segments of consecutive products. See http/shop/README.md. */
+/**
+ * Caches the product feed's items in compressed form, in segments of consecutive products. See
+ * http/shop/README.md.
+ */
 
 import { setImmediate } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
@@ -9,18 +12,27 @@ import { ReadSet } from '#util/read-set.ts'
 import { inflateChunk, toChunk, type Chunk } from './gzip.ts'
 import { renderItems } from './items.ts'
 
-/** A step ends when it has read or written this many characters, which takes a few milliseconds. */
+/**
+ * The feed is rendered in steps, and yields to the event loop between them. A step ends after reading or
+ * writing this many characters, which takes a few milliseconds.
+ */
 const stepLengthMax = 100_000
-/** The characters that reading a product, and each of its variants, counts for besides its description. */
+/**
+ * The estimated cost, in characters, of reading a product and each of its variants. The description's length
+ * is added to it.
+ */
 const readLength = { product: 500, variant: 100 }
 /**
- * One handle in this many ends a segment. The handles decide, and not a count, so that a new product does not
- * shift all later segments.
+ * On average, one product in this many ends a segment. A hash of the handle decides which, and not a count,
+ * so adding a product doesn't shift the boundaries of all later segments.
  */
 const productsPerBoundary = 128
 /** The reader may decompress this many chunks in one step. */
 const chunksPerStep = 8
-/** What a segment's read set takes, in all and for each variant. */
+/**
+ * The estimated memory of a segment's read set (the record of the data that it was rendered from): a fixed
+ * part, and a part per variant.
+ */
 const readsSizeBytes = { segment: 3_000, variant: 50 }
 
 type Segment = {
@@ -43,7 +55,8 @@ function readProducts({ node: { catalog } }: AppContext, after: string) {
     last = handle
     break
   }
-  // The last segment also depends on there being no further product.
+  // Record the products that were read, so that the cached segment is invalidated when they change. The last
+  // segment tracks one more position, so that a product added at the end of the catalog invalidates it too.
   catalog.trackProducts(after, products.length + (last === null ? 1 : 0))
   return { active: products.filter(({ status }) => status === 'active'), last }
 }
@@ -77,14 +90,20 @@ async function renderSegment(shop: AppContext, after: string): Promise<Segment> 
   }
 }
 
-/** The segments of one node. Each is rendered again only when something that it shows has changed. */
+/** A node's cache of feed segments. A segment is rendered again only when data that it shows has changed. */
 export class FeedSegments {
   readonly #sizeBytesMax: number
-  /** By the handle that precedes the segment. */
+  /** The cached segments, keyed by the handle of the last product before the segment. */
   readonly #segments = new Map<string, Segment>()
-  /** All downloads together take one step per event loop tick, and no two render the same segment. */
+  /**
+   * Serializes the work of all concurrent downloads. Together they take one step per event loop tick, and
+   * never render the same segment twice.
+   */
   readonly #turns = new Semaphore(1)
-  /** Has the chunks of `#segments`, each with its text if that is kept too. */
+  /**
+   * An entry for each chunk of the cached segments. Its value is the uncompressed text if that is cached too,
+   * or else null.
+   */
   readonly #texts = new Map<Chunk, Uint8Array | null>()
   #sizeBytes = 0
   #textsSizeBytes = 0
@@ -106,8 +125,8 @@ export class FeedSegments {
   }
 
   /**
-   * Returns a chunk's text in UTF-8. Inflating costs several times as much as sending, so the text is kept in
-   * the memory that the segments leave free.
+   * Returns a chunk's uncompressed text in UTF-8. Decompressing costs several times as much as sending, so
+   * the text is cached if the memory limit leaves room for it.
    */
   getText(chunk: Chunk): Uint8Array {
     const kept = this.#texts.get(chunk)
@@ -137,8 +156,9 @@ export class FeedSegments {
   }
 
   /**
-   * Replaces the segments that begin within the new one. It evicts no others: a download reads all in order,
-   * so it would evict each before the next download needs it.
+   * Caches a segment, replacing the cached segments that begin within its range. If the cache is full, the
+   * new segment is not stored, and nothing is evicted. A download reads all segments in order, so LRU
+   * eviction would drop each one just before the next download needs it.
    */
   #keep(after: string, segment: Segment): void {
     for (const [key, { chunks, sizeBytes }] of this.#segments) {

@@ -1,4 +1,4 @@
-/** A product in a grid. */
+/** Renders the card that represents a product in a grid. */
 
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
@@ -19,7 +19,7 @@ import { createPhotoFinder } from './gallery.ts'
 import { findDefaultVariant } from './options.ts'
 import { listNotes } from './price-notes.ts'
 
-/** As many as fit beside their count on a phone. */
+/** The most color swatches on a card. This many fit next to the color count on a phone. */
 const swatchesMax = 5
 
 /** Renders the colors of a product that has several. Their count includes those without a swatch. */
@@ -38,8 +38,8 @@ function colors(i18n: I18n, { options, variants }: Product): Html | '' {
 }
 
 /**
- * Returns the URL of the photo that catalog.js shows under the pointer: the next one, unless it is that of
- * another variant.
+ * Returns the URL of the photo that catalog.js shows when the mouse hovers over a card. It is the product's
+ * next photo, or null if that photo belongs to a different variant.
  */
 function findSecondPhoto({ product, otherVariants = [], image: shown }: ListedProduct): string | null {
   const { images, variants } = product
@@ -52,7 +52,8 @@ function findSecondPhoto({ product, otherVariants = [], image: shown }: ListedPr
 }
 
 /**
- * Returns whether a card shows the main photo of the page that it opens, which catalog.js then loads early.
+ * Returns whether a card's photo is also the main photo of the product page that it links to. If so,
+ * catalog.js preloads the photo's large size.
  */
 function showsMainPhoto({ node }: SharedContext, { product, variant, image }: ListedProduct): boolean {
   const opened =

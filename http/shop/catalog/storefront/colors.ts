@@ -10,7 +10,10 @@ function toColorsByWord(wordsByColor: { readonly [hex: string]: string }): Reado
   return new Map(entries.flatMap(([hex, words]) => words.split(' ').map((word) => [word, hex] as const)))
 }
 
-/** The words are folded. These also end compounds, such as `hellblau`. */
+/**
+ * The basic colors, by their names in lowercase and without accents. These names are also recognized at the
+ * end of compound words, such as `hellblau`.
+ */
 const hues = toColorsByWord({
   '#1a1a1a': 'black schwarz noir noire negro negra nero nera zwart',
   '#ffffff': 'white weiss blanc blanche blanco blanca bianco bianca wit',
@@ -25,7 +28,10 @@ const hues = toColorsByWord({
   '#74492b': 'brown braun brun brune marron marrone bruin',
   '#dccbad': 'beige beis',
 })
-/** A shade beats the hue beside it: navy blue is navy. Phrases are written as one word. */
+/**
+ * Specific shades, which take precedence over a basic color in the same name: "navy blue" is navy. Phrases
+ * are written as one word.
+ */
 const shades = toColorsByWord({
   '#1c2748': 'navy marine marino marina midnight nachtblau bleunuit blunotte',
   '#38406e': 'indigo denim jeans indaco',
@@ -74,7 +80,8 @@ function toWords(text: string): string[] {
   const words = text.match(/\p{L}+/gu) ?? []
   return words.flatMap((word) => {
     if (hues.has(word) || shades.has(word)) return word
-    // Only German and Dutch join words. In English, "hundred" would be red.
+    // Split compound words only at German and Dutch color names. With English names, "hundred" would be read
+    // as red.
     const [, first, hue] = compoundWord.exec(word) ?? []
     return hue === undefined ? word.replace(/farben$|kleurig$/, '') : [first!, hue]
   })
@@ -90,7 +97,8 @@ function mix(hex: string, end: number, share: number): string {
 
 function findPartColors(part: string): string[] {
   const words = toWords(part)
-  // "Or" is gold only in French, where no English word stands beside it.
+  // Treat "or" as French for gold only if it is the whole name, or part of a known phrase such as "or rose".
+  // In "red or blue", it is an English word.
   const shade = [words.join(''), ...words.filter((word) => word !== 'or')].flatMap(
     (word) => shades.get(word) ?? [],
   )
@@ -116,8 +124,8 @@ export function isColorOption(name: string): boolean {
 const swatches = new LruMap<string, Html | ''>(1_000)
 
 /**
- * Renders a color, or nothing for an unknown name. Show the name too. It is an SVG, because the CSP forbids
- * inline styles.
+ * Renders a color swatch, or nothing for an unknown color name. Callers should also show the name as text. It
+ * is an SVG, because the content security policy forbids inline styles.
  */
 export function swatch(name: string): Html | '' {
   const known = swatches.get(name)

@@ -17,8 +17,9 @@ import {
 import { ascending } from '#util/lists.ts'
 
 /**
- * Returns the time and the free shipping of the cheapest delivery of one unit within the shop's country.
- * Rates for a part of the country don't count. `variant` has its price as entered.
+ * Returns the texts about delivery time and free shipping, for the cheapest delivery of one unit within the
+ * shop's country. Shipping rates for only a part of the country are ignored. `variant` must have its entered
+ * price, without added tax.
  */
 function describeDelivery({ i18n, node }: SharedContext, variant: Variant, isBackordered: boolean): string[] {
   const { country, shippingRates } = node.quotes.settings().value
@@ -30,7 +31,8 @@ function describeDelivery({ i18n, node }: SharedContext, variant: Variant, isBac
   if (cheapest === undefined) return []
   const texts = [isBackordered ? '' : deliveryText(i18n, cheapest)]
   const threshold = findFreeThreshold(rates, weightGrams, amount)
-  // If all shipping is free, the note below the price says so.
+  // Mention free shipping for this product only if the shop also has paid rates. If all shipping is free, the
+  // note below the price already says so.
   if (cheapest.price === 0)
     texts.push(shippingRates.some(({ price }) => price > 0) ? i18n.t('product.shipsFree') : '')
   else if (threshold !== Infinity) {
@@ -42,7 +44,9 @@ function describeDelivery({ i18n, node }: SharedContext, variant: Variant, isBac
     .map((text) => i18n.t('product.inCountry', { text, country: countryName(i18n, country) }))
 }
 
-/** Renders the note on a variant that is on backorder or low in stock. It never has a quantity. */
+/**
+ * Renders the note for a variant that is on backorder or low in stock. The note never reveals the quantity.
+ */
 export function stockNote(shop: SharedContext, variant: Variant): Html | '' {
   const { i18n, node, branding } = shop
   const date = findBackorderDate(shop, variant)

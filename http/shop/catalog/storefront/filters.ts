@@ -56,8 +56,8 @@ export function parseFilterParams(query: FormValues, currency: Currency): { [nam
 /** Converts a typed price to minor units. Accepts both `$1,000.50` and `1.000,50 €`. */
 function parseMinorUnits(name: string, text: string, { digits }: Currency): string {
   const plain = toPlainText(text).replace(/[\s'’\p{Sc}]/gu, '')
-  // A separator before three digits groups thousands, unless it is the last one and the currency has three
-  // decimals.
+  // Remove thousands separators, which are a point or comma followed by exactly three digits. In a currency
+  // with three decimals, the last separator is the decimal mark instead.
   const whole = plain.replace(digits === 3 ? /[.,](?=\d{3}[.,])/g : /[.,](?=\d{3}(?!\d))/g, '')
   const amount = parsePrice(whole.replace(',', '.'), digits)
   if (typeof amount === 'number') return String(amount)
@@ -69,7 +69,8 @@ function filterLink({ path, filter }: FacetPanel, change: FormValues, label: str
   const isCurrent = Object.entries(change).every(([name, value]) => (filter[name] ?? '') === value)
   const none = Object.fromEntries(Object.keys(change).map((name) => [name, '']))
   const href = path + toQueryString({ ...filter, ...(isCurrent ? none : change) })
-  // Of the filtered lists, search engines index only whole categories.
+  // Mark all filter links as `nofollow`, except links to the whole catalog or a whole category, which search
+  // engines should index.
   const isIndexed = /^\/products(\?category=[^&]*)?$/.test(href)
   return html`<a
     href="${href}"
@@ -130,7 +131,10 @@ function priceMenu(panel: FacetPanel, price: ProductFacets['price']): Html | '' 
   return facetMenu('price', i18n.t('catalog.price'), html`${itemList(bands, 'plain-list')} ${form}`)
 }
 
-/** Renders the category, price, vendor and tag menus, as far as they can narrow the list. */
+/**
+ * Renders the category, price, vendor and tag menus. A menu is omitted if it is not in use and none of its
+ * choices would narrow the list.
+ */
 export function facetPanel(panel: FacetPanel, facets: ProductFacets): Html {
   return html`${namesMenu(panel, 'category', facets.category)} ${priceMenu(panel, facets.price)}
   ${namesMenu(panel, 'vendor', facets.vendor)} ${namesMenu(panel, 'tag', facets.tag)}`

@@ -30,8 +30,8 @@ function scrollRow(row, wanted) {
 }
 
 /**
- * Marks the current photo and its thumbnail. Only they are tab stops, so sixty photos take two presses of
- * Tab.
+ * Marks the current photo and its thumbnail, and makes them the gallery's only tab stops. So a keyboard user
+ * passes even sixty photos with two presses of Tab.
  */
 function markCurrent() {
   const current = readIndex(findRow())
@@ -86,7 +86,8 @@ function openZoom(index) {
   const frames = findPhotos().map((link) => {
     const { alt, dataset, src } = /** @type {HTMLImageElement} */ (link.querySelector('img'))
     const image = Object.assign(new Image(), { loading: 'lazy', alt })
-    // Without `data-placeholder`, the page's image has failed, and shows the placeholder.
+    // Use the photo's full-size URL, unless the page's image failed to load. A failed image has lost its
+    // `data-placeholder` attribute and has the placeholder as its `src`, so show that.
     image.src = dataset.placeholder === undefined ? src : link.href
     const frame = document.createElement('div')
     frame.append(image)
@@ -109,7 +110,8 @@ zoomRow.addEventListener('click', ({ clientX, clientY }) => {
   const { left, top, width, height } = zoomRow.getBoundingClientRect()
   setMagnified(!isMagnified(), (clientX - left) / width, (clientY - top) / height)
 })
-// The page goes on with the photo that the dialog showed last. A closed dialog has no scroll position.
+// When the zoom dialog closes, scroll the page's gallery to the photo that was shown last. Read its index
+// from the "2 / 5" counter, because a closed dialog has no scroll position.
 dialog.addEventListener('close', () => {
   const index = Number.parseInt(output.value, 10) - 1
   findPhotos()[show(index)]?.focus({ preventScroll: true })
@@ -118,7 +120,8 @@ dialog.addEventListener('close', () => {
 /** @param {KeyboardEvent | MouseEvent} event */
 const hasModifier = (event) => event.ctrlKey || event.metaKey || event.shiftKey || event.altKey
 
-// In the capture phase, so that choices.js does not take the click for a navigation.
+// Handle clicks on gallery links in the capture phase, so that they are prevented before choices.js treats
+// them as a navigation.
 addEventListener(
   'click',
   (event) => {
@@ -151,7 +154,7 @@ addEventListener('keydown', (event) => {
   event.preventDefault()
 })
 
-// Scroll events do not bubble.
+// Listen in the capture phase, because scroll events do not bubble.
 addEventListener('scroll', ({ target }) => target === findRow() && markCurrent(), true)
 
 let firstPhoto = findPhotos()[0]?.href

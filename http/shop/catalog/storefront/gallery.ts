@@ -41,8 +41,8 @@ export function listPhotos(product: Product, variant: Variant): Photo[] {
 }
 
 /**
- * Returns the shape of the frame in which every photo is shown whole. It is the same for all variants, and is
- * known before a photo loads, so nothing on the page moves.
+ * Chooses the aspect ratio of the gallery's frame from the sizes of all of the product's photos. It is the
+ * same for all variants and is known before any photo loads, so the layout never shifts.
  */
 function chooseFrame({ images, variants }: Product): 'wide' | 'landscape' | 'square' | 'portrait' {
   const sources = [...images.map(({ src }) => src), ...variants.flatMap(({ image }) => image ?? [])]

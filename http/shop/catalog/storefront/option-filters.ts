@@ -1,6 +1,6 @@
 /**
- * The storefront's filters by option and availability. They are checkboxes, so crawlers find no links to
- * their combinations.
+ * The storefront's filters by option (such as size) and by availability. They are checkboxes and not links,
+ * so that crawlers don't follow their countless combinations.
  */
 
 import { html } from 'hono/html'
@@ -14,8 +14,8 @@ import { isColorOption, swatch } from './colors.ts'
 import { canNarrow, facetMenu, removalLink, type FacetPanel } from './filters.ts'
 
 /**
- * A list of many kinds of products offers only its most used options. A narrower list has space for the
- * others.
+ * The most option menus above a list. A list with many kinds of products offers only its most common options,
+ * and the others appear once the list is narrowed.
  */
 const menusMax = 6
 

@@ -7,7 +7,10 @@ import type { Variant } from '#node/shop/catalog/variant.ts'
 type SelectedValues = readonly (string | undefined)[]
 type Fields = { readonly [name: string]: string | undefined }
 type IsSoldOut = (variant: Variant) => boolean
-/** A value of an option. A sold-out one can still be chosen, to see its price and photo. */
+/**
+ * A value of an option, such as the size M. A sold-out value can still be selected, so that shoppers can see
+ * its price and photo.
+ */
 export type OptionValue = {
   readonly value: string
   readonly label?: string
@@ -86,8 +89,9 @@ export function findDefaultVariant({ variants }: Product, isSoldOut: IsSoldOut):
 }
 
 /**
- * Resolves form or query fields to a variant. Option fields take precedence over `variant`, and that over
- * `sku`. Without any, it selects the first variant that is not sold out.
+ * Resolves form or query fields to a variant. The option fields (`option1`, …) take precedence over
+ * `variant`, which takes precedence over `sku`. Without any of them, it selects the first variant that is not
+ * sold out.
  */
 export function selectVariant(
   product: Product,

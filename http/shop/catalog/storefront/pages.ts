@@ -37,7 +37,10 @@ import { activeOptionFilters, optionFilters } from './option-filters.ts'
 import { listShippingLink } from './price-notes.ts'
 import { productPage } from './product-page.ts'
 
-/** The cards of a list that every screen shows first: one row on a phone. */
+/**
+ * How many cards at the top of a list load their photos first. It is one row on a phone, which every screen
+ * shows without scrolling.
+ */
 const topCardsCount = 2
 
 const suggestedCategoriesMax = 12
@@ -142,8 +145,8 @@ function readListQuery({ shop, query: given, queries }: SharedVisit) {
 }
 
 /**
- * Renders the parts of a product list with its filters: of the whole catalog, or of a collection. The path
- * may name `tagHandles`.
+ * Renders the parts of a filterable product list, for a collection or (if that is null) the whole catalog.
+ * `tagHandles` are the tags in a URL such as `/collections/sale/red+wool`.
  */
 export function productList(visit: SharedVisit, collection: Collection | null, tagHandles: string[] = []) {
   const { shop } = visit

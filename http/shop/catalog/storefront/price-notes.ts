@@ -1,6 +1,4 @@
-/**
- * What stands beside a price: its unit price, and whether tax and shipping come on top (Directive 98/6/EC).
- */
+/** The notes next to a price: its unit price, and whether tax and shipping are extra (Directive 98/6/EC). */
 
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
@@ -21,13 +19,19 @@ import type { Money } from '#util/money.ts'
 type Terms = {
   readonly tax: 'taxIncluded' | 'taxAdded' | 'noTax'
   readonly shipping: 'shippingAdded' | 'shippingFree'
-  /** False where shoppers expect tax and shipping on top of any price, as in the US. */
+  /**
+   * Whether product lists show these notes too. False where shoppers expect tax and shipping on top of any
+   * price, as in the US.
+   */
   readonly isInLists: boolean
 }
 
 const termsBySettings = new WeakMap<CheckoutSettings, Terms>()
 
-/** Returns the terms of an ordinary product, or null while the shop has neither a location nor rates. */
+/**
+ * Returns the tax and shipping notes for a taxable product that is shipped, or null if the shop has neither a
+ * country nor rates yet.
+ */
 function getTerms({ node }: SharedContext): Terms | null {
   const settings = node.quotes.settings().value
   const { country, shippingRates } = settings
@@ -69,7 +73,10 @@ function linkShipping({ node }: SharedContext, text: string): Html | null {
   return page === null ? null : textLink(contentPageHref(page), text)
 }
 
-/** Renders the prior price of a shown variant that is reduced, and the end of its sale. */
+/**
+ * Renders the notes for a variant on sale: its lowest price of the previous 30 days where EU law requires
+ * that, and when the sale ends. `variant` must come from `toShownProduct`.
+ */
 export function saleNotes({ i18n, node }: SharedContext, variant: Variant): Html | '' {
   const { priorPrice, saleEndsAt } = variant
   if (findFormerPrice(variant) === null) return ''
@@ -101,8 +108,8 @@ export function productNotes(shop: SharedContext, variant: Variant): Html | '' {
 }
 
 /**
- * Renders the notes below a product's lowest price in a list. They have no link, because the whole entry is
- * one.
+ * Renders the notes below a product's lowest price in a list. They contain no link, because the whole card is
+ * already a link.
  */
 export function listNotes(shop: SharedContext, product: Product): Html {
   const { i18n } = shop
@@ -122,7 +129,8 @@ export function listShippingLink(shop: SharedContext): Html | '' {
 }
 
 /**
- * Renders the note below the totals of a seller who charges no tax. Other sellers' totals have a row for it.
+ * Renders the "no tax" note below the order totals, if the shop charges no tax. In other shops, the totals
+ * have a tax row instead.
  */
 export function noTaxNote(shop: SharedContext): Html | '' {
   if (getTerms(shop)?.tax !== 'noTax') return ''

@@ -33,7 +33,10 @@ import {
 import { productNotes, saleNotes } from './price-notes.ts'
 import { toStructuredData } from './structured-data.ts'
 
-/** An option with more values is a menu, because its buttons would push "Add to cart" off the screen. */
+/**
+ * An option with more values than this is shown as a dropdown, because its buttons would push "Add to cart"
+ * off the screen.
+ */
 const buttonsMax = 16
 
 /** Returns why a choice can't be bought, or null. */
@@ -78,7 +81,10 @@ function menu(i18n: I18n, { name, field, values }: OptionChoice): Html {
   </div>`
 }
 
-/** Returns the name that shoppers see, which is never the variant's id. */
+/**
+ * Returns a variant's name for shoppers: its title, or else its option values, its SKU or the product's
+ * title.
+ */
 function nameVariant(product: Product, { title, options, sku }: Variant): string {
   if (title !== '' && title !== singleVariantTitle) return title
   return Object.values(options).join(' / ') || (sku ?? product.title)
@@ -175,7 +181,8 @@ function filterLink(name: 'category' | 'vendor' | 'tag', value: string): Html {
 }
 
 /**
- * Renders the way back to the category. catalog.js shows instead the collection that the shopper came from.
+ * Renders the breadcrumbs, with a link to the product's category. If the shopper came from a collection,
+ * catalog.js shows that collection instead.
  */
 function breadcrumbs(shop: SharedContext, product: Product): Html {
   const { i18n } = shop
@@ -211,7 +218,8 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
   const { variant } = chosen
   const photos = listPhotos(product, variant)
   const tagLinks = tags.map((tag) => html`${filterLink('tag', tag)} `)
-  // Only the form sends a quantity, when the shopper has chosen an option.
+  // Detect a request that the add-to-cart form sent because the shopper selected an option. Only those
+  // requests have `quantity` in their query.
   const isChoice = 'quantity' in query
   const inputs = productInputs.render(shop, { product: stored, typed: query })
   const topics =

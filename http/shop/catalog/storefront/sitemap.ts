@@ -42,8 +42,8 @@ const filterParameters = [
 ]
 
 /**
- * Searches and filtered lists, whose combinations have no end, as patterns of RFC 9309. Whole categories,
- * whole collections and their further pages lead to every product.
+ * The robots.txt patterns (RFC 9309) that block searches and filtered lists, which have endless combinations.
+ * Crawlers still reach every product through categories, collections and their following pages.
  */
 const disallowedLists = [
   ...['/', '/products', '/collections/*'].flatMap((path) =>
@@ -104,7 +104,8 @@ function sitemap(shop: AppContext, context: Context): string {
 
 function robots(shop: AppContext, context: Context): string {
   const rules = [...disallowedPaths, ...disallowedLists].map((path) => `Disallow: ${path}\n`).join('')
-  // A copy is not closed to crawlers, because they must read its pages' `noindex`.
+  // A copy of the shop (a cluster restored for testing) omits the sitemap, but doesn't block crawlers. They
+  // must be able to fetch its pages to see the `noindex` on them.
   if (shop.node.isCopy()) return `User-agent: *\n${rules}`
   return `User-agent: *\n${rules}\nSitemap: ${getBaseUrl(shop, context)}/sitemap.xml\n`
 }

@@ -24,8 +24,8 @@ import type { Money } from '#util/money.ts'
 import { createPhotoFinder, listPhotos } from './gallery.ts'
 
 /**
- * How many variants are described besides the chosen one. The others have only their URL, whose page
- * describes them.
+ * How many variants are described in full, besides the selected variant. The remaining variants are listed
+ * only by URL, and their own pages describe them.
  */
 const describedVariantsMax = 100
 /** Google's limit for a product's description. */
@@ -50,8 +50,8 @@ export function mapOptions({ options }: Product): ReadonlyMap<string, string> {
 }
 
 /**
- * GS1's prefixes for use within a store or company, and for coupons, in a GTIN-13. Google rejects an item
- * with one.
+ * Matches the GTIN-13 prefixes that GS1 reserves for in-store or company use and for coupons. Google rejects
+ * an item with such a barcode.
  */
 const restrictedPrefix = /^(?:0[245]|2|9[89])/
 
@@ -84,8 +84,8 @@ export function toGtin(barcode: string | null): string | undefined {
 }
 
 /**
- * Returns the id by which Google knows a variant or product. It allows 50 characters, and recommends ASCII.
- * Any other id is replaced by its hash.
+ * Returns the id by which Google knows a variant or product. Google allows 50 characters and recommends
+ * ASCII, so any other id is replaced by its hash.
  */
 export function toFeedId(id: string): string {
   return /^[\w.-]{1,50}$/.test(id) ? id : hash('sha256', id).slice(0, 32)
@@ -125,7 +125,10 @@ function describeMeasure(value: number, unit: Unit): object {
   return { '@type': 'QuantitativeValue', value, unitCode: unitCodes[unit] }
 }
 
-/** The quantity that the price buys, and within it the reference of the unit price. */
+/**
+ * Describes the quantity that the price buys, such as 250 g, with the reference amount of the unit price,
+ * such as 1 kg, nested in it.
+ */
 function describeQuantity(measurement: Measurement): object {
   const valueReference = describeMeasure(measurement.referenceValue, measurement.referenceUnit)
   return { ...describeMeasure(measurement.quantityValue, measurement.quantityUnit), valueReference }
@@ -166,7 +169,8 @@ function describeVariant(shop: SharedContext, product: Product, variant: Variant
   return {
     '@type': 'Product',
     url,
-    // Google matches this with the feed's id. The merchant's own SKU is optional, may repeat, and may change.
+    // Use the product feed's id as `sku`, because Google matches this field with the feed. The merchant's own
+    // SKU is unsuitable: it is optional, may be repeated, and may change.
     sku: toFeedId(id),
     gtin: toGtin(barcode),
     weight: weightGrams ? describeMeasure(weightGrams, 'g') : undefined,

@@ -12,7 +12,10 @@ import type { Collection } from '#node/shop/collections/collection.ts'
 
 /** The path of the list of collections. */
 export const listPath = '/admin/collections'
-/** The path of the form for a new collection. It is not below `listPath`, where `new` is a likely handle. */
+/**
+ * The path of the form for a new collection. It is not `/admin/collections/new`, because a collection may
+ * well have the handle `new`.
+ */
 export const addPath = '/admin/add-collection'
 
 /** Returns the path of a collection's admin page. */

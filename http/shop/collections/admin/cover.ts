@@ -27,8 +27,8 @@ function fileField(form: FormState): Html {
 }
 
 /**
- * Returns the input of an image. An attached file is stored at once, so that it survives an error in the
- * form.
+ * Returns the form input for a cover image. An uploaded file is stored immediately, so that staff needn't
+ * upload it again after a validation error.
  */
 export function coverInput(input: InputTypes, shop: AppContext): Input<Cover | null> {
   const src = new Input<Omit<Cover, 'alt'>>({

@@ -44,7 +44,10 @@ function listSorts(): Choice<Collection['sort']>[] {
   ]
 }
 
-/** Returns what this form edits, so that a change of the chosen products is no conflict. */
+/**
+ * Returns a collection without its chosen products, which this form doesn't edit. The form's revision is
+ * computed from the result, so a concurrent change of those products is not a conflict.
+ */
 function toDetails(collection: Collection): Collection {
   return { ...collection, products: [] }
 }
@@ -170,7 +173,8 @@ export const collectionFormPages = editPages({
     const next = check(collectionSchema, isNewFilter ? { ...fields, sort: 'title' } : fields, 'form')
     return shop.node.collections.put(stored?.value.handle ?? next.handle, (current) => {
       if (stored) requireRevision(current && toDetails(current), next, revision)
-      // An identical collection is that of an earlier submission, whose response was lost.
+      // When adding a collection, reject a handle that is already in use. But accept it if the existing
+      // collection is identical, since that is a retry of a submission whose response was lost.
       else if (current && getRevision(toDetails(current)) !== getRevision(next))
         throw invalidField(
           'handle',

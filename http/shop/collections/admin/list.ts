@@ -22,7 +22,10 @@ function listAlternatives(values: readonly string[]): string {
   return values.map((value) => t('“{value}”', { value })).join(` ${t('or')} `)
 }
 
-/** Says which products a collection has. */
+/**
+ * Describes a collection's products in words, such as "3 chosen products" or "Category is “Lamps” · up to
+ * $50".
+ */
 export function describeMembers(shop: AppContext, { filter, products }: Collection): string {
   if (filter === null)
     return t('{count, plural, one {# chosen product} other {# chosen products}}', { count: products.length })

@@ -1,6 +1,6 @@
 /**
- * The products of a collection. Chosen products are added, moved and removed here, and those of a filter are
- * listed.
+ * The admin page for a collection's products. Staff add, move and remove the products of a manual collection
+ * here. For a saved filter, the page only lists the matching products.
  */
 
 import { html, raw } from 'hono/html'
@@ -38,11 +38,12 @@ import { describeMembers } from './list.ts'
 
 const path = `${listPath}/:handle/products`
 const pageLength = 50
-/** How many products the search for more shows at a time. */
+/** How many results the "Add products" search shows per page. */
 const foundPageLength = 20
 
 /**
- * What the page shows: the search, the cursor of its results, and the page of the chosen products, from 1.
+ * The page's state in the URL: the search text, the cursor of the search results, and the page number of the
+ * chosen products, starting at 1.
  */
 type Place = ReturnType<typeof readPlace>
 
@@ -170,7 +171,8 @@ function productsView(visit: AdminVisit, message: Html | '', typed: FormValues =
 }
 
 /**
- * Applies a form to the chosen products. It names each change by handle, so it keeps the changes of others.
+ * Applies the form's additions, removals and moves to the current list of chosen products. The form
+ * identifies each change by product handle, so other people's concurrent changes are preserved.
  */
 function applyForm(products: readonly string[], typed: FormValues): string[] {
   const kept = [...new Set([...products, ...selectedIds(typed)])].filter(

@@ -3,7 +3,10 @@ import { collectionPath } from '#http/core/paths.ts'
 import { textLink } from '#http/core/ui/components.ts'
 import { productBreadcrumbs, sitemapPaths } from '#http/shop/catalog/slots.ts'
 
-/** A hidden link to each collection of a product. `catalog.js` shows the one that the shopper came from. */
+/**
+ * Adds a hidden breadcrumb link for each collection that contains the product. `catalog.js` reveals the link
+ * of the collection that the shopper came from.
+ */
 export const collectionBreadcrumbs = productBreadcrumbs.fill({
   render: ({ node }, product) =>
     node.collections
@@ -11,7 +14,7 @@ export const collectionBreadcrumbs = productBreadcrumbs.fill({
       .map((one) => html`<li hidden>${textLink(collectionPath(one), one.title)}</li>`),
 })
 
-/** The published collections, for search engines. */
+/** Adds the published collections to the sitemap. */
 export const collectionsInSitemap = sitemapPaths.fill({
   list: ({ node }) => {
     const { published } = node.collections

@@ -23,7 +23,10 @@ import { trackReads } from '#util/read-set.ts'
 
 type Tile = { readonly collection: Collection; readonly image: Cover | undefined }
 
-/** Returns a collection with its image, or else that of the first of its `products`. */
+/**
+ * Returns the tile (a link with an image) of a collection. It uses the collection's own image, or else that
+ * of the first of its `products`.
+ */
 export function toTile(collection: Collection, products: ProductPage): Tile {
   const [first] = products.items
   const image =
@@ -32,14 +35,16 @@ export function toTile(collection: Collection, products: ProductPage): Tile {
 }
 
 /**
- * The tiles that were loaded last. The catalog's own cache can't hold the lists of a page of large
- * collections.
+ * Caches each collection's tile. The catalog's own cache of product lists is too small to hold the lists of a
+ * whole page of large collections.
  */
 const knownTiles = new WeakMap<Collection, Tile & { readonly generation: number }>()
 
 /**
- * It has no version, so every request for a cached page passes `prepareTiles`, and then compares the images.
- * It finds the collection by its handle, because a node may parse an unchanged record again.
+ * Reads a tile's image, and records the read, so that a cached page is invalidated when the image changes.
+ * The read has no version, so every request for the cached page runs `prepareTiles` and then compares the
+ * images. It looks the collection up by handle, because a node may parse an unchanged record into a new
+ * object.
  */
 const readTileImage = trackReads({
   version: () => null,
@@ -60,8 +65,8 @@ function loadTile({ catalog, search }: SharedContext['node'], collection: Collec
 }
 
 /**
- * Returns the tile that was loaded last. During an import, it may be older than the catalog, but not than the
- * request.
+ * Returns a collection's most recently loaded tile. During an import, the tile may lag behind the catalog,
+ * but it is no older than the request.
  */
 function getTile(node: SharedContext['node'], collection: Collection): Tile {
   if (collection.image !== null) return { collection, image: collection.image }
@@ -70,7 +75,7 @@ function getTile(node: SharedContext['node'], collection: Collection): Tile {
 }
 
 /**
- * Returns the collections on a page of the list of all.
+ * Returns the collections on the requested page of `/collections`.
  * @throws `not-found`
  */
 function listCollections({ shop, query }: SharedVisit) {
@@ -85,8 +90,8 @@ function listCollections({ shop, query }: SharedVisit) {
 }
 
 /**
- * Loads the tiles that are out of date. Finding a first product scans the catalog, so each scan has its own
- * turn.
+ * Reloads the tiles that are out of date. Finding a collection's first product scans the catalog, so this
+ * yields to the event loop before each scan.
  */
 async function loadTiles(node: SharedContext['node'], collections: readonly Collection[]): Promise<void> {
   for (const collection of collections) {
@@ -131,7 +136,8 @@ function collectionPage(visit: SharedVisit): View {
   const { node } = shop
   const { handle } = params
   const tags = parsePathTags(params['tags'])
-  // Every Shopify shop has the collection `all`.
+  // Serve `/collections/all/TAGS` from the whole catalog, unless the merchant has a published collection
+  // named `all`. Every Shopify shop has that collection built in, so old links use it.
   if (handle === 'all' && tags.length > 0 && node.collections.find(handle)?.published !== true)
     return browse(visit, tags)
   const collection = node.collections.requirePublished(handle)

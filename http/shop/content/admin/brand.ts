@@ -30,7 +30,10 @@ import { localeInput } from './locale-input.ts'
 /** The script that turns a chosen SVG logo into a PNG. */
 export const logoScript = defineAsset('logo.js', new URL('./logo.js', import.meta.url))
 
-/** Says what shoppers get in a locale, unless it is a language that a native speaker has reviewed. */
+/**
+ * Renders a warning if the storefront's language has no built-in translation, or if no native speaker has
+ * reviewed the translation.
+ */
 function languageNotice({ branding }: AppContext): Html | '' {
   const { locale } = branding.brand
   const tag = findLanguage(locale)
@@ -79,7 +82,9 @@ const logoTexts = {
   },
 }
 
-/** Returns a logo's input, with how the header looks in that mode. */
+/**
+ * Returns the upload input for a logo or favicon, with a preview on the header's light or dark background.
+ */
 function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
   const texts = logoTexts[name]
   const { removal } = texts
@@ -123,7 +128,8 @@ function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
       const preview =
         branding.brand[name === 'favicon' ? name : 'logo'] &&
         html`<p class="logo-preview ${mode}"><img src="${url}" alt="${t(texts.preview)}" /></p>`
-      // The file survives an error in another field.
+      // Carry the uploaded file along in hidden inputs, so that staff needn't choose it again after an error
+      // in another field.
       const names = form.errors?.[name] === undefined ? [`${name}Type`, `${name}Data`] : []
       const kept = hidden(Object.fromEntries(names.map((one) => [one, form.typed[one]])))
       return html`<div>
@@ -155,7 +161,8 @@ const hints = {
 function brandInputs(input: InputTypes, visit: AdminVisit) {
   const text = (label: string, options: InputOptions) =>
     input.text(label, { ...options, marker: '' }).default('')
-  // A restricted input is still read, so that `writeBrand` refuses a change instead of dropping it.
+  // Hide an input from a role that may not change it, but still parse it. A submitted change then reaches
+  // `writeBrand`, which rejects it, instead of being ignored silently.
   const restrict = <Value>(one: Input<Value>) =>
     isLimited(visit.staff) ? new Input<Value>({ ...one.definition, render: () => '' }) : one
   const footer = input.group({

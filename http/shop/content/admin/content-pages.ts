@@ -64,7 +64,10 @@ function listLayout(visit: AdminVisit): Omit<FormPage, 'fields'> {
   return { title: t('Pages'), buttons: html`<button>${t('Save')}</button>`, body }
 }
 
-/** With `?legal=`, a new page becomes that legal text. */
+/**
+ * The editor of content pages. With `?legal=KIND` in the URL, a new page is also assigned as that legal text,
+ * such as the privacy policy.
+ */
 const editor = new Editor({
   route: { path, addPath: listPath, listPath, donePath },
   noun: msg('page'),
@@ -89,7 +92,7 @@ const editor = new Editor({
     const name = typedName || (stored?.value.name ?? slugify(title, shop.branding.brand.locale))
     const put = stored ? { previousId: stored.value.name, revision } : { isNew: true }
     await shop.node.content.putPage(check(contentPageSchema, { name, title, text }, 'page'), put, legal)
-    // The page's form says which parts won't be shown.
+    // If the text has markup that the storefront won't show, return to the page's form, which warns about it.
     if (findUnsupportedMarkup(text).length > 0) return `${listPath}/${encodeURIComponent(name)}?saved=true`
     return legal ? '/admin/legal?done=saved' : donePath
   },

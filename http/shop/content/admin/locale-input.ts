@@ -31,8 +31,9 @@ function splitLocale(locale: string): { language: string; region: string } {
 }
 
 /**
- * Returns the input of a locale, as a language and a country. The built-in languages come first. `stored` is
- * offered too, because the API takes locales such as `zh-Hant`.
+ * Returns the form input for a locale, as one select for the language and one for the country. The built-in
+ * languages are listed first. The `stored` locale is always offered, because the API accepts others, such as
+ * `zh-Hant`.
  */
 export function localeInput(input: InputTypes, stored: string): Input<string> {
   const builtIn = new Set(languageTags.map((tag) => splitLocale(tag).language))

@@ -9,7 +9,7 @@
   const conversions = new Set()
 
   /**
-   * Returns a URL that the page's policy allows for images.
+   * Returns a file as a `data:` URL, which the page's content security policy allows for images.
    * @param {File} file
    * @returns {Promise<string>}
    */
@@ -28,7 +28,8 @@
    * @returns {Promise<Blob | null>}
    */
   const draw = async (image, height, options) => {
-    // An SVG with only a view box has no natural size, but its box has the right proportions.
+    // Measure the image's layout box. An SVG with only a `viewBox` has no natural size, but its box has the
+    // right proportions.
     const box = image.getBoundingClientRect()
     const scale = Math.min(options.width / box.width, height / box.height)
     const canvas = document.createElement('canvas')
@@ -36,13 +37,15 @@
     canvas.height = Math.round(box.height * scale)
     const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d'))
     const isEmpty = () => !context.getImageData(0, 0, canvas.width, canvas.height).data.some(Boolean)
-    // A browser that resists fingerprinting returns invented pixels.
+    // Give up if the blank canvas doesn't read as blank. A browser with fingerprinting protection returns
+    // fake pixels, which would corrupt the logo.
     if (!isEmpty()) return null
     context.drawImage(image, 0, 0, canvas.width, canvas.height)
     if (isEmpty()) return null
     /** @type {Blob | null} */
     const png = await new Promise((resolve) => canvas.toBlob(resolve))
-    // An embedded photo can make the file too large.
+    // If the PNG is too large, as it can be for an SVG with an embedded photo, draw it again at 75% of the
+    // size.
     return png !== null && png.size > options.sizeBytesMax ? draw(image, canvas.height * 0.75, options) : png
   }
 
@@ -55,7 +58,8 @@
     const image = document.body.appendChild(new Image())
     try {
       image.className = 'logo-source'
-      // An SVG with colors for both modes follows its element, and not the merchant's system.
+      // Set the color scheme that this logo is for. An SVG with light and dark colors then follows this
+      // element, and not the merchant's system setting.
       image.style.colorScheme = options.mode
       image.src = await toDataUrl(file)
       await image.decode()

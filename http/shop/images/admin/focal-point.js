@@ -1,4 +1,7 @@
-/** Sets a focal point with a click on the image, and marks it there. The sliders stay the input. */
+/**
+ * Lets staff set an image's focal point by clicking the image, and draws a marker there. A click moves the
+ * two sliders, which remain the inputs that are submitted.
+ */
 {
   /** @param {Element} picker */
   const listSliders = (picker) => [...picker.querySelectorAll('input')]

@@ -19,7 +19,7 @@ export function focalPointPicker(src: string, name: string, point: FocalPoint = 
   </div>`
 }
 
-/** Returns an image's field `focalPoint` from a form. The center is the default, and needs none. */
+/** Reads an image's `focalPoint` from a form. It is omitted for the center, which is the default. */
 export function readFocalPoint(typed: FormValues, name: string): { readonly focalPoint?: FocalPoint } {
   const { data } = focalPointSchema.safeParse({
     x: Number(typed[`${name}.x`]),

@@ -30,14 +30,15 @@ async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Ima
 }
 
 /**
- * Reads the product form and uploads its attached images. With a `remark`, the form is shown again instead of
- * being saved.
+ * Reads the product form and uploads its attached images. If the result has a `remark` for staff, the caller
+ * must show the form again instead of saving it.
  * @throws `unsupported-type`, `too-large`, `invalid-request`
  */
 export async function readProductForm({ shop, context }: AdminVisit) {
   const { typed: form, files } = await readFormWithFiles(context)
   if (contentType(context) !== 'multipart/form-data') {
-    // Without JavaScript, any button but "Upload" submits only the file names, not the contents.
+    // If staff chose files but pressed a button other than "Upload", ask them to upload first. Without
+    // JavaScript, the other buttons submit only the file names, and not the contents.
     const remark = form['files']
       ? t('Not saved yet. Select the images again and click “Upload” first.')
       : null

@@ -12,7 +12,8 @@
   let saves = Promise.resolve()
 
   /**
-   * Takes over what the page says about the saved draft.
+   * Updates this page from the `page` that a save returned: the form's revision and URL, the draft's state,
+   * the warnings and the preview.
    * @param {FormWith<'revision'>} form
    * @param {Document} page
    */
@@ -20,7 +21,7 @@
     const fresh = /** @type {FormWith<'revision'>} */ (page.querySelector('form#theme-form'))
     form.elements.revision?.remove()
     form.prepend(fresh.elements.revision)
-    // A new section now has a URL of its own.
+    // Take over the form's new URL, because a newly added section gets its own URL when it is first saved.
     form.setAttribute('action', fresh.getAttribute('action') ?? '')
     history.replaceState(null, '', new URL(form.action).pathname)
     publish?.setAttribute('value', page.querySelector('button[name=publish]')?.value ?? '')
@@ -34,7 +35,8 @@
   }
 
   /**
-   * Input that can't be saved stays unsaved. The page then says so, and its buttons give the reason.
+   * Saves the form if it has new edits and is valid. A failure shows no error here: the form just stays
+   * unsaved, and staff see the reason when they submit it with a button.
    * @param {FormWith<'revision'>} form
    */
   const save = async (form) => {
@@ -53,7 +55,7 @@
     if (sentEdits === edits) dispatchEvent(new CustomEvent('form-saved', { detail: form }))
   }
 
-  // Only a role that may save the form has this button.
+  // Autosave only if the page has the "Publish" button, which only roles that may save the form get.
   if (form !== null && publish !== null) {
     const queueSave = () => {
       clearTimeout(pause)
@@ -63,14 +65,16 @@
     }
 
     form.addEventListener('input', ({ target }) => {
-      // These change which controls the form has.
+      // Submit the whole form when staff choose a file or remove an item, because the server must then render
+      // different controls.
       if (target.matches('[type=file], [name^="remove."]')) return form.requestSubmit()
       edits += 1
       clearTimeout(pause)
       pause = setTimeout(queueSave, pauseMs)
     })
 
-    // A button must name the revisions that the last save leaves.
+    // Delay a submission until the pending autosaves have finished. The submission must carry the revisions
+    // that the last save returns, or it would be rejected as a conflict.
     addEventListener(
       'submit',
       (event) => {

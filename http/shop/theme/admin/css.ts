@@ -45,7 +45,8 @@ function fontsInput(stored: Theme['fonts']) {
         },
       )
       const attributes = html`accept=".woff2"`
-      // The file survives an error in the stylesheet.
+      // Carry the uploaded font along in hidden inputs, so that staff needn't choose it again after an error
+      // in the stylesheet.
       const { fontName, fontData } = form.errors?.[name] === undefined ? form.typed : {}
       return [
         stored.map((font) => checkbox(form, `remove.${font.name}`, t('Remove {name}', { name: font.name }))),

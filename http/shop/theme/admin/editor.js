@@ -1,13 +1,14 @@
 /**
- * Adds, moves and removes the rows of a list, and suggests products. Without it, each list has a few empty
- * rows.
+ * Adds, moves and removes the rows of a list in the theme editor, and suggests products. Without JavaScript,
+ * each list has a few empty rows instead.
  */
 
 /** @param {Element} row */
 const listControls = (row) => /** @type {NodeListOf<HTMLInputElement>} */ (row.querySelectorAll('[name]'))
 
 /**
- * The server reads the rows in the order of the index that ends the name of each control.
+ * Renumbers the rows' controls to match the visible order. The server orders the rows by the index at the end
+ * of each control's name.
  * @param {HTMLElement} list
  */
 function renumber(list) {
@@ -63,10 +64,12 @@ document.addEventListener('input', (event) => {
   const target = /** @type {HTMLInputElement} */ (event.target)
   if (target.list?.id === 'found-products') {
     clearTimeout(timer)
-    // Suggestions are optional: the server also finds a product by its title.
+    // Ignore a failure to load suggestions. They are optional, because the server also finds a product by its
+    // title.
     timer = setTimeout(() => void suggestProducts(target).catch(() => {}), 200)
   }
-  // A chosen page gives an empty label its title.
+  // When staff choose a page as a link's target and the link's label is empty, fill the label with the page's
+  // title.
   const label = target.closest('.rows li')?.querySelector('input[name*=".label."]')
   const options = [...(target.list?.options ?? [])]
   const chosen = options.find(({ value, dataset }) => [value, dataset.href].includes(target.value))
@@ -82,7 +85,8 @@ function showAnchor() {
 frame.addEventListener('load', showAnchor, { once: true })
 showAnchor()
 
-// CSS can divide two lengths only with `tan(atan2())`, which WebKit computes wrongly.
+// Pass the preview's width to CSS as a plain number, for scaling. CSS alone could divide two lengths only
+// with `tan(atan2())`, which WebKit computes incorrectly.
 const previewScreen = /** @type {HTMLElement} */ (document.querySelector('.screen'))
 new ResizeObserver(() =>
   previewScreen.style.setProperty('--screen-width', `${Math.max(1, previewScreen.clientWidth)}`),

@@ -62,7 +62,7 @@ const partNames: { readonly [field: string]: string } = {
   texts: msg('Storefront text'),
 }
 
-/** Names the parts of the theme that the fields belong to. */
+/** Returns the display names of the theme's parts that these fields belong to, such as "Menu, Footer". */
 export function nameParts(fields: readonly string[]): string {
   return [...new Set(fields.map((field) => t(partNames[field] ?? tabTitles['/admin/theme'])))].join(', ')
 }
@@ -96,7 +96,10 @@ function maySave({ staff, context }: AdminVisit, tab: Tab): boolean {
   return hasPermission(staff, isForCatalog ? 'catalog:write' : 'settings:write')
 }
 
-/** On a page with a form, "Publish" submits that form, so that it publishes what the screen shows. */
+/**
+ * Renders the draft's state with its "Discard" and "Publish" buttons. On a page with a form, "Publish"
+ * submits that form, so that unsaved edits are published too.
+ */
 function draftActions(visit: AdminVisit, tab: Tab, hasForm: boolean): Html {
   const { changes, revision } = readDraft(visit.shop)
   const names = Object.keys(changes)
@@ -113,7 +116,8 @@ function draftActions(visit: AdminVisit, tab: Tab, hasForm: boolean): Html {
     warning,
     fields,
   )
-  // Enter presses a form's first button, which must not be "Publish".
+  // Put a hidden button before "Publish". Pressing Enter in a form triggers its first button, which should
+  // only save the draft.
   const publish =
     hasForm && maySave(visit, tab)
       ? html`<button form="${formId}" class="visually-hidden" tabindex="-1" aria-hidden="true"></button>
@@ -126,7 +130,8 @@ function draftActions(visit: AdminVisit, tab: Tab, hasForm: boolean): Html {
 }
 
 function preview(path: string): Html {
-  // A fragment in the frame's URL would scroll this page too.
+  // Remove the fragment from the iframe's URL, because it would scroll the surrounding page too. editor.js
+  // scrolls the iframe to it instead.
   const [href, anchor] = toPreviewHref(path).split('#')
   const device = (value: string, label: string): Html =>
     html`<label
@@ -184,8 +189,9 @@ export function editorForm(
 }
 
 /**
- * Runs the `save` of a form, which returns the path of its page. Then publishes the draft, if "Publish" sent
- * the form and nobody else has changed the draft since. Returns the URL or the page that follows.
+ * Saves a form to the draft by calling `save`, which returns the path of the form's page. If staff pressed
+ * "Publish", it then publishes the draft, unless somebody else has changed the draft since the page was
+ * loaded. Returns the URL to redirect to, or a page with the error.
  */
 export async function saveDraft(
   submit: AdminVisit & { readonly typed: FormValues },

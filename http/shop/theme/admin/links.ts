@@ -37,14 +37,17 @@ function listTargets({ node, i18n }: SharedContext): Target[] {
       name: t('Page: {title}', { title: page.title }),
     })),
   ]
-  // Pages with the same name are told apart by their paths.
+  // If several pages have the same name, append each page's path to its name.
   const byName = Map.groupBy(targets, ({ name }) => name)
   return targets.map((one) =>
     byName.get(one.name)!.length > 1 ? { ...one, name: `${one.name} (${one.href})` } : one,
   )
 }
 
-/** Converts between a link and the text of its input. Any other than a page of the shop stays as it is. */
+/**
+ * Converts between a link's URL and the text in its input. A page of the shop is shown by name, such as
+ * "Page: About". Any other URL is shown as it is.
+ */
 type LinkNames = { readonly toName: (href: string) => string; readonly toHref: (text: string) => string }
 
 function createLinkNames(shop: SharedContext): LinkNames {
@@ -55,7 +58,7 @@ function createLinkNames(shop: SharedContext): LinkNames {
   }
 }
 
-/** Renders the pages that the inputs for links suggest. A form needs it once. */
+/** Renders the `<datalist>` of pages that the link inputs suggest. Include it once per form. */
 export function linkTargets(shop: SharedContext): Html {
   const option = ({ href, title, name }: Target): Html =>
     html`<option value="${name}" data-href="${href}" data-title="${title}"></option>`

@@ -18,7 +18,11 @@ import { hrefInput, linkTargets, treeInput } from './links.ts'
 const path = '/admin/menus'
 const menuFields = ['announcement', 'menu', 'footerColumns', 'socialLinks'] as const
 
-/** Returns an input that is null while its box is checked. The rows then start from what the shop shows. */
+/**
+ * Returns an input for a list of rows with an "automatic" checkbox. Its value is null while the box is
+ * checked. The hidden rows are prefilled with the `automatic` items, so staff who uncheck the box start from
+ * what the shop shows.
+ */
 function orAutomatic<Item>(
   input: InputTypes,
   name: string,

@@ -19,8 +19,8 @@ const previewPath = '/admin/theme/preview'
 const assetsPath = '/admin/theme/assets'
 
 /**
- * The editor frames the preview. Any script of this origin could too, so the preview can neither run nor send
- * anything.
+ * The preview's headers allow framing at the same origin, which the editor needs. Any other script at this
+ * origin could frame it too, so the policy forbids the preview to run scripts or submit forms.
  */
 const previewHeaders = {
   'Content-Security-Policy':
@@ -36,7 +36,7 @@ export function toPreviewHref(path: string): string {
 }
 
 type Draft = Pick<SharedContext, 'branding' | 'i18n' | 'assets'>
-/** The look of the last draft, so that its assets are built once. */
+/** Caches the branding and assets of the latest draft, so that they are built only once. */
 const getDrafts = defineService(() => new Map<string, Draft>())
 
 function withDraft(shop: AppContext): SharedContext {
@@ -50,7 +50,10 @@ function withDraft(shop: AppContext): SharedContext {
   return { ...shop, ...draft }
 }
 
-/** Runs the shared page that serves a URL. Returns null if there is none, or if it refuses the URL. */
+/**
+ * Runs the handler of the public storefront page that serves a URL. Returns null if there is no such page, or
+ * if its handler rejects the URL.
+ */
 async function runPage({ routes }: AppContext, shop: SharedContext, url: URL) {
   for (const { spec } of routes) {
     const match = 'handler' in spec ? new URLPattern({ pathname: spec.path }).exec(url.href) : null

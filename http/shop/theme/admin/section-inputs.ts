@@ -69,7 +69,10 @@ function listInput({ legend, control, parse }: List): Input<string[]> {
   })
 }
 
-/** Lists the collections, and those in `kept` that no longer exist. */
+/**
+ * Returns the collections as choices. It includes the handles in `kept` that no longer exist, so that saving
+ * the form doesn't drop them.
+ */
 function listCollections({ node }: AppContext, kept: readonly string[]): Choice[] {
   return [
     ...node.collections.all.map(({ handle, title, published }): Choice => [

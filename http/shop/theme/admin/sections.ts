@@ -111,7 +111,10 @@ function listView(visit: AdminVisit, message: Content = doneNotice(visit, '', no
   return editorView(visit, homePath, content, href)
 }
 
-/** Moves a section to a position, so that sending the form twice moves it once. */
+/**
+ * Moves a section to the position in the form. The position is absolute, so submitting the form twice moves
+ * the section only once.
+ */
 function moveSection(visit: AdminVisit): Promise<View | Response> {
   const move = async (): Promise<Response> => {
     const { id, position = '' } = await readForm(visit.context)
@@ -127,8 +130,8 @@ function moveSection(visit: AdminVisit): Promise<View | Response> {
 }
 
 /**
- * Returns the empty section of a form. Its type is in the query, or begins the id of a section that was
- * deleted meanwhile.
+ * Returns a new, empty section. Its type comes from the query. If somebody deleted the section being edited,
+ * the type comes from the start of that section's id.
  */
 function createEmpty({ context }: AdminVisit): Section {
   const named = context.req.query('type') ?? context.req.param('id')?.replace(/-\d+$/, '') ?? ''
@@ -139,7 +142,7 @@ type SectionEdit = Edit<{ readonly value: object } | null>
 const getSection = (edit: SectionEdit): Section =>
   (edit.stored?.value as Section | undefined) ?? createEmpty(edit)
 
-/** Returns the section's id. */
+/** Adds or updates a section in the draft, and returns its id. */
 async function saveSection(
   values: object,
   submit: SectionEdit & { readonly revision: number },
@@ -152,7 +155,8 @@ async function saveSection(
       requireRevision(sections.find((one) => one.id === id) ?? null, next, submit.revision)
       return sections.map((one) => (one.id === id ? next : one))
     }
-    // An identical last section is that of an earlier submission, whose response was lost.
+    // Don't add the section if the last section is identical, since that is a retry of a submission whose
+    // response was lost.
     const isRepeat = JSON.stringify({ ...sections.at(-1), id: '' }) === JSON.stringify(next)
     const all = withIds(isRepeat ? sections : [...sections, next])
     id = all.at(-1)!.id
@@ -217,7 +221,10 @@ function sectionForm(listPath: string, read: Permission, write: Permission): Pag
   })
 }
 
-/** The admin pages for sections. Those of a content page need the permission of its text. */
+/**
+ * The admin pages for sections. Editing a content page's sections requires the same permission as editing its
+ * text.
+ */
 export const sectionPages = (
   [
     [homePath, 'catalog:read', 'catalog:write'],

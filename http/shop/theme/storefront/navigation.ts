@@ -19,8 +19,7 @@ function tryDecode(segment: string): string {
 }
 
 /**
- * Says whether a link leads to a collection that is unpublished, or to a collection or page that does not
- * exist.
+ * Classifies a link's target: an `unpublished` collection, a `missing` collection or page, or else `shown`.
  */
 export function findTarget({ node }: SharedContext, href: string): 'shown' | 'unpublished' | 'missing' {
   const [, kind, segment = ''] = /^\/(collections|pages)\/([^/?#&]+)/.exec(href) ?? []
@@ -87,8 +86,8 @@ export function createFooterColumns(shop: SharedContext): { label: string; links
 }
 
 /**
- * Leaves out the links to unpublished collections, of which shoppers find no trace, and items that are then
- * empty.
+ * Removes the links to unpublished collections, so that shoppers don't learn of them. A menu item that is
+ * left without any link is removed too.
  */
 function hideUnpublished(shop: SharedContext, items: readonly NavigationItem[]): NavigationItem[] {
   const isShown = (href: string): boolean => findTarget(shop, href) !== 'unpublished'
@@ -101,10 +100,13 @@ function hideUnpublished(shop: SharedContext, items: readonly NavigationItem[]):
     .filter(({ href, links }) => href !== null || links.length > 0)
 }
 
-/** The sites whose names are not their domain with a capital. */
+/** The sites whose names are not simply their capitalized domain. */
 const siteNames = ['YouTube', 'TikTok', 'LinkedIn', 'WhatsApp', 'GitHub', 'SoundCloud']
 
-/** Names a profile after its site. Only under `.com` is the domain sure to be that name. */
+/**
+ * Labels a social media link with its site's name, such as "Instagram" for instagram.com. For a domain
+ * outside `.com`, the label is the host name, since the site's name can't be derived reliably.
+ */
 function toSocialLink(href: string): Link {
   const host = (URL.parse(href)?.hostname ?? href).replace(/^www\./, '')
   const [, site] = /([^.]+)\.com$/.exec(host) ?? []

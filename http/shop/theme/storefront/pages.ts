@@ -35,8 +35,8 @@ function splitHero(sections: readonly Section[]): [hero: Hero | null, rest: Sect
 const toImage = (hero: Hero | null) => (hero?.image ? { image: fullImageUrl(hero.image.src) } : {})
 
 /**
- * Renders the home page's sections. If all of its lists have become empty, the newest products stand in for
- * them.
+ * Renders the home page's sections. If all of its product and collection sections are empty, it shows the
+ * newest products instead.
  */
 function homeSections(shop: SharedContext, sections: readonly Section[]): Html[] {
   const shown = renderSections(shop, sections)
@@ -91,7 +91,10 @@ function contentPage({ shop, params }: SharedVisit): View {
   }
 }
 
-/** Only a page that lists products waits for the lists, so a legal text is served at once after a start. */
+/**
+ * Waits for the product lists to be built, but only if the page has a product or collection section. So a
+ * legal text is served immediately after a node starts.
+ */
 function prepareLists({ shop, params: { name = '' } }: SharedVisit): Promise<void> | null {
   return getSections(shop.branding.theme, name).some(isList) ? shop.node.search.preparingLists('') : null
 }

@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { productBlocks } from '#http/shop/catalog/slots.ts'
 
-/** The content pages that unfold below a product's description. */
+/** Adds collapsible rows below a product's description. Each shows a content page, such as a size guide. */
 export const productRows = productBlocks.fill({
   position: 10,
   render({ node, branding }, { product }) {

@@ -66,7 +66,10 @@ function productGrid(shop: SharedContext, products: readonly ListedProduct[]): H
   )
 }
 
-/** Returns a function that finds the first products of a collection. It scans the catalog once for each. */
+/**
+ * Returns a function that finds the first products of a collection. It caches each result, so the catalog is
+ * scanned only once per collection.
+ */
 function createFinder({ node }: SharedContext, sections: readonly Section[]) {
   const limits = sections.flatMap((section) => (section.type === 'collection' ? section : []))
   const found = new Map<string | null, ProductPage>()

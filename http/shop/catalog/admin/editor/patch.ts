@@ -1,4 +1,7 @@
-/** Validates a draft, and converts it to a product change that names only what was edited. */
+/**
+ * Validates the state of the product form (the draft), and converts it to a product change that contains only
+ * the edited fields.
+ */
 
 import { randomUUID } from 'node:crypto'
 import type { z } from 'zod'
@@ -51,7 +54,7 @@ type Conversion = {
 /** The patch that saves a form, or its errors by input name. */
 export type PatchResult = { readonly fields: ProductPatch } | { readonly errors: Errors }
 
-/** Completes the message of `readAmount`. */
+/** Turns an error message from `readAmount` into a sentence, and adds an example of a valid price. */
 export function describePriceError(message: string, { locale, digits }: AmountFormat): string {
   const example = formatAmount(12_999, locale, digits)
   return `${message}. ${t('Use a format such as {example}.', { example })}`
@@ -68,7 +71,10 @@ function describeIssue(name: string, issue: z.core.$ZodIssue | undefined): strin
       })
 }
 
-/** Returns the patch of the metadata input `name`, unless its text is that of `before`. */
+/**
+ * Returns the metadata patch for the input `name`, or an empty object if the typed text is unchanged. It
+ * records a parse error in `errors`.
+ */
 function convertMetadata({ errors }: Conversion, name: string, typed: string, before: Metadata | undefined) {
   if (typed === formatMetadata(before)) return {}
   const metadata = readMetadata(typed, before)
@@ -131,8 +137,8 @@ function convertAttributes({ currency, errors, storedById }: Conversion, [index,
 }
 
 /**
- * Returns the end of a variant's sale, if the patch must name it. A new variant takes it with the price of
- * its base.
+ * Returns the `saleEndsAt` part of a variant's patch, if staff edited the sale's last day. If they edited
+ * only the price, the patch repeats the existing end, so that the sale keeps it.
  */
 function convertSaleEnd(conversion: Conversion, [index, variant]: Row, patch: VariantPatch): VariantPatch {
   const { shop, errors, storedById, baseById } = conversion
@@ -148,7 +154,10 @@ function convertSaleEnd(conversion: Conversion, [index, variant]: Row, patch: Va
   return {}
 }
 
-/** Returns a variant's scheduled sale if it was edited. A time of day stays unless its day changes. */
+/**
+ * Returns the `scheduledSale` part of a variant's patch, if staff edited it. The form has only dates, so a
+ * start or end whose date is unchanged retains its stored time of day.
+ */
 function convertScheduledSale(
   conversion: Conversion,
   [index, variant]: Row,
@@ -215,7 +224,10 @@ function convertVariant(conversion: Conversion, row: Row): VariantPatch {
   return { ...patch, options, title }
 }
 
-/** Reports variants between which a shopper could not choose, unless they were stored that way. */
+/**
+ * Reports an error for variants with identical option values, since a shopper could not choose between them.
+ * Duplicates that were already stored that way are tolerated.
+ */
 function checkCombinations({ errors, storedById }: Conversion, rows: readonly Row[]): void {
   const storedKey = ([index, { id }]: Row): string | number => {
     const before = storedById.get(id)
@@ -231,7 +243,10 @@ function checkCombinations({ errors, storedById }: Conversion, rows: readonly Ro
   }
 }
 
-/** Returns the options without the values that lost their last variant. A value that never had one stays. */
+/**
+ * Returns the product's options, without the values whose last variant was removed in this edit. A value that
+ * never had a variant is retained.
+ */
 function convertOptions({ draft, stored, errors }: Conversion): ProductFields['options'] {
   const collect = (variants: readonly VariantDraft[], column: number) =>
     new Set(variants.map(({ values }) => values[column]))
@@ -251,9 +266,9 @@ function convertOptions({ draft, stored, errors }: Conversion): ProductFields['o
 }
 
 /**
- * Converts a draft without pending option edits to a patch of `base` and its `stored` draft, which are null
- * for a new product. Only edited inputs are validated and converted, so everything else stays exactly as it
- * is.
+ * Converts the form's state to a patch of the product `base`. `stored` is the unedited form of `base`, and
+ * both are null for a new product. Only edited inputs are validated and converted, so all other fields stay
+ * exactly as they are. Call `applyOptionEdits` first.
  */
 export function toPatch(
   shop: AppContext,
@@ -280,7 +295,7 @@ export function toPatch(
 }
 
 /**
- * Returns the product that a patch would make of `base`. New variants get temporary ids.
+ * Returns the product that results from applying a patch to `base`. New variants get temporary ids.
  * @throws `invalid-request`
  */
 export function applyPatch(handle: Handle, fields: ProductPatch, base: ProductFields | null): ProductFields {

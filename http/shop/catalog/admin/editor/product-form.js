@@ -23,8 +23,8 @@ function showImage(select) {
 }
 
 /**
- * Adds a row of the product's images to a variant's details, to choose from by sight. The select stays the
- * input.
+ * Adds a row of clickable thumbnails to a variant's details, for choosing its image. A click sets the
+ * `<select>`, which remains the input that is submitted.
  * @param {HTMLElement} details
  */
 function showImagePicker(details) {
@@ -76,7 +76,8 @@ function showSearchResult() {
    */
   const show = (name, text) => form.querySelector(`[data-shows=${name}]`)?.replaceChildren(text)
   const spaced = description.value.slice(0, 2000).replace(/<\/(p|li|h\d|t[dh]|div)>|<br/gi, ' $&')
-  // Without their attributes, inline styles cause no report from the Content Security Policy.
+  // Strip `<style>` elements and all attributes before parsing the description. Parsing inline styles would
+  // trigger Content Security Policy violation reports.
   const bare = spaced.replace(/<style[^]*?(<\/style>|$)/gi, '').replace(/<(\w+)\s[^>]*>/g, '<$1>')
   const { body } = new DOMParser().parseFromString(bare, 'text/html')
   show('title', seoTitle.value.trim() || title.value)
@@ -104,7 +105,8 @@ form.addEventListener('input', ({ target }) => {
     button.setAttribute('aria-pressed', String(button.value === select.value))
 })
 
-// Enter would press "Save". In these inputs it means the button next to them.
+// In the option and variant filter inputs, make Enter press that section's update button. By default it would
+// press "Save".
 form.addEventListener('keydown', (event) => {
   const group = event.target.closest('#options, .variant-tools')
   if (event.key !== 'Enter' || event.isComposing || event.target.tagName !== 'INPUT' || group === null) return

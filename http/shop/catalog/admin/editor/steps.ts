@@ -1,5 +1,6 @@
 /**
- * The edits that the product form makes on the server without saving. The button's value arrives as `step`.
+ * The editing steps that the product form performs on the server without saving, such as adding a variant or
+ * turning the page. The pressed button's value arrives in the form field `step`.
  */
 
 import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
@@ -37,8 +38,8 @@ function applyOptionButton(draft: Draft, step: string): Draft {
 }
 
 /**
- * Sets the price, image and tax class of all variants that match the filter. Returns null if the form asks
- * for none.
+ * Applies the "Edit all variants" inputs (price, image and tax class) to the variants that match the filter.
+ * Returns null if those inputs are empty.
  */
 function editMatching(draft: Draft, form: FormValues): Draft | null {
   const price = (form['all.price'] ?? '').trim()
@@ -79,8 +80,9 @@ function describeCounts({
 }
 
 /**
- * Applies the edits of options, the edit of all matching variants, the filter and the button that was
- * pressed. Variants that these add, remove or change are never saved unseen, even if the button was "Save".
+ * Applies a submitted form's pending edits: option edits, "Edit all variants", the filter, and the pressed
+ * button. If these add, remove or change any variant, the form is shown again for review instead of being
+ * saved, even if staff pressed "Save".
  */
 export function applySteps(submitted: Draft, form: FormValues, currency: AmountFormat): StepResult {
   const step = form['step'] ?? ''
@@ -91,8 +93,8 @@ export function applySteps(submitted: Draft, form: FormValues, currency: AmountF
   const changed = editMatching(submitted, form)
   const edited = applyOptionEdits(applyOptionButton(changed ?? submitted, step), currency.locale)
   if ('errors' in edited) {
-    // The form is shown again as it was submitted, so the errors must name its inputs from before the button
-    // moved any.
+    // Compute the errors again without the button's move. The form is shown again as it was submitted, so the
+    // errors must refer to the inputs at their original positions.
     const unmoved = applyOptionEdits(submitted, currency.locale)
     return failed('errors' in unmoved ? unmoved.errors : edited.errors)
   }

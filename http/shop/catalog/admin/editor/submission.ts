@@ -109,7 +109,8 @@ function readVariant(form: FormValues, index: number, rendered: VariantDraft, dr
     return value === (before ?? '') ? before : value || null
   })
   const variant = { ...rendered, values }
-  // Browsers omit unchecked boxes, so another input tells whether the variant was on the page.
+  // Find out whether this variant was on the submitted page by checking its `position` input. A missing
+  // checkbox can't tell, because browsers also omit unchecked boxes.
   const wasShown = form[`position.${index}`] !== undefined
   for (const name of variantInputs) {
     const typed = form[`${name}.${index}`]
@@ -121,8 +122,8 @@ function readVariant(form: FormValues, index: number, rendered: VariantDraft, dr
 }
 
 /**
- * Returns the draft that a form holds. An input that is absent or untouched keeps
- * its exact stored text. `uploaded` are images to append.
+ * Returns the draft that a submitted form describes. An input that is absent or untouched retains its exact
+ * stored text. `uploaded` are newly uploaded images to append.
  * @throws `invalid-request`
  */
 export function readSubmission(form: FormValues, stored: Draft, uploaded: readonly Image[]): Draft {

@@ -20,12 +20,15 @@ import { filterLengthMax, keepImage } from './submission.ts'
 
 /** With more variants than this, the form offers a filter. */
 const unfilteredMax = 10
-/** With more variants than this in the list, only those with a scheduled sale have its inputs. */
+/**
+ * If the list has more variants than this, the inputs for a scheduled sale are shown only for variants that
+ * already have one.
+ */
 const schedulableMax = 30
 /** The longest alt text or file name in the choices of an image input. */
 const imageNameLengthMax = 30
 
-/** What all rows share. */
+/** The data that all variant rows share. */
 type List = Section & {
   readonly currency: AmountFormat
   /** The tax classes that the shop's tax rates name. */
@@ -71,7 +74,11 @@ function checkbox([index, variant]: Row, name: keyof VariantTexts, label: string
   return checkable('checkbox', `${name}.${index}`, [checked, label], variant[name] !== '')
 }
 
-/** Says why shoppers don't see the saved compare-at price, unless they do or it is being edited. */
+/**
+ * Returns a hint that explains why shoppers see a lower compare-at price than the saved one, or none at all
+ * (the EU's 30-day rule). Returns an empty string if they see it unchanged, or if staff have edited the
+ * prices.
+ */
 function explainPriorPrice({ shop, source }: List, { id, price, compareAtPrice }: VariantDraft): string {
   const index = source.stored.variants.findIndex((stored) => stored.id === id)
   const stored = source.stored.variants[index]
@@ -266,7 +273,10 @@ function pagerHtml({ action, page, pagesCount, matchesCount, rows, canWrite }: S
   </div>`
 }
 
-/** Renders one page of variants: price and SKU in a row, and the other attributes on request. */
+/**
+ * Renders one page of variants. Each row shows the price and SKU, and has the other attributes in a collapsed
+ * section.
+ */
 export function variantsSection(section: Section): Html {
   const { shop, draft, errors, action, rows, summary } = section
   const currency = getAmountFormat(shop)

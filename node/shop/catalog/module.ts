@@ -101,7 +101,8 @@ export const catalogModule = defineModule({
   },
   counters: {
     catalog_broadcasts_total: 'Catalog versions that this node broadcast.',
-    catalog_versions_applied_total: 'Catalog versions applied, from the log or a broadcast.',
+    catalog_broadcasts_applied_total: 'Catalog versions that this non-voter applied from a broadcast.',
+    catalog_versions_applied_total: 'Catalog versions applied, from the log, a broadcast or a pull.',
     catalog_pulls_total: 'Times that this node pulled missing catalog versions.',
     catalog_divergences_total: 'Catalog digest mismatches.',
   },

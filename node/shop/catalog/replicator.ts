@@ -210,6 +210,7 @@ export class CatalogReplicator {
       return false
     }
     metrics.add('catalog_versions_applied_total')
+    if (via === 'broadcast') metrics.add('catalog_broadcasts_applied_total')
     this.refresh()
     return true
   }

@@ -11,26 +11,38 @@ export type { GatewayDefinition }
 /** The default export of an extension's module. */
 export type Extension = {
   readonly apiVersion: 1
-  /** Up to 20 lowercase letters, digits and hyphens. Its data is stored under it, so it never changes. */
+  /**
+   * The extension's name: up to 20 lowercase letters, digits and hyphens. The extension's data is stored
+   * under this name, so it must never change.
+   */
   readonly name: string
   /** Declares the extension's parts. It runs once at each start of a node, before the shop can be read. */
   readonly setup?: (souk: Souk) => void | Promise<void>
   /** Further payment providers. `souk/gateway` has their types. */
   readonly gateways?: readonly GatewayDefinition[]
-  /** What `shop.api` may do. Without it, every call fails. */
+  /** The role with which `shop.api` calls the admin API. Without a role, every such call fails. */
   readonly role?: Role
 }
 
-/** The argument of `setup`. A mistake in a declaration throws, and stops the start. */
+/**
+ * The argument of `setup`, with which an extension declares its parts. An invalid declaration throws, and the
+ * node does not start.
+ */
 export type Souk = {
-  /** Renders HTML or XML, and escapes every value that is not `Html`. Keep it for use after `setup`. */
+  /**
+   * A template tag that renders HTML or XML, and escapes every value that is not `Html`. You may store it and
+   * use it after `setup` has returned.
+   */
   readonly html: (strings: TemplateStringsArray, ...values: readonly Content[]) => Html
-  /** Declares a list that every node stores. It is replicated, backed up and audited. */
+  /**
+   * Declares a list of records, which every node stores. The records are replicated, backed up and audited.
+   */
   readonly defineRecords: <const Of extends Fields>(definition: RecordsDefinition<Of>) => Records<Of>
   /**
-   * Serves a public GET route that is the same for everybody. The node caches its result until something
-   * changes that `render` has read through `shop`, so it must depend on nothing else. It can't be async.
-   * `path` is like `/blog/:handle`. Neither Souk nor another extension may use its first segment.
+   * Serves a public GET route whose response is the same for everybody. The node caches the response until
+   * data that `render` has read through `shop` changes, so `render` must depend on nothing else, and can't be
+   * async. `path` is like `/blog/:handle`. Its first segment must not be used by Souk or by another
+   * extension.
    */
   readonly page: (path: string, render: (shop: Shop, url: UrlParts) => Page | Json | File | null) => void
   /** Serves a public route that is not cached. A browser can't post to it from another site. */
@@ -41,7 +53,10 @@ export type Souk = {
   readonly adminForm: <const Of extends Fields>(path: string, form: AdminForm<Of>) => void
   /** Serves a route for logged-in staff, at `/admin/ext/NAME` followed by `path`. */
   readonly adminRoute: (method: 'GET' | 'POST', path: string, access: AdminAccess, handle: Handler) => void
-  /** Adds to pages of Souk. A part that fails is left out of the page. */
+  /**
+   * Adds content to Souk's own pages, at the places that `Slots` lists. If a slot's function throws, its
+   * content is left out of the page.
+   */
   readonly fill: (slots: Slots) => void
   /**
    * Handles the events of one type, such as `order.paid`, or of one subject, such as `order`. One node of the
@@ -55,19 +70,24 @@ export type Souk = {
    */
   readonly style: (css: string) => void
   /**
-   * Adds fields to the add-to-cart form of the products for which `appliesTo` returns true, or of all. The
-   * rules of `page` apply to it. A value is stored in the line's metadata, under the key `EXTENSION.FIELD`.
+   * Adds fields to the add-to-cart form of the products for which `appliesTo` returns true, or of all
+   * products by default. The form is cached, so `appliesTo` may depend only on its arguments, as for `page`.
+   * Each value is stored in the cart line's metadata, under the key `EXTENSION.FIELD`.
    */
   readonly lineFields: (fields: ShopperFields, appliesTo?: (shop: Shop, product: Product) => boolean) => void
-  /** Like `lineFields`, for the checkout and the order's metadata. */
+  /**
+   * Like `lineFields`, but adds the fields to the checkout form, and stores their values in the order's
+   * metadata.
+   */
   readonly checkoutFields: (
     fields: ShopperFields,
     appliesTo?: (shop: Shop, lines: readonly Line[]) => boolean,
   ) => void
   /**
-   * Takes part in each quote of the checkout, and runs once more for the order. If it throws, returns an
-   * invalid result or takes over three seconds, the merchant's own rates apply. With `refusalOnFailure`, the
-   * order is refused with that text instead.
+   * Registers a hook that can change shipping and tax. It runs whenever the checkout computes a quote, and
+   * once more when the order is placed. If the hook throws, returns an invalid result or takes over three
+   * seconds, the merchant's own rates apply. With `refusalOnFailure`, the order is refused with that text
+   * instead.
    */
   readonly quote: (hook: QuoteHook, options?: { readonly refusalOnFailure?: Text }) => void
 }
@@ -80,7 +100,10 @@ export type Shop = {
   readonly url: string
   /** The language of the current page, such as `de-AT`. In the admin, it is that of the staff member. */
   readonly locale: string
-  /** Whether this shop is a copy, which should have no effect outside itself. */
+  /**
+   * Whether this shop is a restored copy of the live shop, such as for testing. A copy should cause no
+   * external effects.
+   */
   readonly isCopy: boolean
   /**
    * Today in the shop's time zone, such as `2027-01-31`. A cached page that reads it lasts until midnight.
@@ -105,20 +128,24 @@ export type Shop = {
   /** Writes a line to the node's log. Leave out secrets and personal data. */
   readonly log: (message: string, fields?: { readonly [name: string]: unknown }) => void
   /**
-   * Returns a token for a URL, which every node can verify. Its holder can read `value`, which has up to 500
-   * bytes. It depends on the time, so use neither function on a cached page.
+   * Returns a signed token for use in a URL, which every node can verify. `value` may have up to 500 bytes,
+   * and is not encrypted. `sign` and `verify` depend on the current time, so use neither on a cached page.
    */
   readonly sign: (purpose: string, value: string, lifetimeMs: number) => string
   /** Returns a token's value, or null if it is forged, has expired, or has another purpose or extension. */
   readonly verify: (purpose: string, token: string | undefined) => string | null
 }
 
-/** The shop, wherever the result is not cached. */
+/**
+ * The shop with the methods that write or have side effects. Code whose result is not cached gets it, such as
+ * routes and event handlers.
+ */
 export type WritableShop = Shop & {
   /**
-   * Commits the changes of a batch, all or none. If a record that `build` has read changes meanwhile, it runs
-   * again. So it can't be async, and must have no other effects. In a public route, only an `image` field can
-   * add the path of an image to a record.
+   * Commits the changes that `build` adds to the batch, all or none. If a record that `build` has read
+   * changes meanwhile, `build` runs again. So it can't be async, and must have no other effects. In a public
+   * route, only an `image` field can add the path of an image to a record.
+   *
    * @throws An error with a `code`: `invalid-request` for a value beyond its field's limits, `conflict` at
    * `countMax`, `too-large`, `precondition-failed`, `no-primary`, `outcome-unknown`, or in a public route
    * `too-many-requests`. If a route does not catch it, the response has the fitting status.
@@ -135,8 +162,9 @@ export type WritableShop = Shop & {
     options?: { readonly body?: unknown; readonly headers?: { readonly [name: string]: string } },
   ) => Promise<ApiResponse<Body>>
   /**
-   * Queues an e-mail in the shop's layout. Returns false, and queues nothing, if `to` is no address, e-mail
-   * is off, or the shop is a copy.
+   * Queues an e-mail in the shop's layout. Returns false, and queues nothing, if `to` is not a valid address,
+   * if e-mail is turned off, or if the shop is a restored copy.
+   *
    * @throws Like `write`.
    */
   readonly mail: (mail: Mail) => Promise<boolean>
@@ -148,8 +176,9 @@ export type WritableShop = Shop & {
 }
 
 /**
- * `put` replaces the whole record, so edit what `find` returns, not a summary from `list`. With a `revision`,
- * a change fails unless the record has it. 0 stands for a record that does not exist.
+ * Collects the changes of one `write`. `put` replaces the whole record, so start from the result of `find`,
+ * and not from a summary that `list` returns. If you pass a `revision`, the change fails unless the record
+ * currently has that revision. Pass 0 to require that the record does not exist.
  */
 export type Batch = {
   readonly put: <Of extends Fields>(records: Records<Of>, value: Values<Of>, revision?: number) => void
@@ -214,18 +243,24 @@ export type InvalidRecord = Stored<{ readonly [name: string]: unknown }> & { rea
 
 /** A list of records. Without `personField`, they must hold no personal data of shoppers. */
 export type RecordsDefinition<Of extends Fields> = {
-  /** Up to 19 lowercase letters, digits and hyphens. It is stored, so it never changes. */
+  /**
+   * The list's name: up to 19 lowercase letters, digits and hyphens. Records are stored under this name, so
+   * it must never change.
+   */
   readonly name: string
   readonly fields: Of
   /** The required `handle` or `text` field that identifies a record. */
   readonly idField: keyof Of & string
-  /** The most records, up to 10,000. One record holds up to 400,000 characters. */
+  /**
+   * The maximum number of records, which may be at most 10,000. One record holds up to 400,000 characters.
+   */
   readonly countMax: number
   /** Set it if each record has a page at `PREFIX/ID`. When staff change an id, the old URL redirects. */
   readonly urlPrefix?: string
   /**
-   * The required `email` field of the person whose record it is. The record is then exported and erased with
-   * that address, and the audit log gets none of its values.
+   * Set this if each record holds personal data. It names the required `email` field that identifies the
+   * person. The record is then included when that person's data is exported or erased, and its values are
+   * left out of the audit log.
    */
   readonly personField?: keyof Of & string
 }
@@ -243,14 +278,17 @@ export type HttpRequest = UrlParts & {
   readonly text: () => Promise<string>
   /** Reads a URL-encoded form. */
   readonly form: () => Promise<{ readonly [name: string]: string }>
-  /** Aborts after 15 seconds, when the request fails. */
+  /** Aborts when the request times out, after 15 seconds. */
   readonly signal: AbortSignal
   /** Returns the account that is logged in, or null for a guest. */
   readonly shopper: () => Promise<Shopper | null>
 }
 /** Responds to a request. Null is a 404, and an error a 500. The status is 200 by default. */
 export type Handler = (shop: WritableShop, request: HttpRequest) => Reply | Promise<Reply>
-/** The result of a `Handler`. `redirect` is a 303 to a path or URL. A form can't lead to another site. */
+/**
+ * The result of a `Handler`. `redirect` responds with a 303 to a path or URL. Browsers do not follow a
+ * redirect to another site after a form submission.
+ */
 export type Reply =
   | ((Page | Json | File) & { readonly status?: number })
   | { readonly redirect: string }
@@ -283,14 +321,20 @@ export type MenuItem = {
   readonly section: 'orders' | 'products' | 'customers' | 'finances' | 'store' | 'settings'
   readonly label: Text
 }
-/** Only a GET route without parameters can have a `menu` item. */
+/**
+ * Who may use an admin route, and where it appears in the menu. Only a GET route without parameters can have
+ * a `menu` item.
+ */
 export type AdminAccess = {
   readonly permission: Permission
   readonly menu?: MenuItem
-  /** Makes a POST ask for a fresh login, and tells the owners of the records that it changes. */
+  /**
+   * If true, a POST requires the staff member to have logged in recently, and the shop's owners are notified
+   * of the records that it changes.
+   */
   readonly isSensitive?: boolean
 }
-/** What generated admin pages have in common. The label of `menu` is their heading. */
+/** The options that all generated admin pages share. The label of `menu` is also the pages' heading. */
 export type AdminPages = {
   readonly menu: MenuItem
   readonly read: Permission
@@ -308,19 +352,28 @@ export type AdminRecords<Of extends Fields> = AdminPages & {
 /** A form that is checked against its fields, such as for the extension's settings. */
 export type AdminForm<Of extends Fields> = AdminPages & {
   readonly fields: Of
-  /** Returns what the form starts with. Null leaves it empty. */
+  /** Returns the form's initial values, or null for an empty form. */
   readonly load: (shop: Shop) => Stored<Partial<Values<NoInfer<Of>>>> | null
-  /** `revision` is what `load` returned for the form, or 0. Pass it to `put` to detect a concurrent edit. */
+  /**
+   * Stores the submitted values. `revision` is the revision that `load` returned when the form was shown, or
+   * 0. Pass it to `put` to detect a concurrent edit.
+   */
   readonly save: (shop: WritableShop, values: Values<NoInfer<Of>>, revision: number) => Promise<unknown>
 }
 
-/** A part of a page that is not cached. The page waits for it for half a second. */
+/**
+ * Renders a part of a page that is not cached, so it may differ for each visitor. The page waits for it for
+ * at most half a second.
+ */
 export type PrivatePart<Data> = (shop: Shop, data: Data) => Content | Promise<Content>
-/** The places on Souk's pages. The rules of `page` apply to each that is no `PrivatePart`. */
+/**
+ * The places on Souk's pages to which an extension can add content. A function that is not a `PrivatePart` is
+ * cached like a `page`: it can't be async, and may depend only on its arguments.
+ */
 export type Slots = {
-  /** The product page, below the description. `variant` is the id of the chosen one. */
+  /** Content for the product page, below the description. `variant` is the id of the selected variant. */
   readonly product?: (shop: Shop, product: Product, variant: string) => Content
-  /** The head of the pages that are the same for everybody. */
+  /** Elements for the `<head>` of the public, cached pages. */
   readonly head?: (shop: Shop) => Content
   /** Links at the end of the header's menu. */
   readonly menu?: (shop: Shop) => readonly { readonly label: Text; readonly href: string }[]
@@ -330,7 +383,7 @@ export type Slots = {
   readonly sitemap?: (shop: Shop) => readonly string[]
   /** The cart, above its items. It is inside a form. */
   readonly cart?: PrivatePart<{ readonly lines: readonly Line[] }>
-  /** The shopper's order and its confirmation, below the history. */
+  /** Content for the shopper's order page and the order confirmation page, below the order's history. */
   readonly order?: PrivatePart<Order>
   /** The side column of the admin's order. */
   readonly adminOrder?: { readonly permission: Permission; readonly render: PrivatePart<Order> }
@@ -369,9 +422,12 @@ export type Line = {
   readonly unitPrice: number
   /** The id of the variant. */
   readonly variant: string
-  /** The product's handle, or null if it was deleted. Like the next two, it comes from today's catalog. */
+  /**
+   * The product's handle, or null if the product was deleted. This field, `weightGrams` and
+   * `requiresShipping` come from the current catalog, and not from the time of the order.
+   */
   readonly product: string | null
-  /** Of one unit. */
+  /** The weight of one unit. */
   readonly weightGrams: number | null
   readonly requiresShipping: boolean
   readonly fields: FieldValues
@@ -383,7 +439,7 @@ export type Order = {
   readonly status: string
   /** Such as `2027-01-31T09:30:00.000Z`. */
   readonly createdAt: string
-  /** Like `lines`, it is what edits, returns and other credits have left. */
+  /** The current total. Like `lines`, it reflects later edits, returns and other credits. */
   readonly total: number
   /** What the customer owes. Below 0, a refund is due. */
   readonly balance: number
@@ -437,8 +493,8 @@ export type Mail = {
   /** Up to 50 paths or URLs, which follow the text. A single one is a button. */
   readonly links?: readonly { readonly label: string; readonly href: string }[]
   /**
-   * The id of a paid order with the address `to`. Outside of a public route, it exempts the e-mail from the
-   * limits on unverified addresses.
+   * The id of a paid order whose e-mail address is `to`. If given, the limits on e-mails to unverified
+   * addresses do not apply. It has no effect in a public route.
    */
   readonly order?: string
 }
@@ -478,20 +534,32 @@ export type QuoteRequest = {
 }
 /** What a hook changes about a quote. */
 export type QuoteResult = {
-  /** Up to 20 methods, after the merchant's. In a shop without rates, an empty list refuses a parcel. */
+  /**
+   * Up to 20 shipping methods, which are listed after the merchant's own. If the merchant has set no rates,
+   * an empty list means that an order which needs shipping is refused.
+   */
   readonly shipping?: readonly ShippingOption[]
-  /** Leaves out the merchant's own deliveries, which then apply only if the hook fails. Needs `shipping`. */
+  /**
+   * If true, the merchant's own delivery methods are left out. They then apply only if the hook fails.
+   * Requires `shipping`.
+   */
   readonly replacesRates?: boolean
   /** Charges no tax, except for a pickup at the shop. Invoices print the `note`, of up to 300 characters. */
   readonly taxExemption?: { readonly note: string }
   /** Refuses the order, and tells the shopper why. */
   readonly refusal?: Text
 }
-/** A carrier's service, or one of its pickup points. Its name and code are erased with the buyer. */
+/**
+ * A carrier's service, or one of its pickup points. Its name and code count as personal data, and are erased
+ * together with the buyer's.
+ */
 export type ShippingOption = {
   /** Up to 80 characters. Shoppers choose by it, so it must be unique, and the same in each quote. */
   readonly name: string
-  /** Your id of it, up to 100 characters. The API has it as the order's `shipping.code`. */
+  /**
+   * The extension's own id for this option, up to 100 characters. The API returns it as the order's
+   * `shipping.code`.
+   */
   readonly code: string
   /** A whole number of minor units. It includes tax if the shop's prices do. */
   readonly price: number

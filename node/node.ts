@@ -18,7 +18,8 @@ export class SoukNode<Modules extends ShopModules = ShopModules> extends Cluster
 
   /** `application` comes from `defineShop`, and must be the one with which `options.stores` were opened. */
   constructor(application: Application<Modules>, options: NodeOptions<Modules>) {
-    // The optional modules run too, but the types of `parts` and `api` leave them out.
+    // Cast the application to the type of the essential modules. The optional modules still run, but the
+    // types of `parts` and `api` leave them out.
     super(application as Application as Application<EssentialModules>, {
       ...options,
       ...guardOutput(options, () => this.parts.fence),

@@ -1,4 +1,7 @@
-/** Keeps a cluster that is not the live shop from sending e-mails and HTTP requests. */
+/**
+ * Keeps a cluster that is not the live shop (a restored copy, or one that was replaced or is on hold) from
+ * sending e-mails and HTTP requests.
+ */
 
 import type { TimelineFence } from '#node/core/cluster/timelines/fencing.ts'
 import type { MailPorts, SmtpClient } from '#node/shop/mail/port.ts'
@@ -17,9 +20,13 @@ const refusingClient: SmtpClient = {
   send: async () => ({ failedAt: 'copy', status: null, text: refusals.copy }),
 }
 
-/** Returns the ports behind the node's fence, which `getFence` returns once the node exists. */
+/**
+ * Wraps the SMTP and HTTP ports, so that each send first asks `TimelineFence.permit` whether this cluster is
+ * the live shop. `getFence` is a function because the fence exists only once the node is built.
+ */
 export function guardOutput({ smtp, post }: OutputPorts, getFence: () => TimelineFence): OutputPorts {
-  // The mailer notices a reload by the identity of the client.
+  // Return the same wrapper for the same SMTP client. The mailer detects reloaded settings by comparing
+  // client objects, so a new wrapper would look like a reload.
   const guarded = new WeakMap<SmtpClient, SmtpClient>()
   const guard = ({ connectionsMax, send }: SmtpClient): SmtpClient => ({
     connectionsMax,

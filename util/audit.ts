@@ -1,9 +1,12 @@
-/** What commands tell the audit log, and how two JSON values are compared field by field. */
+/** Builds the audit log's entries for commands, and compares two JSON values field by field. */
 
 import { z } from 'zod'
 import { text } from './id-schemas.ts'
 
-/** The most changed fields that the history of a product, or a preview, lists. */
+/**
+ * The maximum number of changed fields that are listed in one entry of a product's change history, or in a
+ * preview.
+ */
 export const fieldChangesMax = 20
 /** The length limit of a field's path, and of a value whose whole text is recorded elsewhere. */
 const textLengthMax = 200
@@ -21,25 +24,30 @@ export type FieldChange = z.infer<typeof fieldChangeSchema>
 export const auditedSchema = z.object({
   /** `NOUN.VERB`, such as `order.refunded`. */
   action: text(),
-  /** What staff call it: an order's number, a handle, a code, or the name of a setting. It may be empty. */
+  /**
+   * The name by which staff know the affected object: an order's number, a handle, a code, or the name of a
+   * setting. It may be empty.
+   */
   subject: text(),
   /** The id of the subject, if its page needs one. */
   subjectId: text().optional(),
-  /** Both values are null for a field whose values are withheld. */
+  /** The changed fields. For a field whose values must not be logged, `before` and `after` are both null. */
   changes: z.array(fieldChangeSchema),
 })
-/** The part of an audit entry that follows from the command. */
+/** The part of an audit log entry that describes what the command did. */
 export type Audited = z.infer<typeof auditedSchema>
-/** Gets the result of a command that has succeeded, and returns its entries. */
+/** Takes the result of a command that has succeeded, and returns the command's audit log entries. */
 export type Describe = (result: unknown) => Audited[]
-/** The top-level fields of which an entry says only that they have changed. */
+/**
+ * The top-level fields whose values must not be logged. The audit log only records that they have changed.
+ */
 export type SecretFields<Field extends string = string> = readonly Field[] | 'all'
 
 function truncate(value: string): string {
   return value.length <= textLengthMax ? value : `${value.slice(0, textLengthMax - 1).toWellFormed()}…`
 }
 
-/** Returns a changed field, with texts that are short enough to keep. */
+/** Creates a `FieldChange`, with the path and both values truncated to 200 characters. */
 export function fieldChange(field: string, before: string | null, after: string | null): FieldChange {
   return {
     field: truncate(field),
@@ -54,13 +62,19 @@ export function limitChanges(all: FieldChange[]): FieldChange[] {
   return [...all.slice(0, fieldChangesMax - 1), { field: '…', before: null, after: null }]
 }
 
-/** The fields by which the objects of a list are told apart. */
+/**
+ * The fields whose values identify an object within a list, so that two versions of the list can be compared
+ * by object and not by position.
+ */
 const namingFields = ['name', 'handle', 'country', 'region', 'postalPrefix', 'taxClass']
 
-/** How much of their common start and end two texts keep. */
+/**
+ * When a long text changes, this many unchanged characters before and after the change are logged as context.
+ */
 const contextLength = 100
 /**
- * With more changed fields, their paths would outweigh their values, so whole top-level fields are listed.
+ * If more fields than this have changed, only the top-level fields are listed, each as a whole. The
+ * individual paths would take more space than the values.
  */
 const pathsMax = 1_000
 
@@ -70,8 +84,8 @@ function isNested(value: unknown): value is object {
 }
 
 /**
- * Returns the fields of an object, or the objects of a list by their names, so that removing one does not
- * change the others.
+ * Returns the fields of an object, or the objects of a list keyed by their identifying fields
+ * (`namingFields`). With positions as keys, removing one object would make all later objects appear changed.
  */
 function listFields(value: unknown): Map<string, unknown> {
   if (!isNested(value)) return new Map()
@@ -79,7 +93,8 @@ function listFields(value: unknown): Map<string, unknown> {
   const named = Map.groupBy(value as Record<string, unknown>[], (item) =>
     namingFields.flatMap((field) => (typeof item?.[field] === 'string' ? item[field] : [])).join(' '),
   )
-  // A name with `#` gets a number too, so that it can't take another object's key and hide its changes.
+  // Append a number to duplicate and empty names, as in `Standard#2`. A name that itself contains `#` gets a
+  // number too, so that it can't collide with another object's key and hide that object's changes.
   const toKey = (name: string, index: number): string =>
     index > 0 || !name || name.includes('#') ? `${name}#${index + 1}` : name
   return new Map(
@@ -93,8 +108,9 @@ function format(value: unknown): string | null {
 }
 
 /**
- * Returns a change with all of the new text that differs. Of the old text it keeps only the start of that
- * part, because an earlier entry has it. So an entry is never much larger than the value that was written.
+ * Describes the change of one text. It includes all of the new text that differs, with some context. Of the
+ * old text it includes only the first 200 characters of that part, because an earlier audit entry has the
+ * rest. So an entry is never much larger than the value that was written.
  */
 function toChange(field: string, before: string | null, after: string | null): FieldChange {
   if (before === null || after === null) return { ...fieldChange(field, before, null), after }
@@ -131,7 +147,10 @@ function* compare(
     yield* compare([...path, name], old.get(name), now.get(name), depthMax)
 }
 
-/** Lists all fields that differ, by their paths. Those in `secretFields` have no values. */
+/**
+ * Lists all fields that differ between two JSON values, by their paths. Fields in `secretFields` are listed
+ * without their values.
+ */
 export function diffValues(before: unknown, after: unknown, secretFields: SecretFields = []): FieldChange[] {
   const isSecret = ([first = '']: readonly string[]) => secretFields === 'all' || secretFields.includes(first)
   const all = [...compare([], before, after, Infinity).take(pathsMax + 1)]
@@ -140,7 +159,10 @@ export function diffValues(before: unknown, after: unknown, secretFields: Secret
   )
 }
 
-/** Describes the change of a value, which is null while it does not exist. Equal values give no entry. */
+/**
+ * Returns the audit log entry for a value that was created, updated or deleted. `before` or `after` is null
+ * if the value did not or does not exist. Returns no entry if nothing has changed.
+ */
 export function describeChange(
   noun: string,
   subject: string,
@@ -158,12 +180,17 @@ export function watch(noun: string, subject: string, read: () => unknown): () =>
   return () => describeChange(noun, subject, [before, read()])
 }
 
-/** Describes a batch as one entry with a count, which names none of its items. */
+/**
+ * Returns one audit log entry for a bulk operation. The entry has the number of items, but names none of
+ * them.
+ */
 export function describeBatch(action: string, field: string, count: number): Audited[] {
   return count === 0 ? [] : [{ action, subject: '', changes: [fieldChange(field, null, String(count))] }]
 }
 
-/** Returns the description of an action without changed fields. */
+/**
+ * Returns a function that produces one audit log entry with this action and subject, and no changed fields.
+ */
 export function named(action: string, subject = ''): () => Audited[] {
   return () => [{ action, subject, changes: [] }]
 }

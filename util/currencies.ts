@@ -42,8 +42,9 @@ export function findIsoCurrency(code: string): Currency | null {
 }
 
 /**
- * ISO 4217 gives these two decimal places, but nobody pays a fraction: PayPal refuses one in HUF and TWD, and
- * Stripe in MGA. Without digits, every discount, tax and refund is rounded to an amount that can be paid.
+ * The currencies that a new shop uses without decimal places. ISO 4217 gives them two, but nobody pays a
+ * fraction: PayPal refuses fractions in HUF and TWD, and Stripe in MGA. Without decimal places, every
+ * discount, tax and refund is rounded to an amount that can be paid.
  */
 const wholeCurrencies = new Set(['HUF', 'MGA', 'TWD'])
 

@@ -1,7 +1,8 @@
 /**
- * E-mail addresses as people type them. The results depend on the runtime's Unicode version, so call these
- * functions where an address enters the shop or is indexed or searched for, and never in a rule. Rules may
- * call `normalizeEmail` on a stored address.
+ * Normalizes and validates e-mail addresses as people type them. The results depend on the runtime's Unicode
+ * version. So call these functions where an address enters the shop, or is indexed or searched for, and never
+ * in a command's `apply`, which must be deterministic. A command may call `normalizeEmail` on a stored
+ * address.
  */
 
 import { domainToUnicode } from 'node:url'
@@ -32,12 +33,13 @@ function toAsciiDomain(domain: string): string {
 }
 
 /**
- * Returns typed text as an address is stored: trimmed, without invisible or full-width characters, with an
- * ASCII domain.
+ * Converts a typed address to the form in which it is stored: trimmed, without invisible or full-width
+ * characters, and with an ASCII domain.
  */
 export function toStoredEmail(typed: string): string {
   if (!notAscii.test(typed)) return typed.trim()
-  // Phones replace the apostrophe of a name such as O'Brien with a quotation mark.
+  // Also turn a typographic apostrophe back into a plain one. Phone keyboards insert the typographic one in a
+  // name such as O'Brien.
   const text = normalizeUnicode(typed.replace(invisible, ''), 'NFKC').replaceAll('’', "'").trim()
   const start = text.lastIndexOf('@') + 1
   return start === 0 ? text : `${text.slice(0, start)}${toAsciiDomain(text.slice(start))}`

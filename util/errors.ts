@@ -76,8 +76,9 @@ export class SoukError extends Error {
   }
 
   /**
-   * The message and data as they were given, with ids and values, whereas `message` and `data` are English.
-   * Use it to translate the error or to pass it on.
+   * The message and data as they were passed to the constructor, with their ids and values. The properties
+   * `message` and `data` are already formatted in English. Use `source` to translate the error or to forward
+   * it.
    */
   get source(): { readonly message: Message; readonly data: ErrorData } {
     return this.#source
@@ -169,10 +170,14 @@ export function assert(condition: unknown, why: string): asserts condition {
 /** The message of `precondition-failed` for a revision that is no longer current. */
 export const staleRevisionMessage = 'somebody else has changed this since you read it'
 
-/** Returns whether an error comes from this node's storage, such as a full disk or a lock, and not a rule. */
+/**
+ * Returns whether an error comes from this node's storage, such as a full disk or a lock, as opposed to a bug
+ * in a command.
+ */
 export function isStorageFailure(error: unknown): boolean {
   if (isSoukError(error)) return error.code === 'disk-full'
-  // `translateError` has turned the SQLite errors that a rule can cause into others.
+  // Any remaining `SQLITE_` code is a storage failure. `translateError` has already turned the errors that a
+  // faulty command can cause, such as constraint violations, into `InvariantError`.
   const { code } = (error ?? {}) as { code?: unknown }
   return error instanceof StorageError || (typeof code === 'string' && code.startsWith('SQLITE_'))
 }

@@ -1,7 +1,8 @@
 /**
- * Tells two histories of one cluster apart. A snapshot or a clone of a disk has the same cluster id, and
- * reuses its terms and indexes. So each term also gets a random id, like the generation identifiers of DRBD
- * and the entries of Couchbase's failover log.
+ * Detects that a cluster's Raft log has forked into two histories (two different sequences of entries). That
+ * can happen when a host runs from a snapshot or a clone of its disk, which has the same cluster id and
+ * reuses the same terms and indexes. To tell histories apart, each term gets a random id, called its
+ * generation, like the generation identifiers of DRBD and the entries of Couchbase's failover log.
  */
 
 import { z } from 'zod'
@@ -10,13 +11,22 @@ import type { LogIndex } from './ids.ts'
 
 type Entry = { readonly index: LogIndex; readonly kind: string; readonly data: string }
 
-/** The most generations that a history remembers: one election a day for five years. */
+/**
+ * The maximum number of generations (random ids of Raft terms) that are stored for one log: enough for one
+ * election a day for five years.
+ */
 export const generationsMax = 2_000
 
-/** Stands for the terms of 1.0.0-rc.2, which have no id. Without it, a fork among them would not show. */
+/**
+ * A placeholder for the terms that release 1.0.0-rc.2 wrote, which have no random id. Without the
+ * placeholder, a fork within those terms would go unnoticed.
+ */
 const unnamedGeneration = { id: '0'.repeat(16), index: 0 }
 
-/** Validates the id of a generation, which is the data of its term's no-op entry. */
+/**
+ * Validates a generation: the random id of a Raft term, which is stored as the data of the term's first
+ * (no-op) entry.
+ */
 export const generationIdSchema = text().regex(/^[0-9a-f]{16}$/)
 
 /** Validates a list of generations, oldest first. */
@@ -25,10 +35,16 @@ export const generationsSchema = z
   .max(generationsMax)
   .readonly()
 
-/** The terms of a log, oldest first, each with the index of its first entry. */
+/**
+ * The generations (random ids of Raft terms) of a log, oldest first, each with the index of the term's first
+ * entry.
+ */
 export type Generations = z.infer<typeof generationsSchema>
 
-/** Returns the generations after more entries. It is the same object if none of them begins one. */
+/**
+ * Appends the generations (random ids of Raft terms) that begin in `entries`. Returns the same object if no
+ * term begins there.
+ */
 export function extendGenerations(generations: Generations, entries: readonly Entry[]): Generations {
   const first = entries.filter(({ kind, data }) => kind === 'noop' && data !== '')
   if (first.length === 0) return generations
@@ -37,14 +53,18 @@ export function extendGenerations(generations: Generations, entries: readonly En
   return [...earlier, ...first.map(({ data, index }) => ({ id: data, index }))].slice(-generationsMax)
 }
 
-/** Returns the id of the generation that has written an index, or null if it is older than all. */
+/**
+ * Returns the generation (the random id of the Raft term) in which the entry at `index` was written, or null
+ * if the entry is older than all known generations.
+ */
 export function findGeneration(generations: Generations, index: LogIndex): string | null {
   return generations.findLast((generation) => generation.index <= index)?.id ?? null
 }
 
 /**
- * Returns the last index at which two histories agree, or Infinity if their last generation is the same. A
- * log that ends at or before this index is a prefix of the other history.
+ * Compares two logs by their generations (random ids of Raft terms). Returns the last index up to which they
+ * agree, or Infinity if their last generation is the same. A log that ends at or before this index is a
+ * prefix of the other log.
  */
 export function findForkIndex(one: Generations, other: Generations): LogIndex {
   if (one.length === 0 || other.length === 0) return Infinity

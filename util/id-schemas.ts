@@ -23,7 +23,10 @@ export function text(message = 'not well-formed text') {
   return z.string().refine(isCleanText, message)
 }
 
-/** Bounds the recursion for a message from another node. */
+/**
+ * The maximum nesting depth of a `Message`. It bounds the recursion when a message from another node is
+ * validated.
+ */
 const messageDepthMax = 16
 
 function isMessageValue(value: unknown, depth = 0): boolean {

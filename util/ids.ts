@@ -32,8 +32,9 @@ export type IncarnationId = string & { readonly __brand: 'IncarnationId' }
 /** A 256-bit digest as 64 lowercase hex digits. */
 export type Digest = string & { readonly __brand: 'Digest' }
 /**
- * The unique id of a cart entry. It is `k:…` if derived from an idempotency key. Otherwise it is
- * `WRITER.COUNTER`, where `WRITER` identifies the node process that created the entry.
+ * The id of the shopper's request that created a cart entry, which retries share. It is `k:…` if derived from
+ * an idempotency key. Otherwise it equals the entry's own id, `WRITER.COUNTER`, where `WRITER` identifies the
+ * node process that created the entry.
  */
 export type Tag = string & { readonly __brand: 'Tag' }
 
@@ -131,8 +132,8 @@ export function createIncarnationId(random: Uint8Array): IncarnationId {
 }
 
 /**
- * Creates a random command id. The log deduplicates this node's retries by it, but not a client's new
- * request.
+ * Creates a random command id. The log uses it to deduplicate this node's own retries. If the client repeats
+ * its request, that gets a new id and runs again.
  */
 export function randomCommandId(random: Uint8Array): CommandId {
   return `c:${random.toHex()}` as CommandId

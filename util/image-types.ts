@@ -18,15 +18,21 @@ const formats = [
     pattern: /^(\xef\xbb\xbf)?\s*<(.*[<:])?svg[\s>/]/s,
   },
 ]
-/** An SVG file may begin with a long comment. */
+/**
+ * How many bytes of a file are examined. It is this many because an SVG file may begin with a long comment.
+ */
 const headSizeBytes = 8_192
 
 /**
- * What a sender says about a file. An empty type, a generic one, and a name without extension say nothing.
+ * The content type and file name that the uploader has declared. An empty type, `application/octet-stream`,
+ * and a name without an extension match any format.
  */
 type Declared = { readonly type: string; readonly name?: string }
 
-/** Returns why a file is not the image that its type and its name say, or null. Only a logo `mayBeSvg`. */
+/**
+ * Checks a file's actual format against its declared type and name. Returns the error message, or null if
+ * they match. SVG is accepted only if `mayBeSvg`, which is meant for logos.
+ */
 export function findTypeMismatch(
   bytes: Uint8Array,
   { type, name = '' }: Declared,

@@ -6,7 +6,10 @@ export type ImageName = string & { readonly __brand: 'ImageName' }
 /** Validates an `ImageName`. */
 export const imageNameSchema = text().regex(/^[0-9a-f]{32}$/) as unknown as z.ZodType<ImageName>
 
-/** The widths in pixels to which an image is resized, up to its own. A file's header can list eight. */
+/**
+ * The widths in pixels to which an image is resized. An image is never enlarged. The header of a stored image
+ * file can list at most eight sizes.
+ */
 export const imageWidths = [160, 320, 640, 768, 1024, 1280, 2048] as const
 /** Maximum bytes of all resolutions of an image together, so that they fit in one message between nodes. */
 export const imageSizeBytesMax = 4 * 1024 * 1024

@@ -1,4 +1,6 @@
-/** Yields the pieces joined into blocks of at least `sizeBytesMin`, and the rest. */
+/**
+ * Joins small pieces of a byte stream into blocks of at least `sizeBytesMin`. The last block may be smaller.
+ */
 export async function* joinPieces(
   pieces: AsyncIterable<Uint8Array>,
   sizeBytesMin: number,

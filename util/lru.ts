@@ -8,14 +8,15 @@ type Entry<Value> = {
 /**
  * An approximate LRU cache of at most `sizeMax` entries, plus those that `isPinned` protects from eviction.
  * Eviction order is inexact, but the most recently used seven eighths of the entries are always retained. An
- * entry that is set with a `weight`, such as its bytes, counts as that many.
+ * entry can be given a `weight`, such as its size in bytes, and then counts as that many entries.
  */
 export class LruMap<Key, Value> {
   readonly #entries = new Map<Key, Entry<Value>>()
   readonly #sizeMax: number
   /**
-   * How many extra entries an eviction removes. Finding the oldest entry takes microseconds, because V8 first
-   * skips the slots of all entries that were deleted since it last rebuilt the map.
+   * How many extra entries each eviction removes, so that evictions are rare. Each one is slow to start: to
+   * find the oldest entry, V8 first skips the slots of all entries that were deleted since it last rebuilt
+   * the map.
    */
   readonly #slack: number
   readonly #isPinned: (key: Key, value: Value) => boolean

@@ -21,7 +21,10 @@ type Placeholder<Id extends string> = Id extends `${string}{${infer Name}}${infe
   ? Name | Placeholder<Rest>
   : never
 
-/** Returns a message with a value for each `{name}` of `id`, which must be a literal. */
+/**
+ * Creates a message from an English text with `{name}` placeholders, and a value for each. `id` must be a
+ * string literal.
+ */
 export function withValues<const Id extends string>(
   id: Id,
   values: { readonly [name in Placeholder<Id>]: MessageValue },
@@ -29,12 +32,18 @@ export function withValues<const Id extends string>(
   return { id, values }
 }
 
-/** Makes a message a value of another, so that it is translated too. Never pass a user's text. */
+/**
+ * Wraps a message for use as a placeholder value of another message, so that it is translated too. Never pass
+ * text that a user has entered.
+ */
 export function nested(message: Message): MessageWithValues {
   return typeof message === 'string' ? { id: message, values: {} } : message
 }
 
-/** Tells a message from the result that a function returns otherwise. */
+/**
+ * Returns whether a result is a `Message`. Use it with functions that return either a value or an error
+ * message.
+ */
 export function isMessage(result: Message | object): result is Message {
   return typeof result === 'string' || ('id' in result && 'values' in result)
 }

@@ -15,12 +15,13 @@ export const metadataKeyLengthMax = 40
 export const metadataValueLengthMax = 500
 
 /**
- * Texts by key. Its keys are in canonical order, so equal metadata has equal JSON. An object without any
- * omits the field.
+ * String values by key. The keys are in canonical order, so equal metadata has equal JSON. An object that has
+ * no metadata omits its `metadata` field.
  */
 export type Metadata = { readonly [key: string]: string }
 /**
- * A change of metadata. An empty string or null removes a key, and null in place of the whole removes all.
+ * A change of metadata. A value of null or an empty string removes its key. A patch that is null itself
+ * removes all keys.
  */
 export type MetadataPatch = { readonly [key: string]: string | null } | null
 
@@ -35,7 +36,10 @@ function sortKeys<Value>(entries: [string, Value][]): { [key: string]: Value } {
   return Object.fromEntries(entries.sort(([one], [other]) => (one < other ? -1 : 1)))
 }
 
-/** The API rejects the reserved names in any JSON, so a form must not store them either. */
+/**
+ * Validates a metadata key. Names such as `__proto__` are refused, because the API rejects them in any JSON
+ * body, so a form must not be able to store them either.
+ */
 const keySchema = text()
   .min(1)
   .max(metadataKeyLengthMax)
@@ -43,7 +47,7 @@ const keySchema = text()
 const valueSchema = text().max(metadataValueLengthMax)
 
 function createSchema<Value extends string | null>(value: z.ZodType<Value, Value>, keysMax: number) {
-  // Keys are checked first, because `z.record` drops `__proto__` in silence.
+  // Check the keys before `z.record` parses the object, because it silently drops `__proto__`.
   const checkKeys = (raw: unknown, context: z.RefinementCtx): unknown => {
     const keys = typeof raw === 'object' && raw !== null ? Object.keys(raw) : []
     if (keys.length > keysMax) context.addIssue(toIssue(tooManyKeys))
@@ -61,7 +65,10 @@ export const metadataSchema: z.ZodType<Metadata> = createSchema(valueSchema.min(
   (metadata) => Object.keys(metadata).length > 0,
   'empty',
 )
-/** Validates a `MetadataPatch`, which may remove every key and set as many others. */
+/**
+ * Validates a `MetadataPatch`. It may have twice `metadataKeysMax` keys, so that it can remove all existing
+ * keys and set as many new ones.
+ */
 export const metadataPatchSchema: z.ZodType<MetadataPatch> = createSchema(
   valueSchema.nullable(),
   2 * metadataKeysMax,

@@ -1,12 +1,16 @@
-/** Lets a message name the page of docs/operating/ that explains it. */
+/** Builds references to the operator's documentation in docs/operating/, for use in error messages. */
 
 /**
- * The `souk` command sets this variable where the pages are installed. Otherwise they are the checkout's. It
- * has no `SOUK_` prefix, because `souk configure` would take it for a setting of the running node.
+ * The directory of the documentation. The `souk` command sets `DOCS_DIRECTORY` to where the pages are
+ * installed, and the default suits a source checkout. The variable has no `SOUK_` prefix, because `souk
+ * configure` would mistake it for a setting of the running node.
  */
 const directory = process.env['DOCS_DIRECTORY'] ?? 'docs'
 
-/** Returns the path of a page, such as `troubles/lost-disk`. Pass a literal, which a test looks up. */
+/**
+ * Returns the path of a documentation page, such as `troubles/lost-disk`. Pass a string literal, so that a
+ * test can check that the page exists.
+ */
 export function pagePath(page: string): string {
   return `${directory}/operating/${page}.md`
 }

@@ -9,8 +9,8 @@ import { sumBy } from './lists.ts'
 /** A kind of data that can change, such as the products by handle. */
 export type Source<Key, Value> = {
   /**
-   * Returns a value that changes whenever any result of `read` may have. Null while they can change at any
-   * moment.
+   * Returns a value that changes whenever any result of `read` may have changed. Returns null while results
+   * can change at any moment without notice.
    */
   readonly version: () => {} | null
   readonly read: (key: Key) => Value

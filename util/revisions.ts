@@ -10,8 +10,10 @@ export function getRevision(value: object): number {
 }
 
 /**
- * @throws `precondition-failed` unless `current` has the `expected` revision or already equals `next`, as in
- * a retry
+ * Checks an optimistic-concurrency precondition. It passes if `expected` is null, if `current` has the
+ * `expected` revision, or if `current` already equals `next`, as after a retry.
+ *
+ * @throws `precondition-failed`
  */
 export function requireRevision(current: object | null, next: object | null, expected: number | null): void {
   if (expected === null) return

@@ -3,12 +3,14 @@ import type { Logger } from './clock.ts'
 import { findMissingField, listMissingFields } from './json.ts'
 import { withValues, type Message } from './message.ts'
 
-/** The issues of a value that has the right type. */
+/** The zod issue codes that mean a value has the right type, but violates a limit or a format. */
 const limitCodes = new Set<z.core.$ZodIssue['code']>(['too_big', 'too_small', 'invalid_format', 'custom'])
 
 /**
- * Parses a value that the state machine has stored, or derived from its rows. Limits apply to input: a row
- * that exceeds one is permanent, and must stay readable. Such a value is returned as it is.
+ * Parses a value that the state machine has stored, or derived from its rows. A value that only violates a
+ * limit, such as a maximum length, is returned as it is. Limits are for new input, and a row that is already
+ * stored must stay readable.
+ *
  * @throws ZodError if a part is missing or has another type
  */
 export function parseStored<Value>(schema: Pick<z.ZodType<Value>, 'safeParse'>, value: unknown): Value {
@@ -23,14 +25,20 @@ export function findUnknownField(schema: z.ZodType, stored: unknown): string | n
   return findMissingField(stored, schema.safeParse(stored).data)
 }
 
-/** Returns the path of a field that `before` has, and that both its schema and `after` lack, or null. */
+/**
+ * Returns the path of a field that writing `after` over `before` would lose, or null. Only fields that the
+ * schema does not know count, because a newer release may have set them.
+ */
 export function findDroppedField(schema: z.ZodType, before: unknown, after: unknown): string | null {
   const unknown = listMissingFields(before, schema.safeParse(before).data)
   const read = (path: string) => path.split('.').reduce((value, name) => Object(value)[name], after)
   return unknown.find((path) => read(path) === undefined) ?? null
 }
 
-/** Returns why this release does not rewrite a value with an unknown field. */
+/**
+ * Returns the error message for a change that is refused because it would drop a field that a newer release
+ * has set.
+ */
 export function describeUnknownField(field: string): Message {
   return withValues('this change would drop {field}, which a newer release has set; upgrade all nodes', {
     field,

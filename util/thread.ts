@@ -6,7 +6,10 @@ import { Worker, parentPort, type WorkerOptions } from 'node:worker_threads'
 import { Semaphore } from './concurrency.ts'
 import { SoukError, StorageError, assert } from './errors.ts'
 
-/** Cloning would drop the class and the fields of an error. */
+/**
+ * A thread's response. Errors are sent as plain objects, because structured cloning would drop their class
+ * and fields.
+ */
 type Reply<Value> =
   | { readonly value: Value }
   | { readonly expected: Pick<SoukError, 'code' | 'source'> & { retryAfterSeconds?: number } }
@@ -16,7 +19,7 @@ type Reply<Value> =
 /** A worker that is running. `ended` aborts, with the reason, when it has failed or exited. */
 type Running = { readonly worker: Worker; readonly ended: AbortSignal }
 
-/** The uses of all threads that have not ended yet. */
+/** The number of calls and `acquire`s in progress, over all threads of this process. */
 let usesInProcess = 0
 
 /** A worker thread that starts when it is used, also after a failure, and ends after `idleMs` without use. */
@@ -51,7 +54,8 @@ export class Thread<Request, Response = never> {
       worker.postMessage(request)
       const aborted = signal === undefined ? ended : AbortSignal.any([ended, signal])
       const [reply] = await once(worker, 'message', { signal: aborted }).catch(async (error: unknown) => {
-        // A late response must not be taken for that of the next call.
+        // Terminate the thread when a call is aborted. Otherwise its late response would be mistaken for the
+        // response to the next call.
         await this.terminate()
         throw aborted.reason ?? error
       })
@@ -64,7 +68,10 @@ export class Thread<Request, Response = never> {
     this.#running?.worker.postMessage(request)
   }
 
-  /** Keeps the thread and the process running until the result is disposed, as for a transferred stream. */
+  /**
+   * Starts the thread if necessary, and keeps it and the process running until the result is disposed. Use it
+   * for work that outlasts a call, such as reading a stream that the thread has returned.
+   */
   acquire(): Running & Disposable {
     clearTimeout(this.#idleTimer)
     const running = this.isRunning ? this.#running! : (this.#running = this.#start())
@@ -110,12 +117,14 @@ export class Thread<Request, Response = never> {
 }
 
 /**
- * Ends the process without waiting for its threads. `process.exit` waits for one that is in native code, and
- * SQLite takes minutes to check or copy a large database. `execve` ends all threads, and unlike a signal it
- * leaves the exit code to us.
+ * Exits the process without waiting for its worker threads. `process.exit` would wait for a thread that is in
+ * native code, and SQLite can take minutes to check or copy a large database. So if a thread is busy, the
+ * process replaces itself (`execve`) with a shell that exits. That ends all threads and, unlike a signal,
+ * preserves the exit code.
  */
 export function exitProcess(code: number): never {
-  // This listener is the last, so the others have flushed the log by then.
+  // Replace the process in the last `exit` listener, so that the earlier listeners have flushed the log by
+  // then.
   if (usesInProcess > 0)
     process.on('exit', () => process.execve?.('/bin/sh', ['sh', '-c', `exit ${code}`], {}))
   process.exit(code)
@@ -137,7 +146,8 @@ export async function serve<Request>(handle: (request: Request) => unknown): Pro
 /** Makes this thread yield the CPU to requests and Raft. Only Linux has per-thread priorities. */
 export function lowerThreadPriority(): void {
   const lowered = constants.priority.PRIORITY_BELOW_NORMAL
-  // Under `nice`, the priority may be lower already, and raising it throws without privileges.
+  // Change the priority only if that lowers it. Under `nice` it may be lower already, and raising it throws
+  // without privileges.
   if (process.platform === 'linux' && getPriority() < lowered) setPriority(lowered)
 }
 

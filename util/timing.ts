@@ -25,12 +25,12 @@ export function pause(clock: Clock, delayMs: number): Promise<void> {
 /** The part of a clock that time slices need. */
 export type EventLoop = Pick<Clock, 'defer' | 'monotonicMs'>
 
-/** How long a background task may keep the event loop. Its last step may overrun. */
+/** How long a background task may block the event loop before it yields. Its last step may run longer. */
 const timeSliceMs = 10
 
 /**
- * The long tasks that wait for their next slice, oldest first. A tick resumes them until they have together
- * taken `timeSliceMs`, so its length does not grow with their number.
+ * The queue of long tasks that wait for their next time slice, oldest first. Each event loop iteration
+ * resumes tasks until they have together taken `timeSliceMs`, so more tasks do not make an iteration longer.
  */
 class RunQueue {
   readonly #clock: EventLoop
@@ -46,7 +46,10 @@ class RunQueue {
     return this.#waiting.length === 0
   }
 
-  /** Each task gets a callback of its own, because it runs only after that callback has returned. */
+  /**
+   * Queues a task. Each task is resumed from its own deferred callback. The task continues only after that
+   * callback has returned, so one callback could not measure the time of several tasks.
+   */
   add(resume: () => void): void {
     this.#waiting.push(resume)
     this.#clock.defer(() => this.#resumeOldest())
@@ -62,7 +65,10 @@ class RunQueue {
   }
 }
 
-/** A clock stands for a node's event loop. The simulator has many in one process. */
+/**
+ * One run queue per clock. Each clock represents one node's event loop, and the simulator runs many nodes in
+ * one process.
+ */
 const runQueues = new WeakMap<EventLoop, RunQueue>()
 
 function getRunQueue(clock: EventLoop): RunQueue {
@@ -70,17 +76,18 @@ function getRunQueue(clock: EventLoop): RunQueue {
 }
 
 /**
- * Resolves after pending I/O, and after the tasks that have yielded earlier have had a slice. Long tasks
- * await it between slices. `Clock.defer` does not wait for them.
+ * Resolves after pending I/O, and after the tasks that yielded earlier have each had a time slice. Long tasks
+ * await it between their slices. Callbacks of `Clock.defer` do not wait in this queue.
  */
 export function yieldToEventLoop(clock: EventLoop): Promise<void> {
   return new Promise((resolve) => getRunQueue(clock).add(resolve))
 }
 
 /**
- * Spreads a loop over event loop ticks. A count alone does not bound a tick, because a row that must come
- * from the disk takes hundreds of times as long as a cached one. `stepsMax` also ends a slice in the
- * simulator, where work takes no time.
+ * Splits a long loop into slices, between which it yields to the event loop. A slice ends after 10 ms or
+ * after `stepsMax` steps. Counting steps is not enough, because a row that is read from disk takes hundreds
+ * of times as long as a cached row. Measuring time is not enough either, because work takes no time in the
+ * simulator.
  */
 export class TimeSlice {
   readonly #clock: EventLoop
@@ -114,7 +121,8 @@ export class TimeSlice {
  */
 const burstTurns = 4
 /**
- * `afterBurst` starts no further iteration after this long, because one may contain a slice of a long task.
+ * `afterBurst` waits for no further iteration once this much time has passed, because an iteration may
+ * include a slice of a long task.
  */
 const burstMsMax = 3
 
@@ -207,7 +215,8 @@ export function repeatingTask(
   clock.timer(alignedDelayMs(clock, intervalMs), () => {
     work()
       .catch((error: unknown) => {
-        // A lost primary or quorum is reported elsewhere, and needs no other remedy.
+        // Log only a warning if there is no primary or quorum. That is reported elsewhere, and the task
+        // succeeds again once it is fixed.
         const isTransient = hasErrorCode(error, 'no-primary', 'outcome-unknown')
         if (!clock.isStopped) logger[isTransient ? 'warn' : 'error']({ error: String(error) }, failureMessage)
       })

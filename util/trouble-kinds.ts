@@ -1,16 +1,22 @@
-/** Every kind of trouble, and how the status, the dashboard, the alerts and the metric treat it. */
+/**
+ * Lists every kind of trouble (a problem that needs an operator), and how the status, the dashboard, the
+ * alerts and the metrics treat it.
+ */
 
 type Traits = {
   /**
-   * `critical` costs sales or data now, and `warning` will if nobody acts. `info` is normal for a while, as
-   * when a host joins, so the dashboard omits it and its alert waits longer.
+   * - `critical`: the shop is losing sales or data now.
+   * - `warning`: it will if nobody acts.
+   * - `info`: normal for a while, such as when a host joins. The dashboard omits it, and its alert is sent
+   *   later.
    */
   readonly severity: 'critical' | 'warning' | 'info'
   /** The page in docs/operating/troubles/ that says what to do. */
   readonly page: string
   /**
-   * True if `souk status --wait` does not wait for its end, because a restart doesn't make it worse. A
-   * refused key, for example, must not hold up the rolling restart that brings the new one.
+   * True if `souk status --wait` does not wait for this trouble to end, because restarting a node does not
+   * make it worse. For example, a payment gateway that refuses its key must not hold up the rolling restart
+   * that installs the new key.
    */
   readonly allowsRestart?: true
 }

@@ -9,27 +9,39 @@ export type Trouble = {
   readonly kind: TroubleKind
   /** The affected nodes, or the nodes that must be started. Empty if it concerns the whole shop. */
   readonly nodes: readonly string[]
-  /** Tells troubles of one kind apart, so that each gets its own alert: a webhook's name, for example. */
+  /**
+   * Distinguishes troubles of the same kind, so that each gets its own alert. An example is the name of the
+   * failing webhook.
+   */
   readonly subject?: string
   readonly sentence: Message
-  /** What to do, or null. The status adds the page of the kind. */
+  /**
+   * What the operator should do, or null. The status adds a link to the documentation page for this kind of
+   * trouble.
+   */
   readonly remedy: Message | null
 }
 
 /** Returns the troubles that are present now. It runs several times a second, so it must be cheap. */
 type Check = () => readonly Trouble[]
 
-/** Where modules register what can be wrong with them. See node/ops/monitoring/README.md. */
+/**
+ * Modules register checks here that report their current problems to the operator. See
+ * node/ops/monitoring/README.md.
+ */
 export class TroubleRegistry {
   readonly #checks: Check[] = []
   readonly #localChecks: Check[] = []
 
-  /** Registers a check whose evidence every node has, such as heartbeats. */
+  /** Registers a check that every node can evaluate for the whole cluster, such as from heartbeats. */
   add(check: Check): void {
     this.#checks.push(check)
   }
 
-  /** Registers a check whose evidence only some nodes have. Its troubles are copied to all members. */
+  /**
+   * Registers a check for problems that only some nodes can see. The troubles that it reports are copied to
+   * all members.
+   */
   addLocal(check: Check): void {
     this.#localChecks.push(check)
   }

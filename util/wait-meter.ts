@@ -1,6 +1,6 @@
 import type { Clock } from './clock.ts'
 
-/** Times one kind of wait, such as the fsyncs of a file. Its waits must not overlap. */
+/** Measures the duration of one kind of wait, such as the fsyncs of a file. The waits must not overlap. */
 export class WaitMeter {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   #beganMs: number | null = null

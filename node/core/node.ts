@@ -24,7 +24,10 @@ import { wireCore } from './wiring.ts'
 const transferTimeoutMs = 2_500
 /** The time allowed for the last messages to be sent before the transport stops. */
 const lingerMs = 200
-/** How long a replaced node may take to save its last changes and to tell the owners. */
+/**
+ * When a restored cluster has replaced this node's cluster, the node may take this long to save its last
+ * changes and to alert the shop's owners.
+ */
 const retirementTimeoutMs = 5_000
 
 type BackgroundService = {
@@ -92,7 +95,9 @@ export class ClusterNode<Modules extends readonly Module[]> {
       if (!this.#clock.isStopped) this.#setHello()
     })
     this.parts.fence.replaced.on((reason, record) => {
-      // A node that has only just started has taken no request, and has no news for anybody.
+      // Let the modules save their last changes and send alerts only if this node has served as the live
+      // shop. A node that learns of its replacement right at startup has accepted no request, so it has
+      // nothing to save or report.
       const last = this.parts.fence.wasLive ? this.#moduleServices : []
       this.#retireStaleData(reason, record, last)
     })
@@ -137,8 +142,9 @@ export class ClusterNode<Modules extends readonly Module[]> {
   }
 
   /**
-   * Stops this node and marks its data directory as unusable. Peers get a moment to learn why before it
-   * exits. The `services` finish their work first, while nothing commits anymore.
+   * Stops this node for good, because its data is stale or its cluster was replaced, and marks its data
+   * directory as unusable. Raft stops first, so that nothing commits while the `services` finish their work.
+   * The process exits after a short delay, in which peers can learn the reason.
    */
   #retireStaleData(
     reason: string,
@@ -205,7 +211,8 @@ export class ClusterNode<Modules extends readonly Module[]> {
       this.parts.draining.storageFailed()
       this.parts.failureDetector.announceShutdown({ isStale: false })
     } catch (error) {
-      // Building the last heartbeat reads the databases, which may fail.
+      // Stop anyway if the last heartbeat can't be sent. Building it reads the databases, which have just
+      // failed.
       logger.warn({ reason: String(error) }, 'failed to notify the other members that this node is stopping')
     }
     this.#halt()
@@ -256,13 +263,15 @@ export class ClusterNode<Modules extends readonly Module[]> {
       request: (from, kind, request) => this.#handleRequest(from, kind, request),
       gossip: (topic, message, from) => this.#validateGossip(topic, message, from),
       admit: (peer) => this.#admit(peer),
-      // If the refused peer is only a clone, the next heartbeat of the real member clears the record.
+      // Record a member that was rejected because its data directory is an old copy. If the rejected peer was
+      // only a clone of that member, the real member's next heartbeat clears the record.
       refused: (peer, { data }) => {
         if (data['staleMember'] === peer && members.get(peer) !== null && !this.#clock.isStopped)
           hold.setStale(peer, true)
       },
-      // A node that may be a clone tells no peer what it knows of that peer's runs. It may know runs of the
-      // peer's clone, and the real peer would then take its own disk for an old copy, and stop.
+      // While this node may be a clone, it does not tell peers which of their process runs it knows. It may
+      // know a run of a peer's clone. The real peer has no record of that run, so it would conclude that its
+      // own disk is an old copy, and stop.
       knows: (peer) => (hold.isMoved ? null : this.#incarnations.knows(peer)),
       history: () => this.#incarnations.history(),
     }

@@ -31,7 +31,10 @@ export type CoreOptions = {
   readonly diskSpace: () => DiskSpace
   /** Returns the trace of the current request, if the client sent one. */
   readonly currentTrace: () => Trace | undefined
-  /** Returns who has made the current request, if that is a member of staff. Its commands carry the name. */
+  /**
+   * Returns the member of staff who made the current request, if any. The request's commands carry that name,
+   * for the audit log.
+   */
   readonly currentActor: () => Actor | undefined
   /** Called after a disk failure or a violated invariant. The process must exit with an error. */
   readonly onFatal: (error: unknown) => void

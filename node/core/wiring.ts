@@ -61,9 +61,9 @@ type Options = CoreOptions &
   }
 
 /**
- * Builds the log and the state machine. The clock and the crash guard also need the heartbeats of the other
- * members, but the failure detector is built on the log. So `getCluster` returns the layer above, and must
- * not be called during construction.
+ * Builds the Raft log and the state machine. The cluster clock and the crash guard need the other members'
+ * heartbeats, but the failure detector is built later, on top of the log. So they reach it through
+ * `getCluster`, which must not be called during construction.
  */
 function wireLog(
   options: Options,

@@ -1,6 +1,6 @@
 /**
- * Sends one request and one response over an encrypted libp2p connection. It is used by `souk` commands that
- * run on a host which has no running node to speak for it.
+ * Sends one request and one response over an encrypted libp2p connection. It is for `souk` commands that
+ * contact a node without being a node themselves, such as to redeem a join token.
  */
 
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'

@@ -18,21 +18,31 @@ import { seePage } from '#util/pages.ts'
  * supports the previous release's newest.
  */
 export const peerProtocol = { oldest: 17, newest: 17 } as const
-/** The version of 1.0.0-rc.3. */
+/**
+ * The oldest protocol version of any supported release: that of 1.0.0-rc.3. Older peers get an error that
+ * explains how to upgrade.
+ */
 const firstSupportedProtocol = 17
-/** The most clusters that a fencing record names. */
+/** The maximum number of replaced clusters that one fencing record lists. */
 export const replacedClustersMax = 50
 
 const term = z.int().min(0)
 const index = z.int().min(0)
 
-/** States that `cluster` has taken over from earlier ones. It has a signature for each key of the secret. */
+/**
+ * A fencing record: a signed statement that `cluster`, which a restore or recovery created, replaces the
+ * clusters in `replaces`. Their nodes stop when they see it. It has one signature for each key of the cluster
+ * secret.
+ */
 export const fencingRecordSchema = z.object({
   cluster: clusterIdSchema,
   replaces: z.array(clusterIdSchema).max(replacedClustersMax),
   signatures: z.array(text().max(64)).max(16),
 })
-/** The proof that a restored or recovered cluster has replaced others. */
+/**
+ * The signed statement that a restored or recovered cluster has replaced earlier clusters, which must
+ * therefore stop.
+ */
 export type FencingRecord = z.infer<typeof fencingRecordSchema>
 
 type Versions = { readonly oldest: number; readonly newest: number }
@@ -61,7 +71,10 @@ export type Proof = z.infer<typeof proofSchema>
 export const helloSchema = z.object({
   /** Null if the node has not joined a cluster yet. Such a node may only send join and bootstrap requests. */
   clusterId: clusterIdSchema.nullable(),
-  /** The first cluster from which this one descends. Absent before joining, and in a copy. */
+  /**
+   * The id of the original cluster from which the sender's cluster descends by restores and recoveries.
+   * Absent before the sender has joined a cluster, and if its cluster was restored as a copy.
+   */
   origin: clusterIdSchema.optional(),
   node: text().max(63),
   url: text().max(300).optional(),
@@ -72,15 +85,24 @@ export const helloSchema = z.object({
   starts: z.int().min(1),
   incarnation: incarnationIdSchema,
   /**
-   * The receiver's latest run known to the sender. If the receiver has no record of it, its data is an old
-   * copy.
+   * The receiver's latest process run that the sender knows of. If the receiver has no record of that run,
+   * its data directory is an old copy.
    */
   knows: z.object({ id: incarnationIdSchema, age: index }).nullable(),
-  /** The sender's last applied entry, and its latest generations. */
+  /**
+   * The sender's last applied log index and its latest generations (random ids of Raft terms), by which the
+   * receiver detects a forked log.
+   */
   history: z.object({ index, generations: generationsSchema }).optional(),
-  /** The record of the sender's cluster, or the one that has just stopped the sender. */
+  /**
+   * The fencing record by which the sender's cluster replaces older clusters. If the sender is stopping
+   * because its own cluster was replaced, this is the record that says so.
+   */
   fencing: fencingRecordSchema.optional(),
-  /** Whether the sender knows a primary. A peer that gets nothing but hellos learns that it is cut off. */
+  /**
+   * Whether the sender knows a primary. A peer that receives only handshake messages, because its link drops
+   * large packets, learns from this that the cluster works without it.
+   */
   hasPrimary: z.boolean().optional(),
   /** The sender's last log entry, for detecting a member whose log was rolled back. */
   lastTerm: term,

@@ -37,9 +37,10 @@ const pendingConnectionsMax = 10 * unauthenticatedConnectionsMax
  */
 const inboundStreamsMax = 16
 /**
- * The most bytes of one stream that are in flight. It limits how much of a snapshot can be ahead of a Raft
- * message on a thin link, and still allows 10 MB/s at a round trip of 100 ms. Yamux would grow the window to
- * 16 MiB even on a thin link, because it doubles the window whenever two frames arrive close together.
+ * The maximum number of bytes in flight on one stream. On a slow link, this limits how much of a snapshot can
+ * be queued ahead of a Raft message. It still allows 10 MB/s at a round trip of 100 ms. Without the limit,
+ * Yamux would grow the window to 16 MiB even on a slow link, because it doubles the window whenever two
+ * frames arrive close together.
  */
 const windowSizeBytesMax = 1024 * 1024
 /**
@@ -99,13 +100,15 @@ export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode
       inboundUpgradeTimeout: upgradeTimeoutMs,
       dialTimeout: dialTimeoutMs,
       addressDialTimeout: dialTimeoutMs,
-      // Keep our order, IPv4 first. libp2p would try public IPv6 before private IPv4, and firewalls often
-      // block IPv6.
+      // Dial the addresses in the given order, IPv4 first. By default libp2p would try public IPv6 before
+      // private IPv4, and firewalls often block IPv6.
       addressSorter: () => 0,
-      // `Reconnector` retries forever. libp2p's own retries would give up, and would interfere with it.
+      // Disable libp2p's own reconnection attempts. They eventually give up, and would interfere with
+      // `Reconnector`, which retries forever.
       reconnectRetries: 0,
     },
-    // `ConnectionTracker` pings idle connections instead.
+    // Disable libp2p's connection monitor, which pings every connection. `ConnectionTracker` pings only the
+    // idle ones.
     connectionMonitor: { enabled: false },
     connectionGater: {
       denyInboundConnection: (connection) => {

@@ -21,7 +21,10 @@ import { PendingRequests, notSentError } from './requests.ts'
 const rejectionGraceMs = 300
 /** Maximum concurrent inbound requests per link. Further requests fail with `overloaded`. */
 const requestsInProgressMax = 1_024
-/** The least time between two `progress` frames. */
+/**
+ * The minimum time between two `progress` frames, which tell the sender of a large frame that its bytes are
+ * still arriving.
+ */
 const progressIntervalMs = 500
 
 /** The only part of a connection that its links read. */
@@ -32,27 +35,31 @@ export interface LinkHost<Connection extends Peer> {
   readonly clock: Clock
   readonly logger: Logger
   readonly throttled: ThrottledLog
-  /** Learns whether the connection carries small packets, and full-size ones. */
+  /**
+   * Receives the evidence that the connection carries small packets (`onHello`) and full-size packets
+   * (`onEcho`).
+   */
   readonly blackHoles: {
     onHello(connection: Connection, hello: Hello): void
     onEcho(connection: Connection): void
   }
 
-  // The frames of this node's side of the handshake.
+  // These create the frames that this node sends in the handshake.
   proof(to: MemberId): Proof
   hello(to: MemberId): Hello
 
-  // The checks of the peer's side. The first two throw a `SoukError` to reject the peer.
+  // These check the frames that the peer sends in the handshake. The first two throw a `SoukError` to reject
+  // the peer.
   acceptProof(from: MemberId, proof: Proof): void
   accept(from: MemberId, hello: Hello): void
   sameCluster(hello: Hello): boolean
 
-  // The progress of the handshake.
+  // These are called as the handshake progresses or fails.
   linkProved(link: Link<Connection>): void
   linkReady(link: Link<Connection>): void
   linkRefused(link: Link<Connection>, error: SoukError): void
 
-  // The messages that arrive after the handshake.
+  // These handle the messages that arrive after the handshake.
   raft(link: Link<Connection>, message: RaftMessage): void
   gossip(link: Link<Connection>, topic: string, message: unknown): void
   relay(link: Link<Connection>, frame: RelayFrame): void
@@ -133,8 +140,8 @@ export class Link<Connection extends Peer = Peer> {
       this.sendProof()
     } catch (error) {
       if (!isSoukError(error)) throw error
-      // Use a transient error code: the peer's new proof may be in flight, so the next connection may
-      // succeed.
+      // Reject with `unauthorized`, which does not count as a permanent failure. The peer's proof for the new
+      // keys may be in flight, so the next connection may succeed.
       this.#reject(new SoukError('unauthorized', error.message))
     }
   }
@@ -173,8 +180,9 @@ export class Link<Connection extends Peer = Peer> {
   }
 
   /**
-   * Called when a part of a frame has arrived. On the `bulk` lane, that extends the timeouts at both ends.
-   * Otherwise a message that a slow link can't carry in time would be sent again and again.
+   * Called when part of a frame has arrived. On the `bulk` stream, this extends the timeouts of the pending
+   * requests at both ends. Otherwise a message that is too large to cross a slow link in time would be sent
+   * again and again.
    */
   onPartialFrame(): void {
     if (this.lane !== 'bulk' || !this.ready) return

@@ -6,10 +6,10 @@ import type { DnsResolver } from './address.ts'
 const foreignAddressCodes: ReadonlySet<unknown> = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT'])
 
 /**
- * Returns the IP addresses to bind for `host`, IPv4 first. A name gives all of its addresses that this
- * machine has, because clients may choose any of them. `::` is dual-stack, and gives `0.0.0.0` on a machine
- * without IPv6. If the machine has none of the addresses, the result is not empty either, so that listening
- * fails with the system's reason.
+ * Returns the IP addresses to bind for `host`, IPv4 first. For a host name, these are all of its addresses
+ * that belong to this machine, because clients may choose any of them. If none belongs to it, all are
+ * returned, so that listening fails with the operating system's own error. `::` covers IPv4 and IPv6, and
+ * becomes `0.0.0.0` on a machine without IPv6.
  *
  * @throws If the name does not resolve.
  */

@@ -9,8 +9,8 @@ export type Rpc<Request = unknown, Response = unknown> = {
   readonly request: z.ZodType<Request>
   readonly response: z.ZodType<Response>
   /**
-   * Who may call it besides members. Each value includes the previous ones: removed members, any node with
-   * this cluster's id, and nodes that are in no cluster yet. Every caller has proved that it knows the
+   * Who may call this RPC besides members. Each value includes the previous ones: removed members, any node
+   * with this cluster's id, and nodes that are in no cluster yet. Every caller has proved that it knows the
    * cluster secret.
    */
   readonly openTo?: 'removed-members' | 'non-members' | 'new-nodes'
@@ -21,7 +21,10 @@ export type Topic<Message = unknown> = {
   /** The name on the wire. It must never change. */
   readonly name: string
   readonly message: z.ZodType<Message>
-  /** Always uses gossipsub. By default, small messages are sent directly on the open peer streams. */
+  /**
+   * If set, this topic's messages always go through gossipsub. By default, small messages are sent directly
+   * on the open peer streams.
+   */
   readonly isGossipsubOnly?: true
 }
 

@@ -1,13 +1,16 @@
 /**
- * Notices at once when the network path to a member works again. TCP doubles its retransmission timeout
- * during an outage (RFC 6298, section 5.5), so an old connection or dial would stay silent for up to as long
- * again.
+ * Probes members whose connection has stalled, to notice at once when the network path works again. TCP
+ * doubles its retransmission timeout during an outage (RFC 6298, section 5.5), so after a 30-second outage an
+ * old connection or dial could stay silent for up to 30 more seconds.
  */
 
 import type { CancelTimer, Clock } from '#util/clock.ts'
 import type { ProbeResult } from './port.ts'
 
-/** The interval between probes. They overlap, because each may wait for a packet that was dropped. */
+/**
+ * The interval between probes. A new probe starts even if the previous one is still pending, because that one
+ * may be waiting for a dropped packet.
+ */
 const tickMs = 250
 /**
  * After this many ticks, which is a minute, the member is probably gone, and is probed only every `slowTicks`
@@ -16,27 +19,27 @@ const tickMs = 250
 const fastTicksMax = 240
 const slowTicks = 4
 /**
- * Probing ends after this many responses. The path is then not the problem, or so lossy that a new dial would
- * not help.
+ * Probing ends after this many successful probes. If the connection is still stalled then, either the network
+ * path is not the problem, or it loses so many packets that a new dial would not help.
  */
 const responsesMax = 4
 /**
- * How long an old connection gets after a response, because a member that resumes may respond to the probe
- * first.
+ * After a successful probe, a stalled connection gets this long to recover before it is dropped. A member
+ * that resumes from a pause may respond to the probe before it reads its connections.
  */
 const graceMs = 100
 
 type PathMonitorOptions<Target> = {
   readonly clock: Pick<Clock, 'timer'>
   /**
-   * Returns what may be waiting for a retransmission, such as a connection, each with its member's p2p
-   * address.
+   * Returns the connections and dials that may be waiting for a TCP retransmission, each with its member's
+   * p2p address.
    */
   readonly listStalled: () => ReadonlyMap<Target, string>
   readonly probe: (p2p: string) => Promise<ProbeResult>
   /**
-   * Called when the member responds to a probe and the target stays stalled. `wasUnreachable`: the probe
-   * before got no response.
+   * Called when the member has responded to a probe, but its connection or dial is still stalled.
+   * `wasUnreachable` is true if the previous probe got no response.
    */
   readonly onReachable: (target: Target, wasUnreachable: boolean) => void
 }
@@ -50,8 +53,8 @@ type Outage = {
 }
 
 /**
- * Probes the member behind each stalled target. A paused member does not respond, and so keeps its
- * connections.
+ * Probes the member behind each stalled connection or dial. A member whose process is merely paused does not
+ * respond to probes, so its connections are left open.
  */
 export class PathMonitor<Target> {
   readonly #options: PathMonitorOptions<Target>
@@ -88,7 +91,8 @@ export class PathMonitor<Target> {
       this.#outages.set(target, outage)
       outage.ticks += 1
       const isDue = outage.ticks <= fastTicksMax || outage.ticks % slowTicks === 0
-      // Probes would fill the accept queue of a paused member. When it resumes, its own monitor takes over.
+      // Stop probing a member whose process is paused, because the probes would fill its accept queue. When
+      // that member resumes, its own `PathMonitor` repairs the connections.
       if (isDue && !outage.isMemberPaused && outage.responses < responsesMax)
         void this.#probe(target, p2p, outage)
     }

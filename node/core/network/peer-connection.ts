@@ -37,7 +37,10 @@ export class PeerConnection {
    * Whether the peer counts as connected: same cluster, not removed, and handshake complete on both streams.
    */
   open = false
-  /** Whether the connection has yet to show that it carries full-size packets (`black-holes.ts`). */
+  /**
+   * True while the connection must not be used, because it has yet to prove that it carries full-size packets
+   * (`black-holes.ts`).
+   */
   awaitsEcho = false
   /**
    * Deliveries of messages that arrived on one stream, delayed until the other stream completes its

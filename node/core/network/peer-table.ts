@@ -350,8 +350,8 @@ export class PeerTable implements LinkHost<PeerConnection> {
   }
 
   /**
-   * Returns the stream on which to send to a peer, or null: the direct one, unless it is stalled and a
-   * circuit has opened since.
+   * Returns the stream on which to send to a peer, or null. That is the stream of the direct connection,
+   * unless that connection has stalled and a relayed connection has opened since.
    */
   openLink(to: MemberId, lane: Lane): PeerLink | null {
     const direct = this.directLink(to, lane)

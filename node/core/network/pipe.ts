@@ -1,8 +1,8 @@
 import type { Frame } from './frames.ts'
 
 /**
- * The result of sending a frame. `full` signals backpressure. A pipe is `closed` shortly before its link
- * learns of it.
+ * The result of sending a frame. `full` signals backpressure. `closed` can be returned shortly before the
+ * `Link` is notified that the connection has closed.
  */
 export type PipeResult = 'queued' | 'full' | 'closed' | 'too-large'
 

@@ -12,10 +12,13 @@ export type Lane = 'main' | 'bulk'
 /** The lanes of every connection. */
 export const lanes: readonly Lane[] = ['main', 'bulk']
 
-/** The options of an RPC call. The default lane is `main`. On `bulk`, progress extends the timeout. */
+/**
+ * The options of an RPC call. `lane` selects the stream, and defaults to `main`. On `bulk`, the timeout is
+ * extended as long as bytes keep arriving.
+ */
 export type RequestOptions = { readonly timeoutMs: number; readonly lane?: Lane }
 
-/** A connected peer and its hello. */
+/** A connected peer, and the description of itself that it sent in the handshake. */
 export type PeerInfo = { readonly id: MemberId; readonly hello: Hello }
 
 /**
@@ -49,7 +52,10 @@ export interface TransportHandlers {
    * rollback.
    */
   knows(peer: MemberId): Hello['knows']
-  /** Returns where this node's history ends now, so that the peer can detect a fork. */
+  /**
+   * Returns this node's applied log index and latest generations (random ids of Raft terms). The handshake
+   * sends them, so that the peer can detect a forked log.
+   */
   history?(): Hello['history']
 }
 
@@ -60,7 +66,10 @@ export type GossipTraffic = { readonly sentBytes: number; readonly receivedBytes
 interface Routing {
   /** Returns the members to which the direct link has failed, whether they are dead, relayed or cut off. */
   unreachable(): MemberId[]
-  /** Returns the member's latest hello if the direct link drops full-size packets, otherwise null. */
+  /**
+   * Returns the member's latest handshake message if the direct link to it drops full-size packets, otherwise
+   * null.
+   */
   findBlackHole(member: MemberId): Hello | null
   /** Records which members `member` does not reach directly. */
   setUnreachableFrom(member: MemberId, unreachable: readonly MemberId[]): void

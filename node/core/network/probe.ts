@@ -61,7 +61,8 @@ function attempt({ host, port }: Address, timeoutMs: number): Promise<Attempt> {
       socket.destroy()
       resolve(result)
     }
-    // After this process stalled, timers run before I/O, so give the socket's events one more turn.
+    // On a timeout, wait one more event loop iteration before giving up. After this process has stalled,
+    // timers run before I/O, so the socket's response may already be waiting.
     const giveUp = (): void => done(accepted ? 'unresponsive' : 'unknown')
     const timeout = setTimeout(() => setImmediate(giveUp), timeoutMs)
     socket.on('connect', () => {

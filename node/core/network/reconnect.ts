@@ -9,7 +9,10 @@ const initialJitterMs = 100
  * connection.
  */
 const newcomerWaitMs = 1_000
-/** The maximum is low, because dials in a data center are cheap and a healed link should be used soon. */
+/**
+ * The backoff between dials. The maximum is low, because dials in a data center are cheap and a repaired link
+ * should be used soon.
+ */
 const backoff = { minMs: 100, maxMs: 2_000 }
 /** After a disconnect, the node with the higher peer id waits this long for the other node to dial. */
 const higherIdDelayMs = 3_000

@@ -11,7 +11,10 @@ import type { Pipe } from './pipe.ts'
  * `overloaded`.
  */
 const pendingRequestsMax = 4_096
-/** Progress extends a timeout up to this, because the bytes may belong to other requests. */
+/**
+ * The longest that a request's timeout is extended while bytes keep arriving. The limit is needed because
+ * those bytes may belong to other requests.
+ */
 const extendedTimeoutMsMax = 180_000
 
 type PendingRequestsOptions = Pick<Environment, 'clock' | 'logger'>
@@ -73,7 +76,10 @@ export class PendingRequests {
     })
   }
 
-  /** Records that a large frame is advancing, which gives each outstanding request its timeout once more. */
+  /**
+   * Records that part of a large frame has been transferred. Each outstanding request then gets another full
+   * timeout when its current one expires.
+   */
   onProgress(): void {
     this.#progressCount += 1
   }

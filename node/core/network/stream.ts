@@ -40,8 +40,8 @@ const queuedFramesMax: { readonly [Kind in Frame['kind']]: number } = {
 }
 /**
  * Small frames are joined, and large frames are split, into writes of about this size. Larger writes would
- * delay the `drain` events. The peer also sees a write only when all of it has arrived, so on a thin link it
- * would take a long write for silence, and close the connection.
+ * delay the `drain` events. The peer also sees a write only when all of it has arrived, so on a slow link it
+ * would mistake a large write for silence, and close the connection.
  */
 const batchSizeBytes = 256 * 1024
 

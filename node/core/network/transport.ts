@@ -53,7 +53,10 @@ export { createIdentity } from './identity.ts'
 /** Interval for pinging idle connections and reopening lost gossip streams. */
 const maintenanceIntervalMs = 5_000
 
-/** What may wait for TCP's next retransmission: a connection, or the dial to a member that has none. */
+/**
+ * Something that may be waiting for a TCP retransmission: a stalled connection, or the dial to a member
+ * (given by its id) that has no connection.
+ */
 type Stalled = PeerConnection | MemberId
 
 type TransportOptions = {
@@ -69,9 +72,9 @@ type TransportOptions = {
   random: Random
   /** Resolves host names. Defaults to the system resolver. */
   lookUp?: Lookup
-  /** Answers hosts that have a join token. */
+  /** Handles requests from new hosts that present a join token. */
   enroll?: EnrollmentHandler
-  /** Handles a change of this host's settings from another host. */
+  /** Handles requests from another host to change this host's settings. */
   configure?: EnrollmentHandler
 }
 
@@ -151,7 +154,8 @@ class Libp2pTransport implements Transport {
       probe: (p2p) => this.probe(p2p),
       onReachable: (stalled, wasUnreachable) => {
         if (typeof stalled !== 'string') this.#drop(stalled)
-        // Otherwise the dial has lost no packet, and is about to succeed.
+        // Restart the pending dial only if the member was unreachable until now. If it was reachable all
+        // along, the dial has lost no packet and is about to succeed.
         else if (wasUnreachable) this.#reconnect(stalled)
       },
     })
@@ -306,9 +310,11 @@ class Libp2pTransport implements Transport {
     const stalled = new Map<Stalled, string>()
     for (const { id, p2p } of peers) {
       const connections = this.#table.directConnections(id)
-      // A member that is being dialed for the first time has no outage.
+      // Count a missing connection as an outage only after a dial has failed or a connection has closed, and
+      // not during the first dial to a member.
       if (connections.length === 0 && disconnected.includes(id)) stalled.set(id, p2p)
-      // Each connection backs off by itself, so one that works says nothing about another.
+      // Check each connection separately. TCP backs off per connection, so one connection to a member can
+      // work while another is still stalled.
       for (const connection of connections) if (connection.isStalled) stalled.set(connection, p2p)
     }
     return stalled

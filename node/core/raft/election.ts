@@ -15,8 +15,8 @@ import type { MessageOfKind } from './types.ts'
  */
 const goneSpreadTicks = 1
 /**
- * Reports that the primary is down, and losses of the quorum, count as repeats if less than this many
- * election timeouts apart.
+ * If this member loses its primary, or as primary loses its quorum, twice within this many election timeouts,
+ * the second time counts as a repeat, and it waits longer before it campaigns.
  */
 const goneMemoryTimeouts = 10
 /**
@@ -24,8 +24,9 @@ const goneMemoryTimeouts = 10
  */
 const retryTicks = 2
 /**
- * A vote waits for the voter's disk, which may take longer than an election timeout. So after `elections` in
- * a row without a primary, a candidate doubles its wait each time, up to `factorMax` timeouts.
+ * Backoff for slow elections. A voter must write its vote to disk, which may take longer than an election
+ * timeout. So after `elections` consecutive elections without a winner, a candidate doubles its wait each
+ * time, up to `factorMax` timeouts.
  */
 const slowVotes = { elections: 4, factorMax: 16 }
 
@@ -151,8 +152,9 @@ function setRetryTimer(core: RaftState): void {
  */
 export function peerGone(core: RaftState, member: MemberId): void {
   if (core.role === 'primary') {
-    // If a firewall rejects the link, the member believes the same of this node, and votes without waiting
-    // for the lease.
+    // Stop counting that member's acknowledgments, and suspend the lease until the remaining voters confirm
+    // it. If the report is due to a firewall that rejects connections, the member likewise believes that this
+    // primary is dead, and may vote for another candidate before the lease has expired.
     core.progress.get(member)?.gone()
     core.lease.suspend()
     return
@@ -174,8 +176,8 @@ export function peerGone(core: RaftState, member: MemberId): void {
 
 /** Grants a pre-vote if no primary was heard from recently and the candidate's log is up to date. */
 export function onPreVote(core: RaftState, from: MemberId, message: MessageOfKind<'pre-vote'>): void {
-  // A primary does not campaign, so it has stepped down and has no lease, however late its last heartbeat
-  // arrived.
+  // If the pre-vote comes from the current primary, forget that primary at once. A primary never campaigns,
+  // so it must have stepped down and given up its lease, however recently its last heartbeat arrived.
   if (from === core.primary && message.term > core.term) {
     core.primary = null
     core.fastRetries = 0
@@ -279,8 +281,9 @@ export function checkQuorum(core: RaftState): void {
   const canRevert = core.hasCommittedInTerm && isMajority(core.configs.committed.voters, mayBeActive)
   if (canRevert) return revertConfig(core)
   becomeFollower(core, core.term, null)
-  // An election timeout has passed already, and this member's log may be the only one that can win. After a
-  // repeated loss it waits like the others, because its own link may be flapping.
+  // After stepping down, campaign at the next tick: an election timeout has already passed, and this member's
+  // log may be the only one that can win. But if it has lost its quorum recently before, wait for a normal
+  // timeout, because its own link may be flapping.
   if (core.tick - core.lastQuorumLossTick >= goneMemoryTimeouts * electionTicksMax) core.fireElectionIn(1)
   core.lastQuorumLossTick = core.tick
 }

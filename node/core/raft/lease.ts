@@ -54,7 +54,10 @@ export class Lease {
     this.#untilMs = Math.max(this.#untilMs, confirmed.sentAtMs + this.#leaseMs)
   }
 
-  /** Ends the lease until `confirm` shows that a quorum still supports it. */
+  /**
+   * Ends the lease for now. The next `confirm` restores it if a quorum still acknowledges a recent heartbeat
+   * round.
+   */
   suspend(): void {
     this.#untilMs = -Infinity
   }

@@ -44,7 +44,10 @@ export class Progress {
     return this.contacted && tick - this.lastContactTick < withinTicks
   }
 
-  /** Marks the member as down until it replies again. Its acknowledged rounds no longer count. */
+  /**
+   * Marks the member as down until it replies again. The heartbeat rounds that it has acknowledged no longer
+   * count toward the lease.
+   */
   gone(): void {
     this.ackedRound = 0
     this.contacted = false

@@ -153,8 +153,9 @@ export class Raft {
   }
 
   /**
-   * Extends the lease by the replies in `waiting`, and returns the heartbeats of a new round. The driver
-   * calls it while it waits for the disk, and passes `waiting` to a later step all the same.
+   * Extends the lease using the replies in `waiting`, and returns the heartbeats of a new round. The driver
+   * calls it while it waits for the disk. The inputs in `waiting` are not consumed: the driver must still
+   * pass them to a later step.
    */
   renewLease(waiting: readonly RaftInput[], nowMs: number): RaftEffects['messages'] {
     const core = this.#core
@@ -226,7 +227,7 @@ function onSnapshotInstalled(core: RaftState, index: LogIndex, term: Term, confi
   // Check only the committed entries that are durable. Those committed in this step may not be on disk yet.
   const durableCommitIndex = Math.min(core.commitIndex, core.log.stableIndex)
   assert(onDisk.lastIndex() >= durableCommitIndex, 'a snapshot never drops committed entries')
-  // Bootstrap: the log is empty and gets its first configuration.
+  // When a cluster is bootstrapped, an empty snapshot at index 0 gives the empty log its first configuration.
   if (index === 0 && core.log.lastIndex === 0) core.configs.reset(index, config)
   if (index <= core.commitIndex) return
   // A snapshot from a higher term advances the term, as a message would (Raft 5.1).

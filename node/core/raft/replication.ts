@@ -260,7 +260,8 @@ function appendEntries(core: RaftState, entries: readonly LogEntry[]): void {
 /** Advances a follower's commit index from a heartbeat, and acknowledges the round. */
 export function onHeartbeat(core: RaftState, from: MemberId, message: MessageOfKind<'heartbeat'>): void {
   const { term, log } = core
-  // A primary never sends a commit index beyond what this member has acknowledged.
+  // The heartbeat's commit index can be adopted without checking that the logs match, because a primary never
+  // sends a commit index beyond what this member has acknowledged.
   if (message.commitIndex > core.commitIndex && message.commitIndex <= log.lastIndex) {
     core.commitThrough(message.commitIndex)
   }

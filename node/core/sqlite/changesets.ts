@@ -1,6 +1,7 @@
 /**
- * Captures the rows that a piece of work writes, and stores them in another copy of the database. It is a
- * small relative of SQLite's session extension, which better-sqlite3 does not include.
+ * Captures the rows that a piece of work writes as a changeset, and writes a changeset into another copy of
+ * the database. It is a simplified version of SQLite's session extension, which better-sqlite3 does not
+ * include.
  */
 
 import { z } from 'zod'
@@ -9,7 +10,10 @@ import { text } from '#util/id-schemas.ts'
 import type { Connection, RowKey, Value } from './connection.ts'
 import type { TableSchema, TableSchemas } from './migrations.ts'
 
-/** A row is stored as the primary's SQLite has returned it, so its texts need not be valid input. */
+/**
+ * Returns whether a value may appear in a row. Any string is accepted, even one that input validation would
+ * reject, because a row must be stored exactly as the primary's SQLite returned it.
+ */
 function isValue(value: unknown): boolean {
   return typeof value === 'string' || value === null || Number.isFinite(value)
 }
@@ -33,14 +37,19 @@ export type Changeset = z.infer<typeof changesetSchema>
 type TableChanges = Changeset[number]
 
 /**
- * An SQL trigger, such as `{ after: 'DELETE ON pages', run: 'DELETE FROM notes WHERE id = old.id' }`. It
- * is a rule, so it belongs to the release and not to the file, and it does not fire for a stored changeset.
+ * An SQL trigger, such as `{ after: 'DELETE ON pages', run: 'DELETE FROM notes WHERE id = old.id' }`.
+ * Triggers are business logic, so each release creates its own when it opens the database, and they are not
+ * stored in the file. They do not fire while a changeset is being stored, because the changeset already
+ * contains their effects.
  */
 export type Trigger = { readonly after: string; readonly when?: string; readonly run: string }
 
-/** The most characters in the rows of one changeset. It bounds the memory and the time that storing takes. */
+/**
+ * The maximum number of characters in the rows of one changeset. It bounds the memory and the time that
+ * storing a changeset takes.
+ */
 export const changesetLengthMax = 24 * 1024 * 1024
-/** What a value counts for, besides its text. */
+/** The number of characters that each value adds to a changeset's measured size, in addition to its text. */
 const valueOverheadLength = 8
 
 /** Returns the error for a change whose rows exceed a limit. */
@@ -75,16 +84,25 @@ export class Changesets {
   readonly #connection: Connection
   readonly #tables: TableSchemas
   readonly #names: readonly string[]
-  /** Whether the current database has the triggers of `capture`. A node that never leads needs none. */
+  /**
+   * Whether the triggers that record writes for `capture` exist in the current database. They are created on
+   * first use, because only a primary needs them.
+   */
   #canCapture = false
   #isStoring = false
-  /** During `capture`, the keys that were written, by table and by their text. */
+  /**
+   * During `capture`, the primary keys of the rows that were written, by table and then by `identify(key)`.
+   * Otherwise null.
+   */
   #written: Map<string, Map<Value, RowKey>> | null = null
   /** During `tentatively`, the changes that the rollback will undo. */
   #tentative: TableChanges[] | null = null
-  /** The tables in which the last `tentatively` has updated or deleted a row, and not only added some. */
+  /**
+   * The tables in which the last call of `tentatively` updated or deleted a row. Tables in which it only
+   * inserted rows are not included.
+   */
   readonly overwrittenTables = new Set<string>()
-  /** By feature level and table. */
+  /** The cached queries that read a written row, by feature level and then by table. */
   readonly #readers = new Map<number, Map<string, { readonly sql: string; readonly columns: string }>>()
   readonly #putSql = new Map<string, string>()
 
@@ -95,7 +113,8 @@ export class Changesets {
     connection.onOpen((database) => {
       this.#canCapture = false
       database.function('runs_rules', () => Number(!this.#isStoring))
-      // Otherwise no trigger sees the row that an INSERT OR REPLACE deletes.
+      // Make delete triggers fire for the row that an `INSERT OR REPLACE` deletes. By default, SQLite skips
+      // them.
       database.exec('PRAGMA recursive_triggers = ON')
       for (const [number, { after, when = 'true', run }] of triggers.entries())
         database.exec(`CREATE TEMP TRIGGER IF NOT EXISTS rule_${number} AFTER ${after}
@@ -103,7 +122,10 @@ export class Changesets {
     })
   }
 
-  /** Runs `work` in a transaction and rolls that back. It may write only through `capture` and `store`. */
+  /**
+   * Runs `work` in a transaction, and then rolls the transaction back. `work` may write only through
+   * `capture` and `store`.
+   */
   tentatively(work: () => void): void {
     this.#prepareCapture()
     this.#tentative = []
@@ -117,11 +139,12 @@ export class Changesets {
   }
 
   /**
-   * Runs `work` within `tentatively`, and returns the rows that it has written, with the columns that exist
-   * at a feature level. The rows are read afterward, so one that is written twice counts once.
+   * Runs `work`, and returns the rows that it has written, with the columns that exist at feature level
+   * `level`. Call it within `tentatively`. The rows are read afterward, so a row that is written twice
+   * appears once.
    *
-   * @throws `too-large`; `conflict` if it has used a table or column of a higher level, which an older
-   * release could not store. Let the error end `tentatively`, which undoes the writes.
+   * @throws `too-large`; `conflict` if `work` has used a table or column of a higher level, which an older
+   * release could not store. Let the error propagate out of `tentatively`, which undoes the writes.
    */
   capture(level: number, work: () => void): Changeset {
     assert(this.#tentative !== null, 'captured rows are rolled back')
@@ -152,8 +175,9 @@ export class Changesets {
   }
 
   /**
-   * Writes the net effect of consecutive changesets, inside the caller's transaction. A column that they do
-   * not name gets its default.
+   * Writes the net effect of consecutive changesets, inside the caller's transaction. A column that the
+   * changesets do not name gets its default value.
+   *
    * @throws InvariantError if they name a table or column that this release lacks.
    */
   store(...changesets: Changeset[]): void {
@@ -168,7 +192,10 @@ export class Changesets {
     this.#tentative?.push(...changeset)
   }
 
-  /** Keeps only the last change of each row, because most commands of a batch write the same counters. */
+  /**
+   * Merges several changes of one table, keeping only the last change of each row. That saves writes, because
+   * most commands of a batch update the same counter rows.
+   */
   #merge(all: TableChanges[]): TableChanges[] {
     const { table, columns } = all[0]!
     if (all.length === 1 || all.some((changes) => changes.columns !== columns)) return all
@@ -196,7 +223,8 @@ export class Changesets {
     const putSql = this.#getPutSql(table, columns)
     connection.announceRows(table, columns, deleted, put)
     connection.runEach(`DELETE FROM "${table}" WHERE ${matchKey(this.#tables[table]!)}`, deleted)
-    // Unlike an upsert, REPLACE also works when two rows have swapped a unique value.
+    // Write the rows with `INSERT OR REPLACE`. Unlike an upsert, it also works when two rows have swapped the
+    // values of a unique column.
     connection.runEach(putSql, put)
     this.#resetCaches(changes)
   }
@@ -214,7 +242,10 @@ export class Changesets {
     })
   }
 
-  /** The query's last value says whether the row uses a column above `level`. */
+  /**
+   * Returns the query that reads one row with the columns that exist at feature level `level`. The query
+   * returns one extra value at the end, which is 1 if a newer column differs from its default.
+   */
   #getReader(table: string, level: number) {
     const readers = this.#readers.getOrInsertComputed(level, () => new Map())
     return readers.getOrInsertComputed(table, () => {

@@ -16,7 +16,7 @@ import { translateError } from './connection.ts'
  * reuses the WAL from its start only when all of its pages are checkpointed.
  */
 const roundsMax = 4
-/** The thread takes 9 MB, so it ends after this long without a job. */
+/** The thread exits after this long without a job, because it takes 9 MB of memory. */
 const idleMs = 30_000
 
 function runJob({ file }: CheckpointJob): number {

@@ -4,13 +4,16 @@ import { Emitter } from '#util/emitter.ts'
 /** A request to the checkpoint thread, which reports through the shared `state`. */
 export type CheckpointJob = { readonly file: string; readonly state: Int32Array }
 /**
- * The values of `CheckpointJob.state`. The thread runs a job only if it is still `waiting`. `dropped` is a
- * job that lost its thread.
+ * The values of `CheckpointJob.state`. The thread runs a job only if it is still `waiting`. A job is
+ * `dropped` if the thread failed before it finished the job.
  */
 export const checkpointStates = { idle: 0, waiting: 1, running: 2, failed: 3, dropped: 4 } as const
 const { idle, waiting, running, failed, dropped } = checkpointStates
 
-/** Emitted when the checkpoint thread can't start, or throws. That says nothing about the files. */
+/**
+ * Emitted when the checkpoint thread can't start, or throws. It does not mean that a database file is
+ * damaged.
+ */
 export const checkpointThreadFailed = new Emitter<[error: unknown]>()
 
 /**
@@ -19,11 +22,11 @@ export const checkpointThreadFailed = new Emitter<[error: unknown]>()
 const waitMsMax = 30_000
 
 /**
- * One thread serves all databases. `queued` counts its messages, and is negative once it has ended for lack
- * of any.
+ * The one thread that serves all databases. `queued` counts the jobs that it has yet to take. The thread sets
+ * it to -1 when it exits for lack of work.
  */
 let thread: { readonly worker: Worker; readonly queued: Int32Array } | null = null
-/** The states of the jobs that may not have ended. */
+/** The shared states of the jobs that may still be waiting or running. */
 const pending = new Set<Int32Array>()
 
 function createSharedInteger(): Int32Array {
@@ -61,7 +64,10 @@ export class Checkpointer {
   /** Shared memory, so that the main thread can wait for the worker synchronously. */
   readonly #state = createSharedInteger()
 
-  /** `checkpointNow` checkpoints on the event loop. */
+  /**
+   * `checkpointNow` runs a checkpoint synchronously on the main thread. It is the fallback if the worker
+   * thread fails.
+   */
   constructor(file: string, checkpointNow: () => void) {
     this.#file = file
     this.#checkpointNow = checkpointNow
@@ -77,8 +83,8 @@ export class Checkpointer {
   }
 
   /**
-   * Begins a checkpoint. If the last one lost its thread, this one blocks, so that the WAL stays bounded and
-   * wipes go on.
+   * Begins a checkpoint on the worker thread. If the thread failed during the previous checkpoint, this one
+   * runs synchronously instead, so that the WAL stays bounded and the erasure of deleted rows can continue.
    */
   begin(): void {
     if (Atomics.compareExchange(this.#state, 0, dropped, idle) === dropped) return this.#checkpointNow()

@@ -20,16 +20,20 @@ const readVersionOffset = 19
  * It never throws. A database that can't be marked, for example on a full disk, stays in WAL mode.
  */
 export function markCleanlyClosed(path: string): void {
-  // The WAL remains if another connection has the database open, or if the last checkpoint failed.
+  // Don't mark the database if its WAL still exists. That happens if another connection has the database
+  // open, or if the last checkpoint failed.
   if (existsSync(`${path}-wal`)) return
   try {
-    // Make the WAL's deletion durable first. Otherwise a power cut could leave both the mark and the WAL.
+    // Make the deletion of the WAL durable before marking the database as cleanly closed. Otherwise a power
+    // failure could leave both the mark and the WAL, which would then look stale.
     syncDirectory(dirname(path))
     using database = closing(new Database(path, { fileMustExist: true, timeout: 0 }))
-    // `MEMORY` changes the header without a journal file, which a crash or a copy could leave behind.
+    // Leave WAL mode by switching to `MEMORY`. That mode changes the header without creating a journal file,
+    // which a crash or a copy could leave behind.
     database.pragma('journal_mode = MEMORY')
   } catch {
-    // The mark only helps to detect a bad copy, so the stop goes on without the mark.
+    // Ignore the error and shut down without marking the database. The mark only helps to detect an
+    // inconsistent copy of the files.
   }
 }
 

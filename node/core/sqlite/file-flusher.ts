@@ -3,15 +3,18 @@ import { StorageError } from '#util/errors.ts'
 import { fsyncOnOwnThread } from './fsync-threads.ts'
 
 /**
- * Fsyncs one file of a database. Any failure is final, even ENOSPC, because the kernel may have dropped the
- * dirty pages.
+ * Fsyncs one file of a database. After any failure, even ENOSPC, all later flushes fail too, because the
+ * kernel may have dropped the unwritten pages.
  */
 export class FileFlusher {
   readonly #databaseFile: string
-  /** The kernel reports a write error once per descriptor, so fsyncs that may overlap must not share one. */
+  /**
+   * Separate file descriptors for asynchronous and synchronous fsyncs. The kernel reports a write error only
+   * once per descriptor, so two overlapping fsyncs on one descriptor could miss it.
+   */
   readonly #descriptors: { readonly async: number; readonly sync: number }
   #last: Promise<void> = Promise.resolve()
-  /** The fsync that has not begun yet. */
+  /** The fsync that is queued but has not begun yet. New callers share it. */
   #next: Promise<void> | null = null
   #failure: StorageError | null = null
 

@@ -119,8 +119,8 @@ function isOverwritten(last: Observation, now: Observation): boolean {
 }
 
 /**
- * The three files of a database in WAL mode. Create this after SQLite has opened them, and close it after
- * SQLite has.
+ * Watches the three files of a database in WAL mode (the database, `-wal` and `-shm`). Create it after SQLite
+ * has opened the files, and close it after SQLite has closed them.
  */
 export class DatabaseFiles {
   readonly #database: OpenFile

@@ -8,11 +8,12 @@ import { SoukError } from '#util/errors.ts'
 import { seePage } from '#util/pages.ts'
 
 /**
- * The format of a data directory, of a backup and of its log. It is frozen: a change is a migration.
- * 1.0.0-rc.2 had the same number, so only the migrations that a file has had tell its data apart.
+ * The format version of data directories, backups and backed-up logs. This number never changes: a schema
+ * change is made by a migration. Release 1.0.0-rc.2 used the same number, so its files can be recognized only
+ * by the migrations that they lack.
  */
 export const formatVersion = 111
-/** Older formats also used all numbers above this one. */
+/** A format number above this limit belongs to an old release, and not to a newer one. */
 const formatVersionMax = 0xffff
 
 /** The start of an SQLite file (https://www.sqlite.org/fileformat.html, section 1.3). */
@@ -24,7 +25,10 @@ const header = {
   sizeBytes: 100,
 }
 
-/** Returns why data or a peer from before 1.0.0-rc.3 is refused, and what to do. It follows a subject. */
+/**
+ * Returns the error text for data or a peer from before release 1.0.0-rc.3, with the remedy. The text begins
+ * with "it", so the caller must first name the subject.
+ */
 export function describeOldRelease(): string {
   return (
     'it is from 1.0.0-rc.2 or earlier, which this release does not support; nothing was changed. ' +
@@ -64,7 +68,7 @@ export function readHeader(path: string): { bytes: Buffer; sizeBytes: number } |
     if (bytes.toString('latin1', 0, header.magic.length) !== header.magic) return null
     return { bytes, sizeBytes: fstatSync(descriptor).size }
   } catch {
-    // Opening the database reports the reason.
+    // Ignore the error. It occurs again, and is reported, when SQLite opens the file.
     return null
   }
 }
@@ -78,7 +82,8 @@ export function readFormatVersion(path: string, applicationId: number): number |
   if (file === null) return null
   const { bytes, sizeBytes } = file
   const id = bytes.readUInt32BE(header.applicationId)
-  // In an older format, the header of a file stayed empty until its first checkpoint.
+  // Also accept a file of one page without an application id. In an older format, the header of a file stayed
+  // empty until its first checkpoint.
   const isEmpty = id === 0 && sizeBytes === bytes.readUInt16BE(header.pageSize)
   return id === applicationId || isEmpty ? bytes.readUInt32BE(header.userVersion) : null
 }

@@ -1,6 +1,6 @@
 /**
- * Threads that do nothing but the fsyncs on which acknowledgements wait. `fs.fdatasync` would queue them in
- * libuv's pool of four, behind password hashes, name lookups, compression, native add-ons and all other file
+ * Dedicated threads for the fsyncs that acknowledgments wait for. `fs.fdatasync` would queue them in libuv's
+ * pool of four threads, behind password hashes, name lookups, compression, native add-ons and all other file
  * operations of the process.
  */
 
@@ -8,16 +8,19 @@ import { fdatasync } from 'node:fs'
 import { promisify } from 'node:util'
 import { Worker } from 'node:worker_threads'
 
-/** A thread takes 6 MB, so all but the first end after this long without work. */
+/** All threads but the first exit after this long without work, because each takes 6 MB of memory. */
 const spareIdleMs = 30_000
-/** The values of a thread's shared slot, other than the descriptor that it is flushing. */
+/**
+ * Each thread shares one integer, its slot, with the main thread. The slot holds the file descriptor that is
+ * being flushed, or one of these two values.
+ */
 const idle = -1
 const ended = -2
 
 /**
- * A script instead of a module, because loading a file would need libuv's pool, and a TypeScript compiler per
- * thread. It waits on shared memory, so an fsync needs no messages. A failed fsync ends the thread with its
- * error.
+ * The code of an fsync thread. It is an inline script because loading a module would need libuv's pool, and a
+ * TypeScript compiler per thread. It waits on shared memory, so an fsync needs no messages. A failed fsync
+ * ends the thread with its error.
  */
 const script = `
   const { fdatasyncSync } = require('node:fs')
@@ -32,7 +35,10 @@ const script = `
     } else if (isOver) break
   }`
 
-/** The running threads, oldest first. Work goes to the first idle one, so that the later ones can end. */
+/**
+ * The running threads, oldest first. Work goes to the first idle thread, so that the later threads stay idle
+ * and can exit.
+ */
 const threads = new Set<FsyncThread>()
 
 class FsyncThread {
@@ -41,7 +47,7 @@ class FsyncThread {
   #isBusy = false
   #failure: unknown = null
 
-  /** Starts a thread that has claimed `descriptor`. */
+  /** Starts a thread, which immediately flushes `descriptor`. */
   constructor(descriptor: number, idleMs: number) {
     Atomics.store(this.#slot, 0, descriptor)
     this.#worker = new Worker(script, { eval: true, execArgv: [], workerData: { slot: this.#slot, idleMs } })
@@ -64,10 +70,10 @@ class FsyncThread {
   /** Resolves when the claimed descriptor is flushed. */
   async flushed(descriptor: number): Promise<void> {
     this.#isBusy = true
-    // A pending `waitAsync` does not keep the process alive.
+    // Keep the process alive during the fsync. A pending `Atomics.waitAsync` alone does not.
     this.#worker.ref()
-    // The notification for the previous fsync may arrive late, so only the slot tells that this one has
-    // ended.
+    // Check the slot after every wake-up. The notification for the previous fsync may arrive late, so only
+    // the slot's value shows that this fsync has ended.
     while (Atomics.load(this.#slot, 0) === descriptor) {
       if (this.#failure !== null) throw this.#failure
       await Atomics.waitAsync(this.#slot, 0, descriptor).value
@@ -78,9 +84,9 @@ class FsyncThread {
 }
 
 /**
- * Runs `fdatasync(2)` without waiting for any other work. It starts a thread if all are busy, so callers must
- * bound their concurrent calls. Rejects with the system's error. A thread that it starts as a spare ends
- * after `idleMs` without work.
+ * Runs `fdatasync(2)` on a dedicated thread, without waiting for any other work. If all threads are busy it
+ * starts another, so callers must bound their concurrent calls. Every thread but the first exits after
+ * `idleMs` without work. Rejects with the operating system's error.
  */
 export async function fsyncOnOwnThread(descriptor: number, idleMs = spareIdleMs): Promise<void> {
   for (const thread of threads) if (thread.claim(descriptor)) return await thread.flushed(descriptor)
@@ -88,7 +94,8 @@ export async function fsyncOnOwnThread(descriptor: number, idleMs = spareIdleMs)
     await new FsyncThread(descriptor, threads.size === 0 ? Infinity : idleMs).flushed(descriptor)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_WORKER_INIT_FAILED') throw error
-    // The process is out of descriptors or threads. No fsync has run, and a rejection would stop the node.
+    // No thread could be started, because the process is out of descriptors or threads. Fall back to libuv's
+    // pool. No fsync has failed, and throwing would needlessly stop the node.
     await promisify(fdatasync)(descriptor)
   }
 }

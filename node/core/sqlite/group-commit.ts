@@ -6,13 +6,13 @@ import type { Connection, Durability } from './connection.ts'
 import { isDiskFull } from './disk-full.ts'
 
 /**
- * How long a `writeLater` write waits for others to share its fsync. A longer wait means more redo after a
- * crash.
+ * How long a `writeLater` write waits for other writes to share its fsync. A longer wait would leave more
+ * work to redo after a crash.
  */
 const deferredWriteDelayMs = 25
 /** The delay before deferred writes are retried, typically on a full disk. */
 const retryDelayMs = 1_000
-/** A wait for the disk that lasts this long is no longer just slow. */
+/** After waiting this long for one fsync, the disk counts as hung. */
 const hungAfterMs = 5_000
 
 type PendingWrite = { work: () => void; resolve: () => void; reject: (error: unknown) => void }
@@ -22,8 +22,8 @@ type Database = Pick<Connection, 'flushed' | 'pendingRestart'> & {
 }
 
 /**
- * Runs `work` in a transaction of its own, at once unless the WAL is restarting. Resolves when that is
- * durable.
+ * Runs `work` in its own transaction, and resolves when that is durable. It runs at once, unless the
+ * write-ahead log is being restarted.
  */
 export async function writeDurably(database: Database, work: () => void): Promise<void> {
   const restart = database.pendingRestart()
@@ -40,7 +40,7 @@ export class GroupCommit {
   #waiting: PendingWrite[] = []
   #later: Pick<PendingWrite, 'work' | 'resolve'>[] = []
   #cancelLater: CancelTimer | null = null
-  /** Times the waits for an fsync or a WAL restart. */
+  /** Measures how long writes wait for an fsync or for a restart of the write-ahead log. */
   readonly waits: WaitMeter
   #failures = 0
 

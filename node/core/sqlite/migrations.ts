@@ -1,4 +1,7 @@
-/** Schema migrations. Each module numbers its own, and table `migrations` records how far a file has come. */
+/**
+ * Schema migrations. Each module numbers its own, and the table `migrations` records how many of them a
+ * database file has had.
+ */
 
 import type Database from 'better-sqlite3'
 import type { Connection } from './connection.ts'
@@ -23,7 +26,10 @@ export type TableSchemas = { readonly [table: string]: TableSchema }
  */
 export type Migrations = { readonly [module: string]: readonly Migration[] }
 
-/** A module's schema `version`. A release whose own version is `readable_since` or later can use the file. */
+/**
+ * A row of the table `migrations`: how many migrations of a module the file has had (`version`). A release
+ * can use the file if it knows at least `readable_since` migrations of that module.
+ */
 type Row = { readonly module: string; readonly version: number; readonly readable_since: number }
 
 /** Creates table `migrations`. */
@@ -32,10 +38,10 @@ export const createMigrationsTable = `CREATE TABLE migrations (
 ) WITHOUT ROWID`
 
 /**
- * Returns a module's first migrations, as of 1.0.0-rc.3. `sql` creates the tables as they were then, and
- * empty migrations stand for the steps that led there from earlier releases. They give a new file the same
- * row in table `migrations` as a file of 1.0.0-rc.3 has, so that each release can use the other's files.
- * Append a new migration after them.
+ * Returns a module's initial migrations, which create its schema as of release 1.0.0-rc.3. `sql` creates the
+ * tables. The steps that led there from earlier releases are replaced by empty migrations, so that a new file
+ * gets the same row in the table `migrations` as a file of 1.0.0-rc.3, and each release can use the other's
+ * files. Append new migrations after these.
  */
 export function baseline(
   { version, readableSince }: { readonly version: number; readonly readableSince: number },
@@ -56,7 +62,10 @@ export function countMigrations(connection: Connection): number {
   return connection.numbers('SELECT sum(version) FROM migrations')[0] ?? 0
 }
 
-/** Returns whether a file is older than a `baseline`, and so needs a migration that this release lacks. */
+/**
+ * Returns whether a file's schema is older than that of 1.0.0-rc.3 (see `baseline`). Such a file needs a
+ * migration that this release no longer has.
+ */
 export function predatesBaseline(database: Database.Database, migrations: Migrations): boolean {
   return readRows(database).some(({ module, version }) => migrations[module]?.[version] === '')
 }

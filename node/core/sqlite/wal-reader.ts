@@ -30,7 +30,8 @@ export class WriteAheadLogReader {
       const frame = this.#file.read(offset, frameHeaderSizeBytes)
       if (!frame.subarray(8, 16).equals(salt)) return pages
       pages.push(frame.readUInt32BE(0))
-      // Frames after the last commit were rolled back, and will be overwritten.
+      // Advance the saved offset only past commits. Frames after the last commit were rolled back and will be
+      // overwritten, so the next call must read them again.
       const isCommit = frame.readUInt32BE(4) !== 0
       if (isCommit) this.#offset = offset + frameSizeBytes
     }

@@ -30,7 +30,10 @@ export class Wiper {
   /** Reads the WAL to find the pages that are written while the file is being wiped. Null at other times. */
   #log: WriteAheadLogReader | null = null
   #wipedThrough = 0
-  /** Has the size of one step, and receives what `prefetch` reads. Null until the first step of a pass. */
+  /**
+   * A scratch buffer for `prefetch`, as large as the pages of one step. Null until the first step of a pass
+   * over the file.
+   */
   #buffer: Buffer | null = null
   /**
    * Pages that were written after they were wiped, and must be wiped again. When SQLite balances a b-tree, it
@@ -60,7 +63,7 @@ export class Wiper {
     const buffer = this.#buffer
     if (descriptor === null || buffer === null) return
     const position = this.#wipedThrough * (buffer.length / pagesPerStep)
-    // The step reads the same bytes, and reports any error.
+    // Ignore read errors here. `step` reads the same bytes next, and reports any error.
     await readAsync(descriptor, buffer, 0, buffer.length, position).catch(() => undefined)
   }
 
@@ -100,7 +103,8 @@ export class Wiper {
   async flushed(): Promise<void> {
     if (this.#descriptor === null) return
     await fdatasyncAsync(this.#descriptor).catch((error: unknown) => {
-      // The pages that the kernel has dropped may be those of a checkpoint.
+      // Treat a failed fsync as fatal. The kernel may have dropped unwritten pages of this file, including
+      // pages that a checkpoint wrote.
       throw new StorageError(this.#file, "can't be flushed", error)
     })
   }

@@ -5,10 +5,14 @@ import { isDiskFull } from './disk-full.ts'
 import { FileFlusher } from './file-flusher.ts'
 
 /**
- * The number of WAL pages that triggers a background checkpoint. The event loop copies only fewer than that.
+ * When this many WAL pages are waiting to be copied into the database file, a checkpoint starts on the worker
+ * thread. A smaller backlog may be copied on the event loop.
  */
 const checkpointPages = 1_000
-/** The WAL size in pages (64 MiB) from which writes pause, so that the WAL can restart. */
+/**
+ * When the WAL has this many pages (64 MiB), writes are paused briefly, so that it can be restarted from its
+ * beginning.
+ */
 const restartPages = 16_000
 /**
  * The WAL size is checked once per this many transactions, because a check costs as much as writing a few
@@ -66,7 +70,10 @@ export class WriteAheadLog {
   /** The size of the WAL at the last check. */
   #sizePages = 0
   #isCheckDue = true
-  /** Whether the next write has called `pendingRestart`. */
+  /**
+   * Whether the writer has called `pendingRestart` since the last write. Such a writer waits for asynchronous
+   * restarts, so it needs no blocking checkpoint.
+   */
   #isWriteAnnounced = false
   #restart: Promise<void> | null = null
   /** The file that must be fsynced before anything is written, because a restart has changed it. */
@@ -83,7 +90,8 @@ export class WriteAheadLog {
   }
 
   get #log(): FileFlusher {
-    // The WAL is opened by its path. A deleted one must be reported as lost, so that the database is rescued.
+    // Verify the files before opening the WAL by its path. If the WAL was deleted, that must be reported as a
+    // lost file and not as a failure to open it, so that the node copies the still-open database to safety.
     if (this.#logFlusher === null) this.#options.verify()
     return (this.#logFlusher ??= new FileFlusher(this.#options.file, '-wal'))
   }
@@ -92,21 +100,27 @@ export class WriteAheadLog {
     await this.#log.flushed()
   }
 
-  /** Begins a restart if one is due. Returns a promise, which never rejects, while one is in progress. */
+  /**
+   * Begins a restart of the WAL if one is due. While a restart is in progress, returns a promise for its end,
+   * which never rejects. Otherwise returns null.
+   */
   pendingRestart(): Promise<void> | null {
     this.#isWriteAnnounced = true
     const { isIdle } = this.#checkpoints
     if (this.#restart !== null || (isIdle && !this.#isCheckDue)) return this.#restart
     this.#isCheckDue = !isIdle
     const { log, checkpointed } = this.#readPages()
-    // SQLite restarts the WAL at the first write that finds all pages copied. Under constant writes none
-    // does.
+    // Force a restart if the WAL is long and nearly all of it is checkpointed. SQLite restarts the WAL only
+    // when a write finds every page checkpointed, and under constant writes that never happens.
     const isLong = isIdle && log >= restartPages && log - checkpointed < checkpointPages
     if (isLong || (log >= 0 && log === checkpointed)) void this.#beginRestart(log > checkpointed, null)
     return this.#restart
   }
 
-  /** Truncates the WAL and runs `work`, or does not if the database is busy. */
+  /**
+   * Truncates the WAL, and runs `work` while the WAL is empty. If the database is busy, it returns without
+   * running `work`, and the caller must try again.
+   */
   async whileEmpty(work: () => void): Promise<void> {
     if (this.#restart !== null || !this.#checkpoints.isIdle) return
     const { log, checkpointed } = this.#readPages()
@@ -115,8 +129,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * Call it before every transaction. It bounds the WAL, but never copies the backlog that a long reader
-   * leaves.
+   * Call it before every transaction. It starts checkpoints to bound the size of the WAL. A large backlog,
+   * such as a long-running reader leaves, is always copied by the worker thread, and never on the event loop.
    */
   beforeWrite(): void {
     if (this.#checkpoints.hasFailed) throw new StorageError(this.#options.file, "can't be written or flushed")
@@ -166,37 +180,43 @@ export class WriteAheadLog {
   }
 
   #beginCheckpoint(): void {
-    // The checkpoint thread opens the file by its path.
+    // First verify that the path still refers to this database, because the checkpoint thread opens the file
+    // by its path.
     this.#options.verify()
     this.#checkpoints.begin()
     this.#isCheckDue = true
   }
 
   /**
-   * Copies the remaining pages with blocking fsyncs, for a writer that does not wait for restarts, or without
-   * a thread.
+   * Runs a checkpoint synchronously, with blocking fsyncs. It is used for a writer that does not wait for
+   * `pendingRestart`, and when the checkpoint thread has failed.
    */
   #checkpointNow(): void {
     try {
       this.#options.database.pragma('wal_checkpoint(PASSIVE)')
     } catch (error) {
-      // On a full disk the pages stay in the WAL, and the write may still fit.
+      // Ignore a full disk. The pages just stay in the WAL, and the caller's write may still fit.
       if (!isDiskFull(this.#options.translate(error))) throw error
     }
   }
 
   #beginRestart(hasBacklog: boolean, whileEmpty: (() => void) | null): Promise<void> {
     const restart = this.#runRestart(hasBacklog, whileEmpty).catch((error: unknown) => {
-      // Closing has completed the restart, and may have closed the descriptor of a pending fsync.
+      // Ignore the error if the database was closed meanwhile. Closing completes the restart, and may have
+      // closed the descriptor that a pending fsync was using.
       if (this.#options.database.open) throw this.#options.translate(error)
     })
-    // A fatal error was reported above, and the writer finds a full disk by itself.
+    // The promise that writers wait for never rejects. `translate` has already reported a fatal error, and a
+    // writer runs into a full disk by itself.
     const end = (): void => void (this.#restart = null)
     this.#restart = restart.then(end, end)
     return restart
   }
 
-  /** Takes SQLite's own steps in SQLite's order, but with its fsyncs turned off and awaited here instead. */
+  /**
+   * Restarts the WAL: checkpoints the remaining pages, then writes a new WAL header. It takes the same steps
+   * in the same order as SQLite, but turns SQLite's blocking fsyncs off and awaits asynchronous ones instead.
+   */
   async #runRestart(hasBacklog: boolean, whileEmpty: (() => void) | null): Promise<void> {
     const { database, file, verify } = this.#options
     const interruptions = this.#interruptions

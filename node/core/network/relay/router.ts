@@ -26,8 +26,8 @@ const tickMs = 500
  */
 const membersAtFullRate = 10
 /**
- * The number of checks between keepalives on a connection that this node does not send on. It matches the
- * heartbeat interval.
+ * If a peer has several connections, a keepalive is sent on the older ones at every this many checks. That
+ * matches the heartbeat interval.
  */
 const keepaliveTicks = 2
 /**
@@ -124,8 +124,9 @@ export class Router {
     // A link that just went down counts as failed at once. A new link has `failAfterTicks` checks to connect.
     route.downTicks = isUp ? 0 : route.upTicks > 0 ? failAfterTicks : route.downTicks + 1
     route.upTicks = isUp ? route.upTicks + 1 : 0
-    // This node sends on the newest connection. The peer may send on another, where its ping would wait
-    // behind its data.
+    // Send keepalives on the older connections to this peer. This node sends its traffic only on the newest
+    // connection, but the peer may use an older one. Without keepalives the peer would have to ping there,
+    // and its ping could be stuck behind its own data.
     if (route.upTicks % keepaliveTicks === 0)
       for (const { links } of direct.slice(0, -1)) links.get('main')?.send({ kind: 'pong' })
   }

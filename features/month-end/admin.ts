@@ -1,4 +1,7 @@
-/** The admin's page for a month or a year, and its downloads. */
+/**
+ * The admin's month-end page, which shows the accounting sums of a month or a year, and the downloads that it
+ * offers.
+ */
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
@@ -21,7 +24,9 @@ import { countDocuments, getToday, loadMonthEnd, type MonthEnd } from './summary
 import { formatMonth, monthsTable, salesTable, taxesTable } from './tables.ts'
 
 const path = '/admin/month-end'
-/** The download of more documents takes minutes, so single days are offered too. */
+/**
+ * If a month has more documents than this, its download takes minutes, so the page also offers single days.
+ */
 const quickDocumentsMax = 2_000
 
 const formatPeriod = ({ month, year }: MonthEnd): string => year ?? formatMonth(month)
@@ -46,7 +51,7 @@ function exportHead(title: Html | string, query: Record<string, string>): Html {
 }
 
 function monthForm(month: string, currentMonth: string): Html {
-  // Firefox and Safari on a desktop have no month picker.
+  // List the months in a `<select>`, because desktop Firefox and Safari don't support `<input type="month">`.
   const newest = [addMonths(month, 12), currentMonth].toSorted()[0]!
   const months = new Set([month, ...Array.from({ length: 36 }, (_, age) => addMonths(newest, -age))])
   const choices = [...months]
@@ -69,7 +74,10 @@ function monthForm(month: string, currentMonth: string): Html {
   </form>`
 }
 
-/** Renders what the sums can't include. */
+/**
+ * Renders a warning about orders that are missing from the sums, because they have no invoice or credit note
+ * yet. Returns '' if nothing is missing.
+ */
 function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
   const { uninvoiced, awaitingTrustedDate, withheldAfterRestore } = balances
   const links = uninvoiced.first.map(
@@ -187,7 +195,8 @@ function balancesHtml(shop: AppContext, summary: MonthEnd): Html {
   const isNow = asOf === getToday(shop)
   const figure = (name: string, { orders, amount }: Balances['unpaid'], filter?: string): Html => {
     const count = t('{count, plural, one {# order} other {# orders}}', { count: orders })
-    // The list of orders shows them as they are now.
+    // Link to the order list only for today's balances. That list shows the orders' current state, so it
+    // would not match the balances of a past day.
     const link = isNow && filter !== undefined ? textLink(`/admin/orders?${filter}`, count) : count
     return figureHtml(name, formatMoney(shop, amount), orders === 0 ? t('No orders') : link)
   }

@@ -6,7 +6,10 @@ import { exportSums } from './export.ts'
 import { archiveQuery, monthEndQuery, monthEndResponse, sumsExportQuery } from './schemas.ts'
 import { loadMonthEnd, type MonthEnd } from './summary.ts'
 
-/** Gives two counts the names under which the API has published them. */
+/**
+ * Converts a summary to its API response, in which `awaitingTrustedDate` is called `held`, and
+ * `withheldAfterRestore` is called `withheld`.
+ */
 function toResponse(monthEnd: MonthEnd) {
   const { awaitingTrustedDate, withheldAfterRestore, ...balances } = monthEnd.balances
   return { ...monthEnd, balances: { ...balances, held: awaitingTrustedDate, withheld: withheldAfterRestore } }

@@ -18,11 +18,13 @@ import type { archiveQuery } from './schemas.ts'
 import { countDocuments, getCurrentMonth } from './summary.ts'
 
 /**
- * The most documents in one archive. Its directory stays in memory until the end, with about 0.5 kB for each.
+ * The maximum number of documents in one ZIP archive. The archive's file index stays in memory until the
+ * download ends, and takes about 0.5 kB per document.
  */
 export const archivedDocumentsMax = 200_000
 /**
- * Each download has one PDF in the staff's queue at a time, so a single document waits for at most this many.
+ * The maximum number of concurrent archive downloads. Each download puts one PDF at a time into the rendering
+ * queue for staff, so a request for a single PDF waits behind at most this many.
  */
 const downloadsMax = 2
 const retryDelayMs = 1_000
@@ -38,7 +40,10 @@ function requireFreeSlot(shop: AppContext): void {
   throw new SoukError('overloaded', message, {}, { retryAfterSeconds: 60 })
 }
 
-/** Waits out a failover or a full queue, because a download that may take an hour can't be resumed. */
+/**
+ * Runs `attempt`, and retries it while the cluster has no primary or is overloaded. A download may take an
+ * hour and can't be resumed, so a short failover must not abort it.
+ */
 async function retry<Result>(attempt: () => Promise<Result>): Promise<Result> {
   for (let retries = 0; ; retries += 1) {
     try {
@@ -52,7 +57,8 @@ async function retry<Result>(attempt: () => Promise<Result>): Promise<Result> {
 }
 
 /**
- * Returns the instants from the start of a month or day in the earliest time zone to its end in the latest.
+ * Returns a time range that covers a month (`YYYY-MM`) or a day (`YYYY-MM-DD`) in every time zone: from its
+ * start at UTC+14 to its end at UTC−12.
  */
 function toRange(date: string): { from: string; to: string } {
   const earliest = '+14:00'
@@ -80,8 +86,8 @@ async function* listDated({ node }: AppContext, date: string, limit: number): As
 }
 
 /**
- * Yields the files of a month or one of its days. Documents that are issued meanwhile are left out, so the
- * files agree.
+ * Yields the files of the archive for a month or one of its days: first the CSV files, then the PDFs.
+ * Documents that are issued during the download are left out, so that the CSV files and the PDFs match.
  */
 async function* listEntries(
   shop: AppContext,
@@ -119,7 +125,8 @@ async function* listEntries(
 }
 
 /**
- * The slot is taken only once the body is read, because a response that is never read would never free it.
+ * Streams a ZIP archive, and occupies one of the download slots meanwhile. The slot is taken only when the
+ * client starts to read the body, because a response that is never read would never free its slot.
  */
 async function* streamArchive(
   shop: AppContext,
@@ -138,10 +145,10 @@ async function* streamArchive(
 }
 
 /**
- * Responds with a ZIP archive of a month's documents. A later failure aborts the connection, and leaves no
- * readable archive.
- * @throws `no-primary`, `overloaded`, or `invalid-request` if the month lacks the day or has too many
- * documents
+ * Responds with a ZIP archive of the invoices and credit notes of a month or a day. A failure after the
+ * response has started aborts the connection, so the client never gets an incomplete archive that looks
+ * valid.
+ * @throws `no-primary`, `overloaded`, or `invalid-request` if the month has no such day or too many documents
  */
 export async function downloadArchive(
   { shop, context }: AppRequest,

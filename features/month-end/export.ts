@@ -50,7 +50,10 @@ export function formatSums({ node }: AppContext, summary: MonthSummary, decimalM
   return { sales: format(sales, summary.rows), taxes: format(taxes, summary.taxes) }
 }
 
-/** Streams the orders with an open balance. A failure to read the first page still gets an error response. */
+/**
+ * Streams the orders with an open balance as CSV. The first page is read before the response starts, so that
+ * a failure of that read still becomes an error response.
+ */
 async function formatBalances(shop: AppContext, asOf: string, before: string, decimalMark: DecimalMark) {
   const { balances, catalog } = shop.node
   const { code, digits } = catalog.currency()

@@ -25,8 +25,9 @@ export function countDocuments({ documents: { sales, refunds, reissues } }: Mont
 }
 
 /**
- * Returns the month or year that a query chooses, with its instants, and the day of its balances.
- * @throws `invalid-request`
+ * Resolves a query to its `period` (a month or a year), the instants `from` and `to` that bound the period,
+ * the day `asOf` of the balances, and the instant `before` at which that day ends.
+ * @throws `invalid-request` if the query has both a month and a year
  */
 export function resolveQuery(shop: AppContext, { month, year, asOf: chosen }: MonthEndQuery) {
   if (month !== undefined && year !== undefined) throw invalidField('year', 'choose either a month or a year')
@@ -37,7 +38,8 @@ export function resolveQuery(shop: AppContext, { month, year, asOf: chosen }: Mo
   const to = toStartOfDay(`${addMonths(last, 1)}-01`, timeZone)
   const day = chosen ?? toLastDay(to, timeZone)
   const today = getToday(shop)
-  // Today's balances also count what a clock that ran ahead has dated.
+  // Today's balances have no cutoff time. They then also include changes that carry a future date, because a
+  // server's clock ran ahead.
   const [asOf, before] = day < today ? [day, toStartOfDay(day, timeZone, 1)] : [today, endOfTime]
   return { period, from, to, asOf, before }
 }

@@ -49,7 +49,7 @@ function rowHtml([head = '', ...cells]: Cells): Html {
   </tr>`
 }
 
-/** Renders a table whose first column stays in view while a keyboard or a finger scrolls the others. */
+/** Renders a table that scrolls horizontally, by touch or keyboard, while its first column stays in view. */
 function sumsTable(label: string, heads: Cells, rows: readonly Cells[], total?: Cells): Html {
   return html`<div class="overflow-auto" role="region" aria-label="${label}" tabindex="0">
     <table class="month-sums">
@@ -72,8 +72,8 @@ function sumsTable(label: string, heads: Cells, rows: readonly Cells[], total?: 
 }
 
 /**
- * Returns the columns of amounts. Shipping is with tax if prices are, so that it is the sum of what the
- * documents print.
+ * Returns the titles of the amount columns, and a function that formats a row's cells. The shipping column
+ * includes tax if the shop's prices do, so that it equals the sum of the amounts printed on the documents.
  */
 function listColumns(shop: AppContext, hasReissues: boolean) {
   const { pricesIncludeTax } = shop.node.quotes.settings().value

@@ -11,7 +11,8 @@ import type { Draft } from './node/draft.ts'
 import { staffOrdersModule } from './node/module.ts'
 
 /**
- * Returns a draft with a payment method: by default the first that the shop offers for its total.
+ * Returns the draft with a payment method. If staff chose none, it gets the first method that the shop offers
+ * for the draft's total.
  * @throws `invalid-request` for a method that the shop does not offer
  */
 export function withPaymentMethod<Given extends Draft>({ node }: AppContext, draft: Given): Given {
@@ -21,14 +22,17 @@ export function withPaymentMethod<Given extends Draft>({ node }: AppContext, dra
   return { ...draft, paymentMethod }
 }
 
-/** @throws `invalid-request` if a draft gives a declared field an invalid value */
+/**
+ * Validates the metadata of a draft and its lines against the custom fields that extensions have declared.
+ * @throws `invalid-request` if a declared field has an invalid value
+ */
 export function requireDraftFields(shop: AppContext, { lines, metadata }: Draft): void {
   requireFields(checkFields(shop, 'checkout', metadata))
   for (const [index, line] of lines.entries())
     requireFields(checkFields(shop, 'line', line.metadata), `lines.${index}.`)
 }
 
-/** Returns the methods that the shop offers for what is due for an order, at its address. */
+/** Returns the payment methods that the shop offers for an order's amount due and its delivery country. */
 export function listOfferedMethods({ node }: AppContext, order: OrderRecord): PaymentMethod[] {
   const country = needsDelivery(order) ? order.contact?.country : undefined
   return node.payments.listMethods(omitUndefined({ total: getAmountDue(order) || undefined, country }))

@@ -131,7 +131,9 @@ const createResponses = { 200: previewResponse, 201: orderResponse }
 type Lines = z.output<typeof editBody>['lines']
 
 /**
- * Resolves SKUs, first among the `agreed` lines, whose products may have been deleted.
+ * Converts the lines of a request to draft lines, and resolves each SKU to a variant id. A SKU is first
+ * looked up in the order's existing lines (`agreed`), because their products may have been deleted from the
+ * catalog.
  * @throws `not-found`, `conflict` for an ambiguous SKU, `invalid-request`
  */
 function toLines(shop: AppContext, lines: Lines, agreed: OrderRecord['lines'] = []): Draft['lines'] {
@@ -149,8 +151,8 @@ function readBase({ shop, context }: AdminRequest) {
 }
 
 /**
- * Returns the prices of a draft.
- * @throws `conflict` if it would be refused
+ * Responds to a dry run with the prices of a draft.
+ * @throws `conflict` if saving the draft would be refused
  */
 async function preview({ node }: AppContext, draft: Draft): Promise<JsonResult> {
   const { lines, quote, current, shippingOptions, credited, balance, rejection } = await node

@@ -24,25 +24,29 @@ import { mergeMetadata, metadataPatchSchema, type Metadata } from '#util/metadat
 import { lineQuantityMax, type Draft } from './node/draft.ts'
 import { countExchangeable } from './node/problems.ts'
 
-/** What the form does. */
+/** The purpose of the form, with the existing order if the form edits or exchanges one. */
 export type Task =
   | { readonly kind: 'create'; readonly order: null }
   | { readonly kind: 'edit' | 'exchange'; readonly order: OrderRecord }
 
 /**
- * A form as it was read. Invalid fields are left out of the draft, so that it can be priced while staff type.
+ * A parsed form. Invalid fields are left out of the draft, so that the draft can be priced while staff are
+ * still typing.
  */
 export type ReadForm = {
   readonly draft: Draft
-  /** The number in the field names of each line of the draft. */
+  /** For each line of the draft, the row number in the names of its fields, such as 2 for `quantity-2`. */
   readonly rows: readonly number[]
   readonly errors: Errors
-  /** The errors of the customer, and those of the address, which only a parcel needs. */
+  /**
+   * The errors in the customer's details always count. The errors in the address count only if the order is
+   * delivered.
+   */
   readonly customerErrors: Errors
   readonly addressErrors: Errors
 }
 
-/** Returns the form's inputs. Those of a line are named with its row, as in `quantity-0`. */
+/** Returns the form's inputs. The name of a line's input ends with its row number, as in `quantity-0`. */
 export function createDraftInputs(shop: AppContext) {
   const input = createInputs(shop)
   const optional = <Value>(required: Input<Value>) => required.default(undefined)
@@ -78,13 +82,16 @@ function toCustomerValues(contact: Contact): FormValues {
 /** The names of the fields that are not about the customer. */
 const orderFieldPattern = /^(key|q|note|shipping\w+|discountCode|paymentMethod|\w+-\d+)$/
 
-/** Returns the values with another customer. Nothing of the previous one's address stays. */
+/**
+ * Returns the form values with the details of another customer. All fields of the previous customer are
+ * cleared.
+ */
 export function withCustomer(typed: FormValues, contact: Contact = {}): FormValues {
   const kept = Object.entries(typed).filter(([name]) => orderFieldPattern.test(name))
   return { ...Object.fromEntries(kept), ...toCustomerValues(contact) }
 }
 
-/** Returns the values of a new form. `contact` is the customer's. */
+/** Returns the initial values of the form. For a new order, `contact` prefills the customer's details. */
 export function createValues(shop: AppContext, { kind, order }: Task, contact: Contact = {}): FormValues {
   const key = randomUUID()
   if (order === null) return { key, ...toCustomerValues(contact) }
@@ -105,8 +112,9 @@ export function createValues(shop: AppContext, { kind, order }: Task, contact: C
 }
 
 /**
- * Selects a unit of the same product as coming back, unless one is selected. The shop's rules then price the
- * exchange.
+ * When staff add a variant to an exchange, returns the form value that marks one unit of the same product as
+ * returned. Returns no value if such a unit is already marked. For example, adding the shirt in size L
+ * selects the ordered shirt in size M for return.
  */
 function prefillExchange({ node }: AppContext, order: OrderRecord, typed: FormValues, variant: VariantId) {
   const toHandle = (id: VariantId) => node.catalog.variant(id)?.handle
@@ -116,7 +124,10 @@ function prefillExchange({ node }: AppContext, order: OrderRecord, typed: FormVa
   return alike.length === 0 || alike.some((name) => Number(typed[name]) > 0) ? {} : { [alike[0]!]: '1' }
 }
 
-/** Returns the values after the button `add` or `remove`. Any other submission keeps them. */
+/**
+ * Returns the form values after a click on the button `add` or `remove`. Any other submission leaves the
+ * values unchanged.
+ */
 export function applyButton(shop: AppContext, task: Task, { add, remove, ...typed }: FormValues): FormValues {
   if (remove !== undefined)
     return Object.fromEntries(
@@ -125,7 +136,8 @@ export function applyButton(shop: AppContext, task: Task, { add, remove, ...type
   if (add === undefined) return typed
   const variant = parseVariantId(add)
   const rows = listRows(typed)
-  // Another unit of a row would get its text, such as a print.
+  // If the variant already has a row, increase that row's quantity. Skip rows with custom text, such as an
+  // engraving, because the added unit would get that text too.
   const known = rows.find((row) => typed[`variant-${row}`] === variant && !(`texts-${row}` in typed))
   if (known !== undefined)
     return { ...typed, q: '', [`quantity-${known}`]: String((Number(typed[`quantity-${known}`]) || 0) + 1) }
@@ -134,7 +146,10 @@ export function applyButton(shop: AppContext, task: Task, { add, remove, ...type
   return { ...typed, q: '', [`variant-${row}`]: variant, [`quantity-${row}`]: '1', ...prefilled }
 }
 
-/** Returns the fields for the metadata of an order's line in a row. `stored` is the line's value. */
+/**
+ * Returns the form fields that edit the metadata of the order's `line`, which the form shows in `row`.
+ * `stored` is each field's current value in the order.
+ */
 export function listTextFields(order: OrderRecord | null, line: number, row: number) {
   const entries = Object.entries(order?.lineMetadata?.[line] ?? {})
   return entries.map(([key, stored], index) => ({ name: `text${line}_${index}-${row}`, key, stored }))

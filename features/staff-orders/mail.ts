@@ -16,13 +16,20 @@ const describeChange = withEarlierOrders((shop, order, number, earlier) => ({
   blocks: orderNow(shop, order, earlier),
 }))
 
-/** An exchange, and the cancellation of what a credit has emptied, have e-mails of their own. */
+/**
+ * E-mails the changed order to the customer after a credit. Sends nothing if the credit belongs to an
+ * exchange, or if it has canceled the whole order, because those cases have their own e-mails.
+ */
 const describeCredit: MailRule['draft'] = (shop, event) => {
   const { credit, exchange } = event.order?.history.at(-1) ?? {}
   return credit?.total && !exchange && isSale(event.order!.status) ? describeChange(shop, event) : null
 }
 
-/** The void of a credit changes the order back, even if nothing is due. That of a write-off does not. */
+/**
+ * Chooses the e-mail after staff have voided a credit or a write-off. Voiding a credit changes the order's
+ * items or total, so the customer gets the changed order, even if nothing is due. Voiding a write-off only
+ * makes money due again, so the customer is asked to pay.
+ */
 const describeVoid: MailRule['draft'] = (shop, event) => {
   const history = event.order?.history ?? []
   return (history[history.at(-1)?.voids ?? -1]?.credit ? describeChange : askToPay)(shop, event)
@@ -33,7 +40,8 @@ export const staffOrderMails: readonly MailRule[] = [
   { on: 'order.edited', to: 'customer', draft: describeChange },
   { on: 'order.credited', to: 'customer', draft: describeCredit },
   { on: 'order.payment-requested', to: 'customer', draft: askToPay },
-  // The customer was told that the money had arrived.
+  // Ask for the money again if staff void a payment, because an earlier e-mail told the customer that the
+  // payment had arrived.
   { on: 'order.payment-voided', to: 'customer', draft: askToPay },
   { on: 'order.voided', to: 'customer', draft: describeVoid },
 ]

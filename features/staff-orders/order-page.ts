@@ -30,8 +30,9 @@ function link(href: string, label: string): Html {
 }
 
 /**
- * Returns the link that pays online, or else the page with the details of the transfer. Only a provider's
- * own page may show the recipient.
+ * Returns a link that staff can send to the customer: the link to pay online, or else the order's page with
+ * the bank details. Returns null if there is neither. Only the payment provider's page may reveal the
+ * recipient's address to whoever has the link.
  */
 function findLinkToPay(shop: AppContext, order: OrderRecord): string | null {
   const ways = isLinkable(order) ? listWaysToPay(shop, order) : []

@@ -33,14 +33,17 @@ import { draftView } from './view.ts'
 
 const resultsMax = 12
 const customersMax = 5
-/** The variants of the best products among which a search picks its results. */
+/**
+ * How many variants of the best-matching products a search loads, before it ranks them and shows
+ * `resultsMax`.
+ */
 const candidatesMax = 200
 
 type Failure = { readonly message: string; readonly status: number; readonly errors?: Errors }
 
 /**
- * Returns the variants that fit a search best. Without one, an exchange offers those of the order's first
- * product.
+ * Returns the variants that best match the search text. If the text is empty, an exchange suggests the
+ * variants of the returned product, or else of the order's first product.
  */
 async function findVariants(
   shop: AppContext,
@@ -86,7 +89,8 @@ async function show(
 ): Promise<View> {
   const { draft, rows, errors } = readDraftForm(shop, task, typed)
   let preview = await shop.node.servicesOf(staffOrdersModule).staffOrders.preview(draft)
-  // The chosen method may not go to the address that was entered since.
+  // If the selected shipping method is refused, preview the first available method instead. Staff may have
+  // entered an address since that the selected method doesn't serve.
   if (preview.rejection?.path === 'shippingMethod' && preview.shippingOptions.length > 0)
     preview = await shop.node.servicesOf(staffOrdersModule).staffOrders.preview({
       ...draft,
@@ -107,7 +111,10 @@ async function show(
   return { ...view, status: failure?.status ?? 200 }
 }
 
-/** Returns the errors that keep a form from being confirmed. Only a parcel needs a whole address. */
+/**
+ * Returns the errors that prevent saving the form. A complete address is required only if the order is
+ * delivered.
+ */
 async function findErrors({ node }: AppContext, form: ReadForm): Promise<Errors> {
   const { draft, errors, customerErrors, addressErrors } = form
   if (!hasErrors(addressErrors)) return { ...errors, ...customerErrors }
@@ -117,7 +124,10 @@ async function findErrors({ node }: AppContext, form: ReadForm): Promise<Errors>
   return { ...errors, ...customerErrors, ...(needsDelivery && addressErrors) }
 }
 
-/** Saves a confirmed draft, and returns its order. A second click finds what the first has done. */
+/**
+ * Saves a confirmed draft, and returns the order's id. A double click returns the same order, and does not
+ * save twice.
+ */
 async function save({ shop, staff }: AdminVisit, given: Draft, typed: FormValues): Promise<OrderId> {
   const { staffOrders } = shop.node.servicesOf(staffOrdersModule)
   const total = /^\d{1,15}$/.test(typed['confirm']!) ? Number(typed['confirm']) : 0

@@ -46,7 +46,7 @@ export type DraftPage = {
   readonly preview: Preview
   /** The variants that can be added. */
   readonly results: readonly StockItem[]
-  /** The customers that fit the search for one. */
+  /** The results of the customer search. */
   readonly customers: readonly Customer[]
   /** Whether the form holds input from an earlier step. */
   readonly isUnsaved: boolean
@@ -56,8 +56,8 @@ export type DraftPage = {
 }
 
 /**
- * Returns the attributes with which an event inside an element renders the element `id` again. The latest
- * event for `id` wins.
+ * Returns the htmx attributes that make an event inside an element post the form, and re-render the element
+ * `id` from the response. A newer request for the same `id` cancels an older one.
  */
 function refreshes(id: string, trigger = 'input delay:200ms'): Html {
   return html`hx-post="" hx-trigger="${trigger}" hx-sync="#${id}:replace" hx-target="#${id}"
@@ -96,10 +96,16 @@ function packingHtml({ shop, form }: DraftPage, order: OrderRecord): Html | '' {
   </section>`
 }
 
-/** The most variants that a line offers. The search finds those of a larger product. */
+/**
+ * The maximum number of variants in a line's dropdown. For a product with more variants, staff use the
+ * search.
+ */
 const variantChoicesMax = 100
 
-/** Renders the choice of another size or color for a row, which keeps its line and its texts. */
+/**
+ * Renders the dropdown that changes a row to another size or color. The row still continues the same order
+ * line, and keeps its custom texts.
+ */
 function variantField({ shop, task, form }: DraftPage, variant: VariantId, row: number): Content {
   const { catalog } = shop.node
   const name = `variant-${row}`
@@ -112,7 +118,10 @@ function variantField({ shop, task, form }: DraftPage, variant: VariantId, row: 
   </div>`
 }
 
-/** Renders the fields for what the shopper wrote on the line that a row continues, such as an engraving. */
+/**
+ * Renders the fields for the custom texts, such as an engraving, that the shopper entered on the order line
+ * `origin`.
+ */
 function textFields({ shop, task, form }: DraftPage, origin: number, row: number): Html | '' {
   const fields = listTextFields(task.order, origin, row).map(({ name, key, stored }) => {
     const { label } = describeField(shop, 'line', key, stored)
@@ -208,7 +217,10 @@ function customerHtml(page: DraftPage): Html {
   ])
 }
 
-/** Renders the shipping methods that cover the draft. Without any, staff name their own. */
+/**
+ * Renders a dropdown of the shipping methods available for the draft. If there are none, renders a text field
+ * in which staff name their own method.
+ */
 function shippingHtml({ shop, task, form, preview }: DraftPage): Content {
   const { shippingOptions, quote } = preview
   const placed = task.order?.quote?.shippingMethod?.name
@@ -218,7 +230,8 @@ function shippingHtml({ shop, task, form, preview }: DraftPage): Content {
   if (names.length === 0)
     return createDraftInputs(shop).shippingMethod.definition.render(form, 'shippingMethod')
   const typed = { shippingMethod: quote.shippingMethod?.name ?? '' }
-  // An order that was placed without shipping rates stays without.
+  // If the edited order was placed without a shipping method, offer "None" as the first choice, so that an
+  // edit adds no shipping cost by default.
   const none: Choice[] =
     task.kind === 'edit' && placed === undefined && hasParcel(task.order) ? [['', t('None')]] : []
   const choices = [...none, ...names.map((name): Choice => [name, name])]

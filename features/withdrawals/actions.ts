@@ -16,8 +16,8 @@ import { statementBody, serializeWithdrawal, withdrawalPatchBody } from './schem
 export type Receipt = { readonly id: string; readonly receivedAt: string; readonly statement: Statement }
 
 /**
- * How people name an order in a longer text, the surest way first. A bare number there may be a date or a
- * size.
+ * Patterns that find an order number in free text, the most reliable first. A bare number does not match,
+ * because it could be a date or a size.
  */
 const numberPatterns = [
   /\bs ?- ?(\d+)/i,
@@ -35,8 +35,9 @@ export function findOrderNumber(typed: string): string | null {
 }
 
 /**
- * Records a withdrawal, once per `key` and statement.
- * @throws `too-many-requests`, and what `WithdrawalService.receive` throws
+ * Records a withdrawal. Submitting the same statement with the same idempotency `key` again returns the same
+ * withdrawal.
+ * @throws `too-many-requests`, and the errors of `WithdrawalService.receive`
  */
 export async function submitWithdrawal(
   { shop, context }: AppRequest,

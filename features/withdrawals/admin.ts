@@ -134,7 +134,10 @@ const receiptTexts: Readonly<Record<Withdrawal['receipt'], string>> = {
   ),
 }
 
-/** Renders a link that drafts the full receipt in the clerk's mail program, unless the shop mails it. */
+/**
+ * Renders a `mailto:` link with which staff can send the full receipt by hand. Returns '' if the shop has
+ * already e-mailed the full receipt, or the statement was erased.
+ */
 function receiptLink(shop: AppContext, { id, receivedAt, statement, receipt }: Withdrawal): Html | '' {
   if (statement === undefined || receipt === 'full') return ''
   const subject = shop.i18n.t('mail.withdrawal.subject')
@@ -196,7 +199,10 @@ function statusCard(shop: AppContext, { id, resolvedAt }: Withdrawal): Html {
   return section(t('Status'), card)
 }
 
-/** The form of the order number. The button of the status posts to the same route, without that input. */
+/**
+ * The page of one withdrawal, with the form that assigns its order. The button that resolves or reopens the
+ * withdrawal posts to the same route, but without the field `orderNumber`.
+ */
 const withdrawalPages = editPages({
   route: { path: `${path}/:id`, donePath: `${path}/:id`, read: 'customers:read', write: 'orders:write' },
   noun: msg('withdrawal'),

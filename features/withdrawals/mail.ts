@@ -12,12 +12,15 @@ function receiptPanel(shop: AppContext, withdrawal: Withdrawal, statement: State
   return { kind: 'panel', blocks: table('facts', rows) }
 }
 
-/** Returns the consumer's receipt. It says nothing about the order, because the sender is not verified. */
+/**
+ * Returns the e-mail that confirms a withdrawal to the consumer. It reveals nothing about the order, because
+ * the sender's identity is not verified.
+ */
 function describeReceipt(shop: AppContext, withdrawal: Withdrawal, typed: Statement): Content {
   const { i18n } = shop
   const isFull = withdrawal.receipt === 'full'
-  // Anybody can name any address, so an address that matches no paid or shipped order gets none of the typed
-  // text.
+  // Repeat the typed text only if the e-mail address matches a paid or shipped order. Anybody can enter any
+  // address, so the form could otherwise be used to send spam.
   const statement = isFull
     ? typed
     : {

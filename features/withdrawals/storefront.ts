@@ -71,7 +71,10 @@ export function formatReceipt(shop: Sources, receipt: Receipt): string {
   return `${shop.i18n.t('withdraw.receiptTitle')}\n\n${factsText(shop, listReceiptFacts(shop, receipt))}`
 }
 
-/** Renders a form that sends the statement again. With the same key, it is the same withdrawal. */
+/**
+ * Renders a form that posts the statement again in hidden fields. It carries the same idempotency `key`, so
+ * it never records a second withdrawal.
+ */
 function repeatForm(statement: Statement, key: string, buttons: Html): Html {
   return html`<form method="post" action="${withdrawPath}">${hidden({ ...statement, key })} ${buttons}</form>`
 }
@@ -86,12 +89,16 @@ function reviewView(shop: AppContext, statement: Statement, key: string, failure
   return view(i18n.t('withdraw.reviewTitle'), body)
 }
 
-/** Renders what to do if the shop can't record a withdrawal. A letter or an e-mail meets the deadline too. */
+/**
+ * Renders the message for when the shop could not record a withdrawal. It tells the consumer to send a letter
+ * or an e-mail instead, which also meets the legal deadline.
+ */
 function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean): Html {
   const { i18n, node } = shop
   const { seller, country } = node.quotes.settings().value
   const imprint = node.content.findLegalPage('imprint')
-  // Replies to the shop's e-mails go to the same address, so it is no secret.
+  // Offer the merchant's own e-mail address. Showing it reveals nothing, because replies to the shop's
+  // e-mails already go to that address.
   const { merchantAddress, senderAddress } = node.settings.read(mailSetting).value
   const email = merchantAddress ?? senderAddress
   const draft = { subject: i18n.t('withdraw.title'), body: factsText(shop, listFacts(shop, statement)) }
@@ -165,7 +172,8 @@ const form = shopperForm({
 })
 
 /**
- * Returns the form's initial values. Only the visitor's own account and orders fill in a name and an address.
+ * Returns the form's initial values. The name and e-mail address are prefilled only from the visitor's own
+ * order or account, so an order number in the URL reveals nothing about another customer.
  */
 async function prefill({ shop, context, shopper }: Visit): Promise<FormValues> {
   const number = findOrderNumber(context.req.query('order')?.slice(0, statementLengthsMax.order) ?? '')
@@ -176,7 +184,10 @@ async function prefill({ shop, context, shopper }: Visit): Promise<FormValues> {
   return { order: number ?? '', name, email }
 }
 
-/** Renders when the shop received a withdrawal from the shopper's own order, and the link to the function. */
+/**
+ * Renders the withdrawal section of a shopper's order page: when the shop received the latest withdrawal, if
+ * any, and the link to the withdrawal form.
+ */
 export async function orderWithdrawalHtml(
   { i18n, node }: AppContext,
   { found: { order }, wantsConfirmation }: ShopperOrder,
@@ -198,7 +209,10 @@ export async function orderWithdrawalHtml(
   ]
 }
 
-/** The withdrawal function. It also works while no page links to it, because earlier e-mails may. */
+/**
+ * The pages of the withdrawal form. They work even if the shop no longer offers the form, because earlier
+ * e-mails may link to them.
+ */
 export const withdrawalPages = [
   visitors.get(withdrawPath, { cost: costs.remote }, async (visit) => form.show(visit, await prefill(visit))),
   visitors.post(withdrawPath, { cost: costs.remote }, async (visit) => {

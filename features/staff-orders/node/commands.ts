@@ -1,4 +1,4 @@
-/** The commands with which staff create, edit and exchange orders. A refused one changes nothing. */
+/** The commands with which staff create, edit and exchange orders. A refused command changes nothing. */
 
 import { z } from 'zod'
 import type { EntryPosition } from '#node/core/log/commands.ts'
@@ -42,15 +42,19 @@ import { planDraft, type DraftPlan } from './plan.ts'
 import { toStoredItems } from './pricing.ts'
 import { findMethodProblem, findRequestProblem } from './problems.ts'
 
-/** `hash` identifies the request, so that a retry finds what its first attempt has done. */
+/**
+ * The body of `order.edit`. `hash` identifies the request, so that a retry returns the result of the first
+ * attempt.
+ */
 const editBody = z.object({ draft: draftSchema, hash: text().max(64), by: transitionBody.shape.by })
 const createBody = editBody.extend({ id: orderIdSchema })
 
 type Outcome = ApplyOutcome<OrderRecord>
 
 /**
- * Returns a draft with its order and its customer, or null if that order is unknown. A new customer is a
- * guest without a session.
+ * Loads the order that a draft edits or exchanges (`base`), and the draft's customer. Returns null if that
+ * order does not exist. The customer of a new order is a new guest, whose user id is derived from the order's
+ * `id`.
  */
 export function loadSubject(tables: OrderRows, draft: Draft, id?: OrderId): Subject | null {
   const named = draft.edit ?? draft.exchange
@@ -60,7 +64,10 @@ export function loadSubject(tables: OrderRows, draft: Draft, id?: OrderId): Subj
   return named === undefined ? { draft, base, user, contact: draft.contact } : null
 }
 
-/** Runs `apply` with the plan of a draft, unless the draft is refused. */
+/**
+ * Prices and checks a draft, and calls `apply` with the resulting plan. Returns a failure instead if the
+ * order is unknown or has changed, the draft is invalid, or the total is not the one that staff saw.
+ */
 function applyDraft(
   tables: OrderRows,
   subject: Subject | null,
@@ -80,7 +87,10 @@ function applyDraft(
   return apply(subject, plan)
 }
 
-/** Moves the stock of a plan, and counts its code instead of the one that the order has had. */
+/**
+ * Takes the stock that a plan needs, and puts back the stock that it frees. If the discount code changes,
+ * releases the order's use of the old code, and counts a use of the new code.
+ */
 function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: LogIndex): void {
   const { stock, discounts } = tables
   for (const [variant, units] of plan.units) if (units !== 0) stock.add(variant, -units, index)
@@ -94,11 +104,14 @@ function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: 
     order.id,
     discounts.get(code.code)!.isOncePerCustomer ? toCustomer(tables, order) : null,
   )
-  // Staff vouch for the e-mail address.
+  // Count the use against the customer's e-mail address at once. For a shopper's order, that waits for
+  // payment or shipment, because the address is unverified. Here, staff have entered the address.
   discounts.confirm(order.id)
 }
 
-/** Returns the metadata of the order's lines from now on, or undefined if none has any. */
+/**
+ * Returns the metadata of each line of the order after the plan is applied, or undefined if no line has any.
+ */
 function toLineMetadata({ base }: Subject, plan: DraftPlan): OrderRecord['lineMetadata'] {
   const { items, parts, targets, keepsLines } = plan
   const list = items.lines.map((_line, index) => (keepsLines && base!.lineMetadata?.[index]) || null)
@@ -141,8 +154,10 @@ function toNewOrder(
 }
 
 /**
- * Credits the returned items, and returns the exchange with its offset. A withdrawal holds it like the first
- * order.
+ * Credits the returned items on the original order, and uses that credit to pay the new exchange order. For
+ * example, returning a paid $30 shirt for a $40 shirt moves $30 (the offset) to the new order, and leaves $10
+ * due. Returns the new order. If the original order is on hold because of a withdrawal, the new order gets
+ * that hold too.
  */
 function payByReturn(
   tables: OrderRows,
@@ -182,7 +197,10 @@ function payByReturn(
   ])
 }
 
-/** Creates an order, or an exchange. It is idempotent per order id, forever. */
+/**
+ * Creates an order or an exchange for staff. Repeating the command with the same order id returns the
+ * existing order, however much later.
+ */
 export const createOrder = command('order.create', {
   level: 1,
   body: createBody,
@@ -200,7 +218,8 @@ export const createOrder = command('order.create', {
       const placed = toNewOrder(tables, body, subject, items, position.atMs)
       const settled = subject.base === null ? placed : payByReturn(tables, placed, subject, plan, position)
       const order = restartDeadline(tables, settled, position.atMs)
-      // The confirmation must not ask for money that the return has paid.
+      // Insert `order`, which already includes any payment from the returned items. Otherwise the
+      // confirmation e-mail would ask for money that the return has covered.
       insert(tables, order, position.index, [])
       reserve(tables, { ...order, quote: undefined }, plan, position.index)
       if (order.history.length > placed.history.length) storeChange(tables, placed, order, position)
@@ -275,17 +294,19 @@ function applyEdit(
   const edited = toEdited()
   tables.orders.setMetadata(edited)
   reserve(tables, before, plan, position.index)
-  // Staff have decided what the order takes, so it no longer counts toward its client's limits.
+  // Stop counting the order toward its shopper's limits on unpaid orders. Those limits prevent hoarding, but
+  // staff have now chosen the order's items.
   tables.unpaid.delete(before.id)
   if (edited.total === 0 || confirmBy !== undefined) tables.deadlines.delete(before.id)
   const after = isRestated ? reissueInvoice(tables, edited, position) : edited
-  // `reserve` has moved the stock, so only the status may differ.
+  // Pass the new items as the "before" state too, with only the old status. `reserve` has already adjusted
+  // the stock, and `update` would otherwise adjust it again.
   return update(tables, { ...after, status: before.status }, after, position)
 }
 
 /**
- * Changes the items of an order that have not shipped, and its documents. It is idempotent per `hash`,
- * forever.
+ * Changes an order's unshipped items, and reissues its invoice if necessary. Repeating the command with the
+ * same `hash` returns the result of the first attempt, however much later.
  */
 export const editOrder = command('order.edit', {
   level: 1,
@@ -302,7 +323,7 @@ export const editOrder = command('order.edit', {
   audit: (rows, { draft: { edit } }) => (edit === undefined ? () => [] : watchOrder(rows, edit.order)),
 })
 
-/** Publishes `order.payment-requested`, whose e-mail has the link to pay. */
+/** Publishes the event `order.payment-requested`, which e-mails the customer how to pay. */
 export const requestPayment = command('order.request-payment', {
   level: 1,
   body: z.object({ order: orderIdSchema }),
@@ -318,8 +339,9 @@ export const requestPayment = command('order.request-payment', {
 })
 
 /**
- * Changes how an order's amount due will be paid, unless it has that method. The order gets a new deadline,
- * and its customer an e-mail. An invoice that asks for the money is issued anew.
+ * Changes the payment method of an unpaid order, and does nothing if the order already has that method. The
+ * order gets a new payment deadline, and the customer gets an e-mail. If the order's invoice shows an amount
+ * due, the invoice is reissued.
  */
 export const setPaymentMethod = command('order.set-payment-method', {
   level: 1,
@@ -339,7 +361,8 @@ export const setPaymentMethod = command('order.set-payment-method', {
       findMethodProblem(before, paymentMethod) ??
       (isAsking ? findReissueProblem(tables, before, invoice) : null)
     if (problem !== null) return reject({ problem }, before)
-    // Staff vouch for the order, so it needs no confirmation, and leaves its client's limits.
+    // Remove the order's confirmation deadline, and stop counting it toward its shopper's limits on unpaid
+    // orders. Both guard against fake orders, and staff have now handled this order.
     const { confirmBy: _confirmBy, ...confirmed } = before
     tables.unpaid.delete(id)
     tables.deadlines.delete(id)

@@ -1,6 +1,7 @@
 /**
- * The discount of a draft. It follows from the agreed code and from what the customer ends up with, in the
- * order and its exchanges, so the steps that led there don't matter.
+ * Computes the discount of a draft. The discount depends only on the agreed code and on the items that the
+ * customer ends up with, in the order and its exchanges. So one edit, several edits and an exchange all give
+ * the same discount for the same items.
  */
 
 import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
@@ -25,25 +26,35 @@ import type { Quote } from '#node/shop/quotes/quote.ts'
 import type { Subject } from './draft.ts'
 import { countReplaced, keepsPrice, type Part } from './parts.ts'
 
-/** Returns the code that applies to an order, which may be that of the order which it replaces. */
+/**
+ * Returns the discount code that applies to an order. An exchange without a code of its own uses the code of
+ * the original order.
+ */
 function findAgreedCode({ orders }: OrderRows, order: OrderRecord | null): AppliedDiscount | undefined {
   return (order && findCodeOwner(orders.read, order).quote?.discountCode) ?? undefined
 }
 
-/** Returns the order whose items a draft's order replaces, or null if that is no exchange. */
+/**
+ * If a draft creates or edits an exchange, returns the original order whose items that exchange replaces.
+ * Otherwise returns null.
+ */
 function findReplaced({ orders }: OrderRows, { draft, base }: Subject): OrderRecord | null {
   return draft.edit === undefined ? base : base?.exchangeFor ? orders.get(base.exchangeFor.order) : null
 }
 
-/** Returns the code that an exchange has unless it gets another. It ships free without one. */
+/**
+ * Returns the discount code that an exchange inherits from the original order. A free-shipping code is not
+ * inherited, because an exchange ships free anyway.
+ */
 export function findInheritedCode(tables: OrderRows, subject: Subject): AppliedDiscount | undefined {
   const code = findAgreedCode(tables, findReplaced(tables, subject))
   return code?.value.type === 'free-shipping' ? undefined : code
 }
 
 /**
- * Returns a code with the variants of a draft that it does not cover. If the order has the code already, a
- * line that keeps its price stays as it was agreed.
+ * Returns `code` with `excluded` set to the draft's variants that the code does not cover. If the order
+ * already has the code, a line that keeps its price stays covered or excluded as it was when ordered. Only
+ * other lines are checked against the current catalog.
  */
 export function limitCode(
   tables: OrderRows,
@@ -57,12 +68,14 @@ export function limitCode(
   for (const { variant, origin, taken } of held === null ? [] : parts)
     if (taken > 0 && keepsPrice(tables, variant, base!.lines[origin]!))
       agreed.getOrInsert(variant, covered.has(origin))
-  // Prices without the shop's tax are below the catalog's, although they are not reduced.
+  // If the shop's own tax was deducted from the order's prices, as for an export, don't pass those prices on.
+  // They are below the catalog's, so `listExcluded` would mistake the items for reduced ones.
   const isComparable = base?.quote?.isHomeTaxDeducted !== true
   const added = parts.flatMap(({ variant, unitPrice }) =>
     agreed.has(variant) ? [] : { variant, unitPrice: isComparable ? unitPrice : undefined },
   )
-  // Only the stored discount follows a renamed collection.
+  // Prefer the collections of the stored discount to the order's copy of them. Renaming a collection updates
+  // only the stored discount.
   const stored = tables.discounts.get(code.code)
   const collections = (code.collections && stored?.id === code.id && stored.collections) || code.collections
   const excluded = [
@@ -72,7 +85,10 @@ export function limitCode(
   return { ...code, excluded: excluded.length === 0 ? undefined : excluded }
 }
 
-/** Returns an order without the units that a draft replaces. */
+/**
+ * If `order` is the order that a draft edits or exchanges, returns it without the units that the draft
+ * replaces. Any other order is returned unchanged.
+ */
 function omitReplaced({ draft, base }: Subject, order: OrderRecord): OrderRecord {
   if (order.id !== base?.id) return order
   const request = { quantities: countReplaced(draft, order), shipping: null, amount: 0 }
@@ -80,8 +96,9 @@ function omitReplaced({ draft, base }: Subject, order: OrderRecord): OrderRecord
 }
 
 /**
- * Returns the `shares` of a code for the parts of a draft, and the lines `beside` it with theirs.
- * @param priced The amount and the tax rate of each part.
+ * Divides the value of a discount code among a draft's parts and the customer's other lines that share the
+ * code. Returns each part's share in `shares`, and those other lines with their new shares in `beside`.
+ * @param priced The parts, each with its amount and tax rate.
  */
 export function divideDiscount(
   tables: OrderRows,
@@ -109,8 +126,10 @@ export function divideDiscount(
   const value = computeCodeValue(read, holder ?? undefined, code.value, before, [...own, ...beside])
   const rest = Math.max(0, value - sumGiven(beside))
   const precedents = pricesIncludeTax || base === null ? null : [before, listAgreed(read, base)]
-  // A percentage would move only its rounding to other orders, which is not worth a new invoice. What
-  // 1.0.0-rc.2 has given beyond an amount stays too.
+  // In two cases, leave the shares of the other lines as they are, and give the draft the rest. With a
+  // percentage code, dividing again would only move rounding cents, which is not worth reissuing another
+  // order's invoice. And release 1.0.0-rc.2 could give more than a code's fixed amount, which is not taken
+  // back.
   const isFixed = code.value.type === 'percent' || sumGiven(before) > code.value.amount
   const shares =
     isFixed && beside.length > 0

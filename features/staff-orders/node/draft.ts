@@ -1,6 +1,6 @@
 /**
- * What staff enter to create, edit or exchange an order. Amounts are in minor units, and include tax only if
- * prices do.
+ * A draft is what staff enter to create, edit or exchange an order. Amounts are in minor units, and include
+ * tax only if the shop's prices do.
  */
 
 import { z } from 'zod'
@@ -22,46 +22,51 @@ export const lineQuantityMax = 1_000_000
 
 const baseSchema = z.object({ order: orderIdSchema, revision: z.int().min(0).optional() })
 
-/** A draft. With `edit` or `exchange`, it has the contact and the note of that order. */
+/**
+ * The schema of a draft. With `edit` or `exchange`, the contact and the note come from the existing order.
+ */
 export const draftSchema = z.object({
   lines: z
     .array(
       z.object({
         variant: variantIdSchema,
         quantity: z.int().min(1).max(lineQuantityMax),
-        /** By default that of `line`, unless the variant has another price in the catalog. */
+        /**
+         * Defaults to the price of the continued `line`. A different variant with a different catalog price
+         * gets that catalog price instead.
+         */
         unitPrice: priceAmountSchema.optional(),
-        /** By default that of `line`. Null removes it. */
+        /** Defaults to the metadata of the continued `line`. Null removes the metadata. */
         metadata: metadataSchema.nullable().optional(),
         /**
-         * The index of the edited or returned line that this one continues, also with another variant. By
-         * default, one with its variant, or else with its product.
+         * The index of the order's edited or returned line that this line continues, possibly with another
+         * variant. Defaults to a line with the same variant, or else with the same product.
          */
         line: z.int().min(0).optional(),
       }),
     )
     .max(orderLinesMax),
-  /**
-   * By default that of the order that is edited or exchanged, or else the first. With a price, it may be any
-   * name.
-   */
   personalKeys: personalKeysSchema,
+  /**
+   * Defaults to the method of the edited or exchanged order, or else to the first method offered. With
+   * `shippingPrice`, it may be any name.
+   */
   shippingMethod: text().min(1).max(shippingMethodLengthMax).optional(),
   /**
    * By default the method's rate. An edit keeps the price of an unchanged method, and an exchange ships free.
    */
   shippingPrice: priceAmountSchema.optional(),
-  /** An edit keeps its order's code unless this is null or another. */
+  /** If omitted, an edit keeps the order's discount code. Null removes the code. */
   discountCode: discountCodeSchema.nullable().optional(),
   paymentMethod: paymentMethodSchema.optional(),
   ...orderDetailsSchema.shape,
-  /** The order whose items these replace. */
+  /** Set for an edit: the order whose items the draft's `lines` replace. */
   edit: baseSchema.optional(),
   /** Edits an order although it is being packed. */
   ignorePacking: z.boolean().optional(),
-  /** The order of which `lines` come back for these items. */
+  /** Set for an exchange: the original order, and which of its `lines` the customer returns. */
   exchange: baseSchema.extend(transitionBody.pick({ lines: true, restock: true }).shape).optional(),
-  /** Precondition: the total that staff saw, of the preview's `current` or `quote`. */
+  /** A precondition: the total that staff saw in the preview, either in `current` or in `quote`. */
   total: z.int().min(0).optional(),
 })
 /** The items, prices and customer of an order as staff enter them. */
@@ -73,18 +78,27 @@ export type Subject = Pick<OrderRecord, 'user' | 'contact'> & {
   readonly base: OrderRecord | null
 }
 
-/** What a draft would become. */
+/** The prices that a draft would have if it were saved. */
 export const previewSchema = z.object({
   lines: itemsSchema.shape.lines,
-  /** The index of the order's line that each line continues, or -1. */
+  /** For each line, the index of the existing order's line that it continues, or -1 for a new line. */
   origins: z.array(z.int()),
-  /** All that the order has then been charged, and what its credits leave of that. */
+  /**
+   * `quote` has everything that the order would ever have been charged. `current` is what remains of that
+   * after the order's credits.
+   */
   quote: quoteSchema,
   current: quoteSchema,
   shippingOptions: z.array(shippingOptionSchema),
-  /** Of an exchange: the value of the returned items. Of an edit: all credits of the order from then on. */
+  /**
+   * For an exchange, the value of the returned items. For an edit, the sum of all the order's credits after
+   * the edit.
+   */
   credited: z.int(),
-  /** What the customer then owes in all. Below 0, the shop owes it. */
+  /**
+   * What the customer would owe for the order and its exchanges together. If it is negative, the shop owes a
+   * refund.
+   */
   balance: z.int(),
   /** Why the draft would be refused. `path` names its field. */
   rejection: z

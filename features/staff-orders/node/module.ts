@@ -3,7 +3,10 @@ import { ordersModule } from '#node/shop/orders/module.ts'
 import { createOrder, editOrder, requestPayment, setPaymentMethod } from './commands.ts'
 import { StaffOrderService } from './staff-orders.ts'
 
-/** Orders that staff create, edit and exchange. They are rows of the orders module. */
+/**
+ * The module with which staff create, edit and exchange orders. It has no tables, and writes to those of the
+ * orders module.
+ */
 export const staffOrdersModule = defineModule({
   name: 'staff-orders',
   needs: [ordersModule],

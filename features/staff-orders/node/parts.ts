@@ -1,4 +1,8 @@
-/** Compares a draft with its order: which of the order's units each of the draft's lines continues. */
+/**
+ * Matches the lines of a draft with the units of the existing order. A draft line that "continues" an order
+ * line takes over its units, with their agreed price, discount and metadata. For example, changing a shirt's
+ * size from M to L continues the shirt's line.
+ */
 
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { countReturnable, getQuote, getRemainder, isStaffEdit } from '#node/shop/orders/ledger/ledger.ts'
@@ -16,17 +20,26 @@ type Line = OrderRecord['lines'][number]
 type Catalog = { readonly variants: Pick<OrderRows['variants'], 'get'> }
 
 /**
- * The units of a draft's line that have the same terms, and so become one line of the order. Most lines are
- * one part. Without `unitPrice`, the catalog's applies. Amounts are in minor units.
+ * Units of one draft line that have the same price and metadata, and so become one line of the order. Most
+ * draft lines are a single part. Without `unitPrice`, the catalog's price applies. Amounts are in minor
+ * units.
  */
 export type Part = Omit<Draft['lines'][number], 'line'> & {
-  /** The index of the draft's line, and that of the order's line which it continues, or -1. */
+  /**
+   * `row` is the index of the draft's line. `origin` is the index of the order's line that the part
+   * continues, or -1.
+   */
   readonly row: number
   readonly origin: number
-  /** The units that it takes over from the order, and those of them that stay in their line. */
+  /**
+   * `taken` is the number of units that the part takes over from the order. `staying` is how many of those
+   * remain in their original order line.
+   */
   readonly taken: number
   readonly staying: number
-  /** What the code and what staff have taken off the units that it takes over. */
+  /**
+   * The discounts on the units that are taken over: `given` by the discount code, and `reduction` by staff.
+   */
   readonly given: number
   readonly reduction: number
 }
@@ -42,18 +55,26 @@ const unclaimed = { origin: -1, taken: 0, staying: 0, given: 0, reduction: 0 }
 function isSameProduct({ variants }: Catalog, variant: VariantId, line: Line): boolean {
   const wanted = variants.get(variant)
   const old = variants.get(line.variant)
-  // The product of a deleted variant is unknown, so its price alone decides.
+  // If the line's variant was deleted, its product is unknown. Then treat any variant with the line's unit
+  // price as the same product.
   return old === null ? wanted?.price === line.unitPrice : wanted?.handle === old.handle
 }
 
-/** Returns whether a line keeps its price with this variant: one of its product, at its price then or now. */
+/**
+ * Returns whether an order line keeps its agreed price when it changes to `variant`. It does if `variant`
+ * belongs to the same product, and its catalog price equals either the agreed price or the old variant's
+ * current price.
+ */
 export function keepsPrice(tables: OrderRows, variant: VariantId, line: Line): boolean {
   if (variant === line.variant) return true
   const prices = [line.unitPrice, tables.variants.get(line.variant)?.price]
   return isSameProduct(tables, variant, line) && prices.includes(tables.variants.get(variant)!.price)
 }
 
-/** Returns the units of each line that a draft replaces: all in an edit, or those that come back. */
+/**
+ * Returns how many units of each order line a draft replaces: all remaining units in an edit, or the returned
+ * units in an exchange.
+ */
 export function countReplaced({ edit, exchange }: Draft, order: OrderRecord): readonly number[] {
   const kept = getRemainder(order).quantities
   if (edit !== undefined) return kept
@@ -62,9 +83,9 @@ export function countReplaced({ edit, exchange }: Draft, order: OrderRecord): re
 }
 
 /**
- * Returns the units that each line of a draft takes over. One that names no line takes those of its variant,
- * and then those of its product that no other line has.
- * @param replaced The units of each of the order's lines that can be taken.
+ * Returns, for each draft line, the units of the order that it takes over. A draft line that names no order
+ * line first takes units of the same variant, and then unclaimed units of the same product.
+ * @param replaced How many units of each order line can be taken.
  */
 function claimUnits(
   { variants }: OrderRows,
@@ -89,7 +110,8 @@ function claimUnits(
       }
     }
   }
-  // Every line may be compared with every other, so each variant is read only once.
+  // Read each variant once, up front, because the matching below may compare every draft line with every
+  // order line.
   const known = new Map(
     [...draft.lines, ...order.lines].map(({ variant }) => [variant, variants.get(variant)]),
   )
@@ -97,7 +119,8 @@ function claimUnits(
   const isSame = (variant: VariantId, origin: number): boolean => order.lines[origin]!.variant === variant
   claim(({ variant, line }, origin) => line !== undefined && isSame(variant, origin))
   claim(({ line }) => line !== undefined)
-  // Lines that repeat a variant, as with two engravings, get one of the order's lines each.
+  // If a variant is in several lines, such as two mugs with different engravings, first pair each draft line
+  // with an order line of its own.
   claim(
     ({ variant }, origin, isFirst) => isFirst && isSame(variant, origin) && free[origin] === replaced[origin],
   )
@@ -106,7 +129,10 @@ function claimUnits(
   return claims
 }
 
-/** Returns the parts with their shares of what is off the lines that they continue. */
+/**
+ * Returns the parts with `given` and `reduction` set to their shares of the discounts on the order lines that
+ * they continue.
+ */
 function withShares(order: OrderRecord, parts: readonly Part[]): Part[] {
   const { lines, quote } = getCurrent(order)
   const remainder = getRemainder(order)
@@ -117,7 +143,8 @@ function withShares(order: OrderRecord, parts: readonly Part[]): Part[] {
     )
   })
   const going = staying.map((units, line) => remainder.quantities[line]! - units)
-  // The units that go are rounded like their credit, so that a change of size costs no cent.
+  // Value the units that leave a line with the same rounding as a credit for them. Otherwise changing an
+  // item's size could change the total by a cent.
   const values = valueKept(getQuote(order), remainder, going)
   const shared = [...parts]
   for (const [index, { line, quantity, unitPrice }] of lines.entries()) {
@@ -143,8 +170,9 @@ function withShares(order: OrderRecord, parts: readonly Part[]): Part[] {
 }
 
 /**
- * Joins the parts of a draft's line that have the same terms. Units with a reduction stay apart, or the
- * others would take some of it with them when they go.
+ * Merges the adjacent parts of a draft line that have the same price and metadata. Units with a reduction by
+ * staff are not merged. Otherwise the reduction would be spread over all units, and removing a full-price
+ * unit would remove some of it.
  */
 function join(parts: readonly Part[]): Part[] {
   const describe = ({ unitPrice, metadata }: Part): string => JSON.stringify([unitPrice, metadata])
@@ -170,7 +198,10 @@ function join(parts: readonly Part[]): Part[] {
   return joined
 }
 
-/** Returns the lines that the last edit has removed. They come back at their price, which undoes it. */
+/**
+ * Returns the lines that the order's last edit removed. If staff add such a variant again, it gets its old
+ * price, so that the edit can be undone exactly.
+ */
 function listRemoved(order: OrderRecord): Line[] {
   const last = order.history.findLastIndex(isStaffEdit)
   const kept = new Set(getCurrent(order).lines.map(({ variant }) => variant))
@@ -179,7 +210,10 @@ function listRemoved(order: OrderRecord): Line[] {
     : getCurrent(getOrderAtRevision(order, last)).lines.filter(({ variant }) => !kept.has(variant))
 }
 
-/** Returns the units of each line that an edit with `keepsLines` has removed, and not moved to another. */
+/**
+ * Returns how many units of each line an edit with `keepsLines` removed from the order. Units that only moved
+ * to another line, as in a change of size, don't count.
+ */
 function countDropped(tables: OrderRows, before: OrderRecord, after: OrderRecord): number[] {
   const { quantities } = getRemainder(before)
   const byText = Map.groupBy(getCurrent(before).lines, ({ metadata }) => JSON.stringify(metadata))
@@ -197,8 +231,8 @@ const sumReductions = (order: OrderRecord): number =>
   sumBy(getCurrent(order).quote.lines, ({ reduction = 0 }) => reduction)
 
 /**
- * Returns the units that each line of an edit adds in the place of those that the last edit has removed. They
- * continue their old line, and get its text and what staff had taken off it.
+ * Returns, for each line of an edit, the units that put back what the previous edit removed. These units
+ * continue their old order line, so they regain its metadata and any reduction by staff.
  */
 function claimDropped(tables: OrderRows, draft: Draft, order: OrderRecord, claims: readonly Claim[][]) {
   const { history, lineMetadata } = order
@@ -208,7 +242,8 @@ function claimDropped(tables: OrderRows, draft: Draft, order: OrderRecord, claim
   const after = { ...getOrderAtRevision(order, last + 1), lineMetadata }
   const old = getCurrent(before)
   const lines = draft.lines.map((one, row) => ({ ...one, quantity: one.quantity - sumUnits(claims[row]!) }))
-  // A reduction that has moved to another line must not be given twice.
+  // Restore at most the reductions that the previous edit actually removed. A reduction that only moved to
+  // another line is still in the order, and must not be given twice.
   let lost = Math.max(0, sumReductions(before) - sumReductions(after))
   return claimUnits(tables, { lines }, before, countDropped(tables, before, after)).map((own) =>
     own.map(({ origin, units }) => {
@@ -221,7 +256,10 @@ function claimDropped(tables: OrderRows, draft: Draft, order: OrderRecord, claim
   )
 }
 
-/** Returns whether an edit removes a line's text or reduction, which its undo would need. */
+/**
+ * Returns whether an edit removes a line's metadata or a reduction by staff. The old line must then stay
+ * stored, so that a later edit can restore them.
+ */
 export function dropsTerms(order: OrderRecord, parts: readonly Part[]): boolean {
   const { lines, quote } = getCurrent(order)
   return lines.some(({ line, quantity, metadata }, index) => {
@@ -231,9 +269,10 @@ export function dropsTerms(order: OrderRecord, parts: readonly Part[]): boolean 
 }
 
 /**
- * Returns the first part of each line of a draft, and then all further ones. Units leave their line if their
- * variant, price or tax changes. Those that have shipped keep their price and tax.
- * @param isTaxedAnew Whether the place of taxation changes.
+ * Splits the lines of a draft into parts. The result starts with the first part of each line, followed by all
+ * further parts. Units move to a new order line if their variant, price or tax changes, except that shipped
+ * units keep their price and tax.
+ * @param isTaxedAnew Whether the place of taxation changes, as between pickup and delivery.
  */
 export function listParts(
   tables: OrderRows,

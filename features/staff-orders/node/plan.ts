@@ -35,15 +35,18 @@ import { getEdited, priceDraft, type PricedDraft, deductShortfall } from './pric
 import { findEditProblem, findExchangeProblem, findEditLimit } from './problems.ts'
 
 /**
- * A priced draft, with what the state machine needs to apply it. Of an exchange, `credit` is for the returned
- * items.
+ * A priced draft, with everything that the state machine needs to apply it. For an exchange, `credit` is the
+ * credit for the returned items.
  */
 export type DraftPlan = PricedDraft &
   Pick<Preview, 'current' | 'credited' | 'balance'> & {
     readonly rejection: Rejection | null
-    /** The related orders whose prices change with it. */
+    /**
+     * The related orders (the original order and its exchanges) whose prices the draft changes, with their
+     * new prices.
+     */
     readonly repriced: readonly OrderRecord[]
-    /** The units of each variant to take from stock. Below 0, they go back. */
+    /** The units of each variant to take from stock. A negative number puts units back. */
     readonly units: ReadonlyMap<VariantId, number>
   }
 
@@ -68,7 +71,9 @@ function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
   return problem === null ? null : { problem }
 }
 
-/** Returns why a draft's lines don't fit what has shipped of the order that it edits, or null. */
+/**
+ * Rejects an edit that removes shipped units or changes their price. Returns null if the edit does neither.
+ */
 function checkShipped(order: OrderRecord, { lines }: Draft, { parts }: PricedDraft): Rejection | null {
   for (const [index, { unitPrice }] of lines.entries()) {
     if (
@@ -93,7 +98,10 @@ function checkShipped(order: OrderRecord, { lines }: Draft, { parts }: PricedDra
   return null
 }
 
-/** Refuses another code for an order whose exchanges were priced with the one that it has. */
+/**
+ * Rejects an edit that changes the discount code of an order with exchanges, because those exchanges were
+ * priced with the current code.
+ */
 function checkCodeChange(
   { orders }: OrderRows,
   order: OrderRecord,
@@ -156,7 +164,10 @@ const refusalMessages: Record<DiscountRefusal['reason'], string> = {
   'email-required': 'the code needs the email address of the customer',
 }
 
-/** Returns the discount of a draft. A code that the edited order holds stays as it was agreed. */
+/**
+ * Returns the discount for a draft's code, why the code is refused, or undefined if the draft has no code of
+ * its own. A code that the edited order already has keeps its agreed terms, and is not checked again.
+ */
 function findDiscount(
   tables: OrderRows,
   subject: Subject,
@@ -170,7 +181,8 @@ function findDiscount(
   if (code === findInheritedCode(tables, subject)?.code) return undefined
   const stored = discounts.get(code)
   if (stored === null) return { reason: 'unknown' }
-  // A code that an edit has removed comes back as it was agreed, if a use is left.
+  // If an earlier edit removed this code from the order, restore it with the terms agreed then, even if it
+  // has since expired or been disabled. Its limits on uses still apply.
   const earlier = getEdited(subject)?.history.map(({ previous }) => previous?.quote?.discountCode)
   const agreed = earlier?.findLast((one) => one?.id === stored.id)
   const discount = agreed
@@ -184,7 +196,10 @@ function findDiscount(
   return isUsed ? { reason: 'already-used' } : discount
 }
 
-/** Refuses a new code that covers no line. A code that the order holds stays when its last item goes. */
+/**
+ * Rejects a newly added code that covers none of the lines. A code that the order already has may stay, even
+ * if the edit removes the last item that it covers.
+ */
 function checkCoverage(subject: Subject, { items, lines }: PricedDraft): 'no-eligible-items' | null {
   const { id, excluded } = items.quote.discountCode ?? {}
   if (excluded === undefined || id === getEdited(subject)?.quote?.discountCode?.id) return null
@@ -194,9 +209,12 @@ function checkCoverage(subject: Subject, { items, lines }: PricedDraft): 'no-eli
 type Settlement = Omit<DraftPlan, 'units'>
 
 /**
- * Prices the draft's order together with those that share its balance.
- * @param versions The draft's order as it would be, and of an exchange the order with the return.
- * @param quote Replaces that of the draft's order, without changing what the draft costs.
+ * Prices the draft's order together with its related orders (the original order and its exchanges), which
+ * share one balance. Returns that balance, and the related orders whose prices change.
+ * @param versions The draft's order as it would be saved. For an exchange, it is followed by the original
+ * order with the return credited.
+ * @param quote The quote to store for the draft's order, if it has a further deduction. The rounding of tax
+ * is still computed from the undeducted prices.
  */
 function settle(
   tables: OrderRows,
@@ -232,7 +250,8 @@ function settleEdit(tables: OrderRows, order: OrderRecord, priced: PricedDraft):
   const edited = withCredit(withItems(order, priced.items), priced.credit)
   const settled = { ...settle(tables, order, priced, [edited]), credited: sumCredits(edited) }
   const { paid, refunded } = getCashLedger(order, getExpectedLedger(order))
-  // The ledger ends an order of which nothing is owed and everything is refunded.
+  // Reject an edit that reduces the total to 0 if the order has a credit or an unrefunded payment. The ledger
+  // treats an order as ended once nothing is owed and all is refunded, so the free items would never ship.
   if (settled.current.total === 0 && (settled.credited > 0 || paid > refunded))
     return { ...settled, rejection: { problem: 'an order with a payment or a credit can’t become free' } }
   const problem = findEditLimit(order, getCurrent(edited))
@@ -258,7 +277,10 @@ function settleExchange(
   return { ...settled, credit, credited: credit.total }
 }
 
-/** Returns the units of each variant that lines need beyond those that the edited order has. */
+/**
+ * Returns how many more units of each variant the draft needs than the edited order already has. The number
+ * is negative if the draft needs fewer.
+ */
 function countUnits({ lines }: Draft, edited: OrderRecord | null): Map<VariantId, number> {
   const kept = edited === null ? [] : getRemainder(edited).quantities
   const released = edited?.lines.map(({ variant }, line) => ({ variant, quantity: -kept[line]! })) ?? []
@@ -269,7 +291,7 @@ function countUnits({ lines }: Draft, edited: OrderRecord | null): Map<VariantId
 }
 
 /**
- * Returns what a draft becomes at the instant `at`, and the first reason to refuse it. It changes nothing.
+ * Prices a draft at the instant `at`, and finds the first reason to refuse it, if any. It changes nothing.
  */
 export function planDraft(tables: OrderRows, subject: Subject, at: string): DraftPlan {
   const { draft, base } = subject

@@ -1,4 +1,7 @@
-/** Prices the lines of a draft, and turns those of an edit into a charge and a credit. */
+/**
+ * Prices the lines of a draft. Where an edit can't simply replace the order's lines, it is expressed as a
+ * charge for the added units and a credit for the removed units.
+ */
 
 import { fullTitle } from '#node/shop/catalog/product.ts'
 import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
@@ -30,13 +33,16 @@ export type PricedDraft = Pick<QuoteResult, 'shippingOptions' | 'shippingProblem
   readonly parts: readonly Part[]
   /** The parts with their names and prices. */
   readonly lines: OrderRecord['lines']
-  /** What the order charges for from now on. `targets` has the index of each part there. */
+  /** The items to store in the order. `targets` has the index of each part in `items.lines`. */
   readonly items: OrderItems & { readonly quote: Quote }
   readonly targets: readonly number[]
-  /** Whether an edit only adds to its order's lines, and takes the units that go off by `credit`. */
+  /**
+   * True if the edit keeps all stored lines: it only appends lines or increases quantities, and removes units
+   * through `credit`.
+   */
   readonly keepsLines: boolean
   readonly credit: Credit | undefined
-  /** The other lines that share the code, with their new shares. */
+  /** The lines outside the draft that share its discount code, with their new shares of the discount. */
   readonly beside: readonly HeldLine[]
 }
 
@@ -45,8 +51,8 @@ export const getEdited = ({ draft, base }: Subject): OrderRecord | null =>
   draft.edit === undefined ? null : base
 
 /**
- * Returns whether an edit leaves its order's shipping as it is. An order that shipped free without a method
- * goes on so.
+ * Returns whether an edit leaves the order's shipping method and price unchanged. An order that was placed
+ * with free shipping and no method keeps that too.
  */
 function keepsShipping({ pricing }: OrderRows, subject: Subject, code: AppliedDiscount | undefined): boolean {
   const order = getEdited(subject)
@@ -66,8 +72,8 @@ function keepsShipping({ pricing }: OrderRows, subject: Subject, code: AppliedDi
 }
 
 /**
- * Quotes all lines of a draft at today's rates. A price for which no method has a name is a
- * `shippingProblem`.
+ * Quotes all lines of a draft at today's tax and shipping rates. If staff enter a shipping price but there is
+ * no method to name it, the result has the `shippingProblem` `no-rate`.
  */
 function quoteDraft(
   tables: OrderRows,
@@ -84,7 +90,8 @@ function quoteDraft(
   const placed = base?.quote?.shippingMethod ?? undefined
   const { shippingMethod = placed?.name } = draft
   const exemption = getBuyerExemption(base?.quote)
-  // No hook runs for staff, so the order keeps what it was offered.
+  // If an extension supplied the order's shipping method (it has a `code`), offer that stored method again.
+  // Extensions' checkout hooks don't run for staff, so the method would otherwise disappear.
   const shipping = placed?.code === undefined ? undefined : [placed]
   const offer = (exemption ?? shipping) && { exemption, shipping }
   const choices = { destination, discount, shippingMethod, offer }
@@ -98,7 +105,10 @@ function quoteDraft(
   return pricing.quote(lines, { ...choices, ownShipping: { ...method, price } })
 }
 
-/** Returns the totals that a draft adds to. Their prices include tax as those of a taxed order did. */
+/**
+ * Returns the totals that a draft starts from: those of the edited order, or else empty totals. If the
+ * existing order was taxed, its `pricesIncludeTax` is kept, even if the shop's setting has changed since.
+ */
 function getStart(subject: Subject, { pricesIncludeTax: isGrossNow }: Totals): Totals {
   const quote = subject.base && getQuote(subject.base)
   const pricesIncludeTax = quote?.taxes.some(({ rate }) => rate !== '0') ? quote.pricesIncludeTax : isGrossNow
@@ -114,7 +124,9 @@ function findContinued(subject: Subject, { origin, variant }: Part) {
   return old?.variant === variant ? old : undefined
 }
 
-/** Returns a draft's parts with their names, and what needs no parcel or must wait for stock. */
+/**
+ * Converts a draft's parts to order lines, with their titles, SKUs, `requiresShipping` and backordered units.
+ */
 function describeLines(
   tables: OrderRows,
   subject: Subject,
@@ -146,7 +158,10 @@ function describeLines(
   )
 }
 
-/** Returns an order's lines with those that an edit adds or lets grow. */
+/**
+ * Returns an order's stored lines after an edit that keeps them: with the increased quantities, and with the
+ * new lines appended.
+ */
 function appendLines(
   order: OrderRecord,
   { lines: charged }: Totals,
@@ -163,8 +178,8 @@ function appendLines(
 const isPickup = (quote: Quote | undefined): boolean => quote?.shippingMethod?.pickup !== undefined
 
 /**
- * Returns a draft's parts and today's quote of it. `isMoved` says that it changes between pickup and
- * delivery.
+ * Splits a draft into parts, and quotes them at today's rates. `isMoved` is true if an edit switches between
+ * pickup and delivery.
  */
 function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount | undefined) {
   const edited = getEdited(subject)
@@ -177,7 +192,8 @@ function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount
     }
   }
   const first = plan(false)
-  // A pickup is taxed at the shop's location.
+  // A switch between pickup and delivery can change the tax, because a pickup is taxed at the shop's
+  // location. In that case, plan again with the unshipped units taxed anew.
   const isMoved =
     edited !== null &&
     !keepsShipping(tables, subject, code) &&
@@ -186,8 +202,9 @@ function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount
 }
 
 /**
- * Returns what a draft's order is to have: the amounts of all its parts, and its shipping unless that stays.
- * `start` has the order's amounts so far, with its new code and method.
+ * Prices a draft's parts. In the result, `wanted` has the amounts that the order should end up with, and its
+ * `shipping` is null if the shipping is unchanged. `start` has the order's amounts before the draft, with the
+ * new discount code and shipping method.
  */
 function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | undefined) {
   const edited = getEdited(subject)
@@ -254,8 +271,9 @@ function toItems(quote: Quote, lines: OrderRecord['lines']): PricedDraft['items'
 }
 
 /**
- * Returns the charge and the credit that leave an order with the wanted lines. The units that go are credited
- * at what they were worth, and those that stay get their new share of the code.
+ * Expresses an edit as a charge and a credit that together leave the order with the wanted lines. Removed
+ * units are credited at their value before the edit. The remaining units get their new share of the discount
+ * code.
  */
 function amend(order: OrderRecord, { parts, lines, start, wanted }: ReturnType<typeof priceParts>) {
   const credits = listCredits(order)
@@ -297,9 +315,11 @@ function amend(order: OrderRecord, { parts, lines, start, wanted }: ReturnType<t
 }
 
 /**
- * Prices a draft with a code of its own. It changes nothing. An edit replaces its order's lines, unless a
- * credit, a shipment or a parcel that is being packed refers to them, or its undo would. It costs the same
- * either way.
+ * Prices a draft, and changes nothing. `code` is the draft's own discount code, if it has one.
+ *
+ * An edit normally replaces the order's lines. It becomes a charge and a credit instead if the old lines must
+ * stay stored: because a credit, a shipment or a parcel being packed refers to them, or because undoing the
+ * edit would need them. The total is the same either way.
  */
 export function priceDraft(
   tables: OrderRows,
@@ -322,7 +342,11 @@ export function priceDraft(
   return { ...rest, items, targets: [...rest.lines.keys()], keepsLines: false, credit: undefined }
 }
 
-/** Returns an exchange's quote, less the earlier refunds that have shortened its return's `credit`. */
+/**
+ * Returns an exchange's quote, reduced by the amount that earlier refunds have cut from the `credit` for the
+ * returned items. For example, after a $5 goodwill refund, returning a $30 shirt credits only $25. The $30
+ * replacement then gets $5 off, so that an even exchange still costs nothing.
+ */
 export function deductShortfall(totals: Quote, credit: Credit): Quote {
   const goods = restate(totals, { lines: totals.lines, shipping: [] })
   const values = totals.lines.map(({ amount, discount }) => amount - discount)
@@ -337,7 +361,10 @@ export function deductShortfall(totals: Quote, credit: Credit): Quote {
   return { ...totals, ...restate(totals, { lines, shipping: totals.shipping }) }
 }
 
-/** Returns items as an order stores them: without a quote if that says nothing but the sum of the lines. */
+/**
+ * Returns items in the form in which an order stores them. The quote is omitted if the total is just the sum
+ * of the lines, without discount, shipping or tax.
+ */
 export function toStoredItems({ pricing }: OrderRows, { quote, ...items }: PricedDraft['items']): OrderItems {
   const isSum =
     quote.discount === 0 && quote.shipping.length === 0 && quote.taxes.every(({ rate }) => rate === '0')

@@ -1,4 +1,4 @@
-/** Which orders can be edited, exchanged, or asked to be paid. */
+/** Checks whether an order can be edited or exchanged, and whether its customer can be asked to pay. */
 
 import { sumByVariant } from '#crdt/lines.ts'
 import { getCurrent, type CurrentItems } from '#node/shop/orders/ledger/current.ts'
@@ -19,7 +19,7 @@ import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { sum } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 
-/** The longest history that can grow by an edit, in characters of JSON. */
+/** An order can't be edited once its history is longer than this, in characters of JSON. */
 const historyLengthMax = 1_000_000
 
 /** Returns why an order can't be edited, or null. */
@@ -39,8 +39,8 @@ function findSizeProblem(history: OrderRecord['history']): Message | null {
 }
 
 /**
- * Returns why an order's history is too long for an edit to these items, or null. The last edit within the
- * limits can still be undone.
+ * Returns why an order's history is too long for an edit that results in the `wanted` items, or null. As an
+ * exception, the edit that reached the limit can still be undone.
  */
 export function findEditLimit(order: OrderRecord, wanted: CurrentItems): Message | null {
   const problem = findSizeProblem(order.history)
@@ -56,8 +56,8 @@ export function findEditLimit(order: OrderRecord, wanted: CurrentItems): Message
 }
 
 /**
- * Returns the units of each line that the customer has. An order that is complete also has those that needed
- * no parcel.
+ * Returns how many units of each line the customer has received, and so can exchange. Once the whole order is
+ * `shipped`, that includes items that needed no parcel.
  */
 export function countExchangeable(order: OrderRecord): readonly number[] {
   return order.status === 'shipped' ? getRemainder(order).quantities : countReturnable(order)
@@ -67,7 +67,8 @@ export function countExchangeable(order: OrderRecord): readonly number[] {
 export function findExchangeProblem(order: OrderRecord): Message | null {
   if (!isSale(order.status) || sum(countExchangeable(order)) === 0)
     return 'only an item that has shipped can be exchanged'
-  // Nothing else is left of the erasure of a guest.
+  // Refuse an order that needs delivery but has no contact. Erasing a guest's data only deletes the contact,
+  // so this check is the only way to notice that erasure.
   if (order.contact === undefined && needsDelivery(order)) return 'the order has no contact, or it was erased'
   if (isInReview(order) || hasHold(order, 'disputed'))
     return withValues('the order is on hold: {hold}', { hold: order.holds!.map(nested) })

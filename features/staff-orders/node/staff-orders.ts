@@ -19,8 +19,8 @@ const previewQuery = query('order-preview', {
 })
 
 /**
- * Hashes a draft in the order of its schema. The default payment method is left out, because it may change
- * between retries.
+ * Hashes a draft, to recognize a retry of the same request. Parsing it first puts the keys in a fixed order.
+ * `paymentMethod` and `ignorePacking` are left out, because they may differ between retries.
  */
 function hashDraft({
   paymentMethod: _paymentMethod,
@@ -74,7 +74,10 @@ export class StaffOrderService {
     return await this.#log.submit(createOrder, { id, draft, hash: hashDraft(draft), by })
   }
 
-  /** Replaces the items of the order `draft.edit`, once per revision and content. Throws like `create`. */
+  /**
+   * Replaces the items of the order `draft.edit`. Repeating the same edit of the same revision has no further
+   * effect. Throws the same errors as `create`.
+   */
   async edit(draft: Draft & { edit: { revision: number } }, by: string): Promise<OrderRecord> {
     return await this.#log.submit(editOrder, { draft, hash: hashDraft(draft), by })
   }
@@ -92,7 +95,7 @@ export class StaffOrderService {
   }
 
   /**
-   * E-mails the customer how to pay what is due, once per `command`.
+   * E-mails the customer how to pay the amount due. Calls with the same `command` id send only one e-mail.
    * @throws `conflict`, `not-found`, `no-primary`
    */
   async requestPayment(order: OrderId, command?: CommandId): Promise<void> {

@@ -13,21 +13,29 @@ import type { WithdrawalRow, WithdrawalRows } from './withdrawals-table.ts'
 
 /** The most receipts of each kind that one address gets in a day. */
 const dailyReceiptsMax = { full: 5, short: 2 } as const
-/** The most receipts in an hour to all addresses that belong to no paid or shipped order. */
+/**
+ * The maximum number of short receipts per hour, across all addresses. A short receipt goes to an address
+ * that matches no paid or shipped order.
+ */
 const hourlyShortReceiptsMax = 20
-/** The most withdrawals that are linked to one order or account, which bounds its reads and its erasure. */
+/**
+ * The maximum number of withdrawals linked to one order or account. It bounds the work of reading or erasing
+ * them.
+ */
 const linkedMax = 100
 
 /**
- * The withdrawal period. It is in the body, because the state machine does not read the merchant's settings.
+ * The withdrawal period in days. The command's body carries it, because the state machine does not read the
+ * merchant's legal settings.
  */
 const periodDaysSchema = z.int().min(0).max(365)
 
 type Link = Pick<WithdrawalRow, 'order' | 'orderNumber' | 'isLate'>
 
 /**
- * Returns the columns that link a withdrawal to an order. The period begins on the day after delivery, which
- * is estimated from the day of the last shipment and the method's longest delivery time.
+ * Returns the columns that link a withdrawal to an order, including whether the withdrawal is late. The
+ * withdrawal period begins on the day after delivery. The delivery date is estimated as the last shipment's
+ * date plus the shipping method's longest delivery time.
  */
 function linkOrder(rows: WithdrawalRows, id: OrderId | null, receivedAtMs: number, periodDays: number): Link {
   const order = id === null ? null : rows.orders.get(id)
@@ -39,7 +47,11 @@ function linkOrder(rows: WithdrawalRows, id: OrderId | null, receivedAtMs: numbe
   return { order: order.id, orderNumber: order.number, isLate: Number(isLate) }
 }
 
-/** Each kind has its own limit, so that anonymous statements never suppress the receipt for an order. */
+/**
+ * Returns `kind` if another receipt of that kind may be e-mailed, or `none` if a limit is reached. Full and
+ * short receipts are counted separately, so a flood of anonymous statements can't suppress a real customer's
+ * receipt.
+ */
 function limitReceipt(
   { withdrawals }: WithdrawalRows,
   kind: 'full' | 'short',
@@ -52,18 +64,25 @@ function limitReceipt(
   return kind === 'full' || isBelow(null, hourMs, hourlyShortReceiptsMax) ? kind : 'none'
 }
 
-/** Holds an order and its exchanges for as long as it has an open withdrawal. */
+/**
+ * Puts an order and its exchanges on hold while the order has an open withdrawal, and ends the hold
+ * otherwise.
+ */
 function holdWithdrawn(rows: WithdrawalRows, id: OrderId | null, index: LogIndex): void {
   const isWithdrawn = (order: OrderId): boolean =>
     rows.withdrawals.page({ order, status: 'open', limit: 1 }).items.length > 0
   if (id !== null) updateHold(rows, id, 'withdrawn', isWithdrawn, index)
 }
 
-/** Records a withdrawal once per id, and returns the time of receipt. It never fails. */
+/**
+ * Records a withdrawal, and returns the time at which it was received. Repeating the command with the same id
+ * returns the original time. The command never fails.
+ */
 export const receiveWithdrawal = command('withdrawal.receive', {
   level: 1,
   /**
-   * The proposer computes `emailKey` and `order`, because comparing addresses depends on the Unicode version.
+   * The proposing node computes `emailKey` and finds the matching `order`. Comparing e-mail addresses depends
+   * on the runtime's Unicode version, so the state machine must not do it.
    */
   body: z.object({
     id: withdrawalIdSchema,
@@ -122,8 +141,9 @@ export const updateWithdrawal = command('withdrawal.update', {
     if (isResolved !== undefined && isResolved !== (before.resolvedAtMs !== null))
       after = { ...after, resolvedAtMs: isResolved ? Math.floor(atMs) : null }
     if (after !== before) rows.withdrawals.update(after)
-    // Members page through changed orders by log index, and may skip one of two. A hold changes no cart, so
-    // that is harmless.
+    // Update the hold on both the old and the new order. Both changes get the same log index, so a node that
+    // pages through changed orders by log index may skip one. That is harmless, because nodes read those
+    // pages only to update carts, and a hold affects no cart.
     for (const linked of new Set([before.order, after.order])) holdWithdrawn(rows, linked, index)
     return succeeded(null)
   },

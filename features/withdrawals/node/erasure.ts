@@ -1,4 +1,4 @@
-/** How an erasure reaches the statements of withdrawals. */
+/** Erases the personal data in withdrawals when a customer's data is erased. */
 
 import { z } from 'zod'
 import { command, query, succeeded, type PersonalData } from '#node/core/module.ts'
@@ -8,7 +8,7 @@ import type { OrderId } from '#util/ids.ts'
 import { withdrawalsPerPageMax } from './withdrawal.ts'
 import type { WithdrawalRows } from './withdrawals-table.ts'
 
-/** Finds a page of the withdrawals whose statement has an e-mail address. */
+/** Returns a page of the ids of the withdrawals that were submitted with a given e-mail address. */
 export const withdrawalsOfPerson = query('withdrawals-of-person', {
   level: 1,
   request: z.object({ emailKey: text(), afterId: text().max(40) }),
@@ -16,8 +16,8 @@ export const withdrawalsOfPerson = query('withdrawals-of-person', {
 })
 
 /**
- * Erases the statements of withdrawals. Their ids are recorded with those of orders, so that a restore erases
- * them again.
+ * Erases the statements of withdrawals. Their ids are added to the record of erased orders, so that the
+ * statements are erased again after a restore from an older backup.
  */
 export const eraseWithdrawals = command('withdrawals.erase', {
   level: 1,
@@ -32,7 +32,8 @@ export const eraseWithdrawals = command('withdrawals.erase', {
 
 /** The module's hook for erasures. */
 export const personalData: PersonalData<Pick<WithdrawalRows, 'withdrawals'>, OrderId> = {
-  // Deleting an account erases only the statements of its orders and those that it submitted (`eraseUser`).
+  // Deleting an account does not erase every statement with the account's e-mail address. It erases only the
+  // statements linked to the account's orders, and those that the account submitted (`eraseUser`).
   isErasedWithAccount: false,
   findIds: (log, emailKey, afterId) => log.query(withdrawalsOfPerson, { emailKey, afterId }),
   erase: (log, ids) => log.submit(eraseWithdrawals, { ids }),

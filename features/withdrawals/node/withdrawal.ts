@@ -4,17 +4,23 @@ import { orderIdSchema, text } from '#util/id-schemas.ts'
 /** The longest fields of a statement, in characters. */
 export const statementLengthsMax = { name: 200, email: 254, order: 200, items: 2_000 } as const
 
-/** A withdrawal's id. It has the form of an order's id, so that an erasure records both in one list. */
+/**
+ * A withdrawal's id. It has the same format as an order id, so that the record of erasures can hold both in
+ * one list.
+ */
 export const withdrawalIdSchema = text().regex(/^o[0-9a-f]{32}$/)
 
-/** What the consumer declared. Anybody can submit one, so none of it is verified. */
+/**
+ * A statement: the details that the consumer typed into the withdrawal form. Anybody can submit the form, so
+ * none of them are verified.
+ */
 export const statementSchema = z.object({
   name: text().min(1).max(statementLengthsMax.name),
   /** Where the receipt goes. */
   email: text().min(1).max(statementLengthsMax.email),
   /** The order number, or any other text that identifies the contract. */
   order: text().min(1).max(statementLengthsMax.order),
-  /** The part of the order that is withdrawn. Absent for all of it. */
+  /** The items that the consumer withdraws from. Absent if the withdrawal covers the whole order. */
   items: text().min(1).max(statementLengthsMax.items).optional(),
 })
 /** What the consumer declared. It is personal data. */
@@ -30,15 +36,16 @@ export const withdrawalSchema = z.object({
    */
   order: z.object({ id: orderIdSchema, number: text() }).nullable(),
   /**
-   * Whether it arrived after the withdrawal period, as far as the shop can tell without the day of delivery.
-   * For staff only.
+   * Whether the withdrawal probably arrived after the withdrawal period. This is an estimate, because the
+   * shop doesn't know the delivery date. For staff only.
    */
   isLate: z.boolean(),
   /**
-   * The receipt to mail, so that the form can't be used to send spam. `full` repeats the statement, and goes
-   * to the address of an order. `short` goes to any other address, and must contain no text that the sender
-   * typed, except for an order number (`parseOrderNumber`). `none` means that a limit was reached: neither
-   * the consumer nor the merchant gets a mail.
+   * Which receipt is e-mailed. The distinction keeps the form from being used to send spam.
+   * - `full` repeats the statement, and goes only to the address of a paid or shipped order.
+   * - `short` goes to any other address. It must contain no text that the sender typed, except for an order
+   *   number (`parseOrderNumber`).
+   * - `none` means that a limit was reached. Neither the consumer nor the merchant gets an e-mail.
    */
   receipt: z.enum(['full', 'short', 'none']),
   /** When staff marked it as resolved, or null while it is open. */

@@ -22,7 +22,7 @@ export type WithdrawalRow = {
   readonly statement: string | null
   /** The statement's address, from `toComparableEmail`. */
   readonly emailKey: string | null
-  /** The account that submitted it, if it has no order. */
+  /** The account that submitted the withdrawal. It is stored only if the withdrawal matched no order. */
   readonly account: UserId | null
   readonly order: OrderId | null
   readonly orderNumber: string | null
@@ -54,7 +54,10 @@ function toWithdrawal(row: WithdrawalRow): Withdrawal {
   }
 }
 
-/** The `withdrawals` table. A SQL trigger erases a statement with the contact of its order. */
+/**
+ * The `withdrawals` table. When an order's contact is erased, a SQL trigger erases the statements of its
+ * withdrawals too.
+ */
 export class WithdrawalTable {
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof withdrawalEventTypes>
@@ -100,7 +103,10 @@ export class WithdrawalTable {
     this.#appendEvent('withdrawal.updated', id)
   }
 
-  /** @throws `invalid-request` for an unknown cursor */
+  /**
+   * Returns a page of withdrawals, newest first.
+   * @throws `invalid-request` for an unknown cursor
+   */
   page({ status, order, limit, cursor }: WithdrawalQuery): WithdrawalPage {
     const [before] =
       cursor === undefined
@@ -121,7 +127,10 @@ export class WithdrawalTable {
     return { items, next: rows.length > limit ? (items.at(-1)?.id ?? null) : null }
   }
 
-  /** Returns a sorted page of the ids of the withdrawals with this address, as an erasure records them. */
+  /**
+   * Returns a sorted page of the ids of the withdrawals with this e-mail address. They are typed as
+   * `OrderId`, because the record of erasures stores them with order ids.
+   */
   listIdsByEmail(emailKey: string, afterId: string, limit: number): OrderId[] {
     const sql = 'SELECT id FROM withdrawals WHERE email_key = ? AND id > ? ORDER BY id LIMIT ?'
     return this.#connection.column<OrderId>(sql, emailKey, afterId, limit)
@@ -149,7 +158,10 @@ export class WithdrawalTable {
       : this.#connection.numbers(`${sql} AND email_key = ?`, receipt, sinceMs, emailKey).length
   }
 
-  /** Erases a statement, unless it goes with its order's pending erasure. Skips an unknown id. */
+  /**
+   * Erases a withdrawal's statement, and ignores an unknown id. If the linked order's erasure is pending, the
+   * statement stays until that erasure deletes both.
+   */
   erase(id: string): void {
     const sql = `${erase} WHERE id = ? AND NOT EXISTS (SELECT 1
       FROM orders JOIN order_contacts USING (log_index)

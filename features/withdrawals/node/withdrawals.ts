@@ -34,12 +34,15 @@ const pageQuery = query('withdrawals', {
 const openCountQuery = query('open-withdrawals', { level: 1, request: z.object({}), response: z.int() })
 
 type Submission = {
-  /** The same id is recorded once. */
+  /** Submissions with the same id are recorded only once. */
   readonly id: string
   readonly statement: Statement
   /** The order number that the statement names, if any. */
   readonly orderNumber: string | null
-  /** The account that is logged in, if any. Deleting it erases a statement without an order. */
+  /**
+   * The account that is logged in, if any. If the statement matches no order, deleting this account erases
+   * the statement.
+   */
   readonly account: UserId | null
   readonly periodDays: number
 }
@@ -68,8 +71,8 @@ export class WithdrawalService {
   }
 
   /**
-   * Records a withdrawal, and returns when it was first received. The result does not tell whether an order
-   * matched.
+   * Records a withdrawal, and returns when it was first received. The result does not reveal whether the
+   * statement matched an order.
    * @throws `no-primary`, `outcome-unknown`
    */
   async receive({ orderNumber, ...submission }: Submission): Promise<string> {
@@ -84,7 +87,7 @@ export class WithdrawalService {
 
   /**
    * Resolves or reopens a withdrawal, or assigns its order. Idempotent.
-   * @throws `not-found`, and like `receive`
+   * @throws `not-found`, `no-primary`, `outcome-unknown`
    */
   async update(id: string, change: Change): Promise<void> {
     await this.#context.log.submit(updateWithdrawal, { id, ...change })

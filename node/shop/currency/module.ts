@@ -51,7 +51,10 @@ function createCurrencyService({ fields: messages, members, nodeConfig, stores }
     return toFields(known)
   })
   return {
-    /** Returns the shop's currency, or that of `--currency` while this node is in no cluster. */
+    /**
+     * Returns the shop's currency. Until this node is in a cluster, returns the currency from its
+     * `--currency` flag.
+     */
     get: (): Currency => known ?? initial,
   }
 }
@@ -65,7 +68,8 @@ export const currencyModule = defineModule({
     const table = new CurrencyTable(meta)
     members.storing.on((message) => {
       const { currency, currencyDigits } = inMemberList.read(message)
-      // A restored shop keeps the currency of its backup.
+      // Store the currency only if there is none yet, so that a restored shop keeps the currency of its
+      // backup.
       if (table.code() === null) table.set({ code: currency, digits: currencyDigits })
     })
     return { currency: table }

@@ -29,13 +29,20 @@ function checkRevision(before: Discount | null, revision: number | undefined): A
   return staleRevision(before.revision)
 }
 
-/** A field of a newer release may limit the discount, so it must not get lost. */
+/**
+ * Refuses to replace a discount that has a field from a newer release. That field may restrict the discount,
+ * and saving would drop it.
+ */
 function checkKnownFields(before: Discount | null): ApplyOutcome<never> | null {
   const field = findUnknownField(discountSchema, before)
   return field === null ? null : failed('conflict', describeUnknownField(field))
 }
 
-/** A limit on uses could refuse an order that has asked for no discount, and only voters know the count. */
+/**
+ * Checks the rules for automatic discounts: there are at most `automaticDiscountsMax`, and they can't limit
+ * their uses. Such a limit could refuse an order whose shopper never asked for a discount. Also, every node
+ * prices carts, but only voters know the number of uses.
+ */
 function checkAutomatic({ discounts }: DiscountRows, fields: DiscountFields): ApplyOutcome<never> | null {
   if (fields.isAutomatic !== true) return null
   const reject = (message: Message) =>
@@ -98,7 +105,10 @@ export const deleteDiscount = command('discount.delete', {
   audit: (rows, { code }) => watchDiscount(rows, code),
 })
 
-/** Lets discounts follow a collection's new handle, in the log entry that changes it. */
+/**
+ * Observes commands that rename a collection, and updates the collection's handle in all discounts that refer
+ * to it, in the same log entry.
+ */
 export function observeCollections(
   rows: DiscountRows,
   { body }: Command,

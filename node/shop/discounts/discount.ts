@@ -16,18 +16,20 @@ export function normalizeCode(typed: string): string {
     .toUpperCase()
 }
 
-/** The most shipping methods that a code names. */
+/** The maximum number of shipping methods that a free-shipping code can list. */
 export const freeShippingMethodsMax = 200
 
 /**
- * Without `methods` and `priceMax`, the code pays only for the cheapest delivery within the shop's country.
+ * The value of a free-shipping code. Without `methods` and `priceMax`, the code covers only the cheapest
+ * delivery within the shop's country.
  */
 const freeShippingSchema = z.object({
   type: z.literal('free-shipping'),
-  /** The names of the shipping methods that it pays for, to any country. */
+  /** The names of the shipping methods that the code makes free, to any country. */
   methods: z.array(text().min(1).max(80)).min(1).max(freeShippingMethodsMax).optional(),
   /**
-   * The highest price that it pays, in minor units. A method that costs more is paid in full by the shopper.
+   * The highest shipping price that the code covers, in minor units. For example, with a limit of $5, a $4
+   * method is free, but the shopper pays all of a $6 method.
    */
   priceMax: priceAmountSchema.optional(),
 })
@@ -47,9 +49,12 @@ const instantSchema = text().regex(
   'must be in the years 0 to 9999',
 )
 
-/** The most collections that a discount names. */
+/** The maximum number of collections that one discount can list. */
 export const discountCollectionsMax = 50
-/** The most discounts that name collections. One log entry may rewrite all of them. */
+/**
+ * The maximum number of discounts that are limited to collections. Renaming a collection may rewrite all of
+ * them in one log entry.
+ */
 export const discountsWithCollectionsMax = 1_000
 /** The most automatic discounts, including expired ones. Each is tried whenever a cart is priced. */
 export const automaticDiscountsMax = 25
@@ -64,24 +69,30 @@ export const discountFieldsSchema = z.object({
   startsAt: instantSchema.nullable(),
   endsAt: instantSchema.nullable(),
   usesMax: z.int().min(1).nullable(),
-  /** A customer is an account, a guest session or an e-mail address. */
+  /**
+   * Whether each customer may use the code only once. Customers are recognized by their account, guest
+   * session or e-mail address.
+   */
   isOncePerCustomer: z.boolean(),
   /** The handles of the collections whose products it covers. Absent for all products. */
   collections: z.array(text().min(1).max(255)).min(1).max(discountCollectionsMax).optional(),
-  /** Set if it covers no line that costs less than its regular price. */
+  /** Set if the discount does not apply to items that already cost less than their regular price. */
   excludesReduced: z.literal(true).optional(),
-  /** Set if it applies without being entered. It then has no limit on its uses. */
+  /** Set if the discount applies without the shopper entering a code. Its uses are then unlimited. */
   isAutomatic: z.literal(true).optional(),
 })
 /** The fields of a discount that staff set. */
 export type DiscountFields = z.infer<typeof discountFieldsSchema>
 
-/** Returns the errors of a discount's fields. The state machine does not call it, because Unicode changes. */
+/**
+ * Validates a discount's fields, and returns the errors. The state machine must not call this, because the
+ * result depends on the runtime's Unicode version.
+ */
 export function findDiscountErrors(fields: DiscountFields): FieldError[] {
   const { code, value, startsAt, endsAt } = fields
   const errors = toFieldErrors(discountFieldsSchema.safeParse(fields).error)
   const add = (path: string, message: string): void => void errors.push({ path, message })
-  // A code is a segment of URLs.
+  // Forbid slashes, and codes such as `..`, because the code is used as a segment of URL paths.
   if (!/[\p{L}\p{N}]/u.test(code) || /[/\\\p{Cc}]/u.test(code))
     add('code', 'must have a letter or digit, and no slash')
   if (code !== normalizeCode(code)) add('code', 'must be in capitals, without spaces')
@@ -97,7 +108,8 @@ export const discountSchema = discountFieldsSchema.extend({
   /** The log index of the last change by staff. */
   revision: z.int(),
   /**
-   * The orders that hold the code. An order that is canceled or refunded before shipping gives its use back.
+   * The number of orders that have used the code. An order that is canceled or refunded before shipping no
+   * longer counts.
    */
   uses: z.int(),
 })
@@ -114,7 +126,7 @@ export const appliedDiscountSchema = discountSchema
 /** A discount whose conditions an order meets. */
 export type AppliedDiscount = z.infer<typeof appliedDiscountSchema>
 
-/** Returns the fields of a discount that an order keeps. */
+/** Returns the fields of a discount that are stored with an order. */
 export function pickApplied(discount: AppliedDiscount): AppliedDiscount {
   const { id, code, value, collections, excludesReduced, isAutomatic, excluded } = discount
   return { id, code, value, ...omitUndefined({ collections, excludesReduced, isAutomatic, excluded }) }

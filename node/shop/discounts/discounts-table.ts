@@ -26,8 +26,8 @@ export type DiscountRows = AccountRows & { readonly discounts: DiscountTable }
 export type Customer = { readonly user: UserId; readonly email?: string | undefined }
 
 /**
- * The row of `settings` that tells every node whether a code exists. The dot keeps `records.write` from
- * writing it.
+ * The name of the `settings` row that tells every node whether the shop has any discount code. The generic
+ * command `records.write` accepts no name with a dot, so it can't overwrite this row.
  */
 const hasAnySetting = 'discounts.exist'
 
@@ -45,9 +45,7 @@ function hashEmail(email: string): string {
   return hash('sha256', foldEmail(email), 'base64url')
 }
 
-/**
- * The `discounts` table, and `discount_uses`, which records the customers of codes that each may use once.
- */
+/** The `discounts` table, and `discount_uses`, which records who has used each once-per-customer code. */
 export class DiscountTable {
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof discountEventTypes>
@@ -70,7 +68,7 @@ export class DiscountTable {
     return this.#settings.get(hasAnySetting)?.json === 'true'
   }
 
-  /** Returns the automatic discounts by code, without their uses. It also works on a non-voter. */
+  /** Returns the automatic discounts, sorted by code, with `uses` set to 0. It also works on a non-voter. */
   listAutomatic(): readonly Discount[] {
     const newestIndex = this.#settings.newestIndex()
     if (this.#automatic?.newestIndex !== newestIndex) {
@@ -80,7 +78,10 @@ export class DiscountTable {
     return this.#automatic.discounts
   }
 
-  /** Updates what every node knows, after a code has changed. */
+  /**
+   * Updates the two `settings` rows after a discount has changed. Settings reach every node, whereas only
+   * voters store the `discounts` table.
+   */
   #publish(code: string, index: LogIndex): void {
     const before = this.listAutomatic()
     const discount = this.get(code)
@@ -88,7 +89,8 @@ export class DiscountTable {
     if (discount?.isAutomatic === true) after.push({ ...discount, uses: 0 })
     const json = JSON.stringify(after.toSorted(ascending(({ code }) => code)))
     if (json !== JSON.stringify(before)) this.#settings.put({ name: automaticSetting, revision: index, json })
-    // Clear the cache: one log entry can change several codes, so the revision alone does not show a change.
+    // Clear the cache explicitly. It is keyed by log index, which stays the same if one log entry changes
+    // several codes.
     this.#automatic = null
     const hasAny = this.list('', automaticDiscountsMax + 1).some(({ isAutomatic }) => isAutomatic !== true)
     if (hasAny !== this.hasAny())
@@ -109,7 +111,7 @@ export class DiscountTable {
     return this.#connection.all<Row>(sql, after, limit).map(toDiscount)
   }
 
-  /** Creates a discount, or replaces its fields. Its uses stay. */
+  /** Creates a discount, or replaces its fields. Its count of uses is preserved. */
   put(fields: DiscountFields, index: LogIndex): void {
     const type = this.get(fields.code) === null ? 'discount.created' : 'discount.updated'
     const sql = `INSERT INTO discounts (code, id, revision, uses, json) VALUES (?, ?, ?, 0, ?)
@@ -156,8 +158,8 @@ export class DiscountTable {
   }
 
   /**
-   * Returns whether an order of the user, or of its earlier guest sessions, holds a discount that each may
-   * use once.
+   * Returns whether the user has already used a once-per-customer discount. For an account, the orders of its
+   * earlier guest sessions count too.
    */
   hasUsed({ id }: Key, user: UserId): boolean {
     const sql = `SELECT 1 FROM discount_uses WHERE discount = ? AND customer IN (
@@ -166,9 +168,10 @@ export class DiscountTable {
   }
 
   /**
-   * Returns whether a paid or shipped order holds such a discount under the customer's e-mail address, the
-   * address of their account, or the account of their address. Anybody can enter any address, so an unpaid
-   * order does not count.
+   * Returns whether a paid or shipped order has used a once-per-customer discount with the customer's e-mail
+   * address. It checks the address entered, the address of the customer's account, and the account that has
+   * the address entered. Unpaid orders don't count, because anybody could otherwise use up a stranger's
+   * discount by entering their address.
    */
   hasEmailUsed({ id }: Key, { user, email }: Customer): boolean {
     const own = this.#connection.one<{ email: string }>(
@@ -181,7 +184,10 @@ export class DiscountTable {
     return this.#connection.one(sql, id, given, registered, foldEmail(email ?? '')) !== undefined
   }
 
-  /** Counts an order's use of a discount. `customer` is null unless each may use it only once. */
+  /**
+   * Counts an order's use of a discount. For a once-per-customer discount, it also records the `customer`,
+   * which is otherwise null.
+   */
   use({ id, code }: Key, order: OrderId, customer: Customer | null): void {
     this.#connection.run('UPDATE discounts SET uses = uses + 1 WHERE code = ?', code)
     if (customer === null) return
@@ -191,12 +197,18 @@ export class DiscountTable {
       this.#connection.run(sql, id, key, order)
   }
 
-  /** Makes an order's use count against its e-mail address too. */
+  /**
+   * Marks an order's use of a discount as confirmed. From then on, `hasEmailUsed` counts it against the
+   * order's e-mail address.
+   */
   confirm(order: OrderId): void {
     this.#connection.run('UPDATE discount_uses SET is_confirmed = 1 WHERE "order" = ?', order)
   }
 
-  /** Gives an order's use back, unless the discount was deleted. */
+  /**
+   * Reverses `use`, so that the code can be used again. If the discount was deleted, a new discount with the
+   * same code is not affected.
+   */
   release({ id, code }: Key, order: OrderId): void {
     this.#connection.run('UPDATE discounts SET uses = uses - 1 WHERE code = ? AND id = ?', code, id)
     this.#connection.run('DELETE FROM discount_uses WHERE "order" = ?', order)

@@ -79,7 +79,7 @@ export class DiscountService {
   }
 
   /**
-   * Returns up to 200 discounts by code. `next` is the `after` of the next page.
+   * Returns up to 200 discounts, sorted by code. Pass `next` as `after` to get the next page.
    * @throws `no-primary`
    */
   async list(after: string, limit: number): Promise<{ items: Discount[]; next: string | null }> {
@@ -90,8 +90,8 @@ export class DiscountService {
 
   /**
    * Returns the discount if the user can use it now, and otherwise the reason. The read may be stale, because
-   * the log checks again when it places the order. Only the log looks at e-mail addresses, because anybody
-   * can ask about any.
+   * the state machine checks the code again when it places the order. Uses by e-mail address are checked only
+   * then, because this query would let anybody find out whether an address has ordered.
    * @throws `no-primary` if no voter responds
    */
   async check(code: string, subtotal: number, user: UserId): Promise<AppliedDiscount | DiscountRefusal> {

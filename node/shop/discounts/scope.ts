@@ -24,8 +24,8 @@ export type ScopeRows = Pick<CatalogRows, 'products' | 'variants'> & Pick<Record
 export type ScopeLine = { readonly variant: VariantId; readonly unitPrice?: number | undefined }
 
 /**
- * Latin, Greek, Cyrillic, punctuation, kana and full-width forms. All are assigned, so no Unicode version
- * changes their case or their normal form.
+ * Matches runs of Latin, Greek, Cyrillic, punctuation, kana and full-width characters. Every code point in
+ * these ranges is already assigned, so no new Unicode version changes their case or their normal form.
  */
 const settledRuns = new RegExp(
   String.raw`[\0-\u0377\u0384-\u038a\u038c\u038e-\u03a1\u03a3-\u052f\u1e00-\u1eff\u2000-\u2064` +
@@ -33,7 +33,10 @@ const settledRuns = new RegExp(
   'g',
 )
 
-/** Normalizes a name as a collection's page does, but only in characters on which all runtimes agree. */
+/**
+ * Normalizes a name like the collection's page does, but only the characters in `settledRuns`. The result is
+ * then the same on every node, whatever its Unicode version.
+ */
 function normalizeSettled(name: string): string {
   return name.replace(settledRuns, (run) => normalize(run))
 }
@@ -65,7 +68,8 @@ export function listExcluded(
     const product = handle === undefined ? null : products.getOrInsertComputed(handle, read)
     const variant = product?.variants.find((one) => one.id === id)
     if (variant === undefined) return true
-    // A collection lists a product if any variant is in its price range, but covers only those variants.
+    // Test the collections against this variant alone. A collection with a price filter lists a product if
+    // any variant is in the range, but the discount covers only the variants in that range.
     if (collections && !isInAny(rows, { ...product!, variants: [variant] }, collections)) return true
     const regular = findFormerPrice(variant) ?? variant.price
     return excludesReduced === true && (unitPrice ?? variant.price.amount) < regular.amount
@@ -73,7 +77,10 @@ export function listExcluded(
   return [...new Set(lines.filter(isExcluded).map(({ variant }) => variant))]
 }
 
-/** Returns a discount as it applies to these lines, or null if it covers none of them. */
+/**
+ * Returns the discount with `excluded` set to the variants of `lines` that it does not cover. Returns null if
+ * it covers none of the lines.
+ */
 export function applyToLines(
   rows: ScopeRows,
   discount: AppliedDiscount,

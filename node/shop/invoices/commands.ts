@@ -6,7 +6,11 @@ import { withValues } from '#util/message.ts'
 import type { InvoiceRows, InvoiceTable } from './invoices-table.ts'
 import { formatNumber, numberingSchema, type Numbering } from './numbering.ts'
 
-/** Finds a first number that would not be used, because its series has begun or has another one. */
+/**
+ * Returns an error if the new numbering has a first number that would be ignored. That happens if its series
+ * has already issued documents, or if invoices and credit notes share a new series but give it different
+ * first numbers.
+ */
 function findError(invoices: InvoiceTable, before: Numbering, after: Numbering): FieldError | null {
   for (const kind of ['invoices', 'creditNotes'] as const) {
     const { prefix, firstNumber } = after[kind]
@@ -30,7 +34,10 @@ function findError(invoices: InvoiceTable, before: Numbering, after: Numbering):
     : null
 }
 
-/** Replaces the numbering, with `revision` by compare-and-set. Writing the current value succeeds. */
+/**
+ * Replaces the settings for numbering documents. If `revision` is given, it must be the current one, unless
+ * the new value equals the current value.
+ */
 export const setNumbering = command('invoices.set-numbering', {
   level: 1,
   body: z.object({ numbering: numberingSchema, revision: z.int().min(0).optional() }),

@@ -24,8 +24,9 @@ function classify({ kind, isReversal, isRepeat, replaces }: Document): string {
 }
 
 /**
- * Returns the shipping that a document has at one rate, less that of some credit notes. It rounds once, so a
- * reversal cancels the invoice that follows it.
+ * Returns the net and gross shipping that a document has at one tax rate, minus the shipping of the
+ * `deducted` credit notes. It subtracts before it rounds, so that a reversal and its replacement invoice
+ * cancel out to the cent.
  */
 function getShipping(document: Document, deducted: readonly Document[], rate: string) {
   const { pricesIncludeTax, taxes } = document
@@ -37,8 +38,9 @@ function getShipping(document: Document, deducted: readonly Document[], rate: st
 }
 
 /**
- * Returns the credit notes that a reversal deducts. It prints all the shipping of its invoice, although they
- * may have given some back.
+ * For a reversal (the credit note that withdraws a whole invoice), returns the invoice's earlier credit
+ * notes. The reversal prints the invoice's full shipping, so any shipping that they already credited must be
+ * deducted.
  */
 function listDeducted(connection: Connection, { isReversal, order, corrects }: Document): Document[] {
   if (isReversal === undefined) return []
@@ -50,8 +52,8 @@ function listDeducted(connection: Connection, { isReversal, order, corrects }: D
 }
 
 /**
- * Adds a document that is about to be stored to the sums. A rate with named taxes has a row for their `sum`,
- * and one for each `part`.
+ * Adds a document that is about to be stored to the running sums. A rate that consists of named taxes, such
+ * as GST and PST, gets one row with the scope `sum`, and one row with the scope `part` for each tax.
  */
 export function addToTotals(connection: Connection, document: Document): void {
   const { issuedAt, timeZone, destinationCountry, taxCountry, exemption, taxes } = document

@@ -20,18 +20,21 @@ export const invoiceSchema = z.object({
    */
   number: text(),
   /**
-   * Absent in the documents of 1.0.0-rc.1. They must render as they did, so what was added since depends on
-   * it.
+   * Absent in documents issued by release 1.0.0-rc.1. Those must keep rendering unchanged, so content that
+   * was added later is rendered only if this is set.
    */
   formatVersion: z.literal(2).optional(),
   kind: invoiceKindSchema,
   /** For a credit note: the number of the invoice that it corrects. */
   corrects: text().nullable(),
-  /** Set on the credit note that withdraws its invoice, so that another can replace it. */
+  /**
+   * Set on a reversal: the credit note that cancels what is left of an invoice, so that a new invoice can
+   * replace it.
+   */
   isReversal: z.literal(true).optional(),
-  /** Set on a credit note that repeats one of a withdrawn invoice for the new invoice. */
+  /** Set on a credit note that repeats, for a replacement invoice, a credit note of the withdrawn invoice. */
   isRepeat: z.literal(true).optional(),
-  /** For an invoice that was issued anew: the number of the withdrawn one. */
+  /** For a replacement invoice: the number of the withdrawn invoice. */
   replaces: text().optional(),
   /** When the order's invoice was issued. */
   invoicedAt: text(),
@@ -44,9 +47,9 @@ export const invoiceSchema = z.object({
   /** When the order was fully paid. Like `shippedAt` and `amountDue`, it is as of `issuedAt`. */
   paidAt: text().nullable(),
   amountDue: z.int(),
-  /** For an invoice: what was paid for it, if that is something, but more or less than its total. */
+  /** For an invoice: the amount paid so far. Set only if it is neither 0 nor exactly the total. */
   amountPaid: z.int().optional(),
-  /** For an invoice with an amount due: it must be paid this many calendar days after an instant. */
+  /** For an invoice with an amount due: payment is due `days` calendar days after the instant `from`. */
   due: z.object({ from: text(), days: z.int() }).optional(),
   /**
    * For an invoice of an order with a payment method: that method, and the merchant's instructions if money
@@ -61,12 +64,15 @@ export const invoiceSchema = z.object({
   /** The shop's locale, and the merchant's overrides of the document's texts. */
   locale: text(),
   texts: z.record(text(), text()),
-  /** Names the shop's logo at `issuedAt` in the table `invoice_logos`. */
+  /** The key, in the table `invoice_logos`, of the logo that the shop had at `issuedAt`. */
   logoHash: text().optional(),
   seller: sellerSchema,
   /** The shop's country. The address of a buyer in it is printed without a country. */
   sellerCountry: text().nullable(),
-  /** The country to which the goods went. The shop's own for a pickup, and for an order without a country. */
+  /**
+   * The country to which the goods went. For a pickup, or an order without an address, it is the shop's
+   * country.
+   */
   destinationCountry: text().nullable(),
   /** The country whose tax was charged. It is the shop's own if the shop charges its home rate in the EU. */
   taxCountry: text().nullable(),
@@ -79,14 +85,17 @@ export const invoiceSchema = z.object({
   buyer: billingAddressSchema
     .extend({ recipient: addressSchema.omit({ phone: true }).optional() })
     .nullable(),
-  /** The fields whose text comes from a quote hook. It is personal data, and is kept as long as `buyer`. */
+  /**
+   * The fields whose text came from an extension's quote hook. That text may contain personal data, so it is
+   * stored and erased together with `buyer`.
+   */
   offered: z.array(z.enum(['shipping', 'exemption'])).optional(),
   /** Set if the customer was erased, and `buyer` is only kept for the retention period. */
   erasure: z.literal('retained').optional(),
   currency: currencySchema,
   pricesIncludeTax: z.boolean(),
   /**
-   * `amount` is after the line's share of the discount. In a credit note, a line with the quantity 0 is a
+   * `amount` is net of the line's share of the discount. In a credit note, a line with the quantity 0 is a
    * price reduction.
    */
   lines: z.array(
@@ -107,8 +116,12 @@ export const invoiceSchema = z.object({
   /** The restocking fee that a credit note deducts. */
   fee: z.int().optional(),
   /**
-   * What a credit note gives beyond its lines and shipping. It is negative if earlier credit notes gave part
-   * of their value. In an invoice, it is the restocking fees less the credits that name nothing.
+   * The amount that belongs to no line and is not shipping.
+   *
+   * In a credit note, it is the amount credited beyond the lines and shipping. For example, after a $5
+   * goodwill credit, the credit note for a returned $30 shirt has a $30 line and an adjustment of −$5.
+   *
+   * In an invoice, it is the restocking fees minus the credits that were not for specific items.
    */
   adjustment: z.int(),
   taxes: z.array(taxLineSchema),
@@ -117,8 +130,8 @@ export const invoiceSchema = z.object({
 /** An invoice or credit note. Amounts are in minor units, and are positive in a credit note too. */
 export type Invoice = z.infer<typeof invoiceSchema>
 /**
- * An invoice before it has its number. The buyer's `email` is never shown: it only lets an erasure find the
- * document.
+ * An invoice before it has its number. The buyer's `email` is never printed. It is stored only so that an
+ * erasure by e-mail address finds the document.
  */
 export type InvoiceDraft = Omit<Invoice, 'number'> & { email: string | null }
 
@@ -146,10 +159,16 @@ export const invoiceQuerySchema = z.object({
 })
 /** A query for a page of documents. */
 export type InvoiceQuery = z.infer<typeof invoiceQuerySchema>
-/** A page of documents. A page of large ones may be short and still have a `next`. */
+/**
+ * A page of documents. If the documents are large, a page may have fewer than `limit` and still have a
+ * `next`.
+ */
 export type InvoicePage = { items: Invoice[]; next: string | null }
 
-/** Returns a document without the texts that `offered` names. */
+/**
+ * Returns a document without the texts that came from an extension (see `offered`), because they may contain
+ * personal data.
+ */
 export function omitOffered<Document extends Pick<Invoice, 'offered' | 'shipping' | 'exemption'>>(
   document: Document,
 ): Document {

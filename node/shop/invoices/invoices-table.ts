@@ -22,11 +22,14 @@ import { endOfTime } from './retention.ts'
 /** The events about an invoice or credit note. Their subject is its number. */
 export const invoiceEventTypes = ['invoice.issued'] as const
 
-/** The dot keeps `records.write`, which stores any JSON, from writing a row that the state machine trusts. */
+/**
+ * The name of the `settings` row with the numbering. The generic command `records.write` stores unchecked
+ * JSON, but accepts no name with a dot, so it can't corrupt this row.
+ */
 const numberingName = 'invoices.numbering'
 /**
- * Hex digits of a timeline's id in a series. Two restores of one backup get the same series once in four
- * billion times.
+ * How many hex digits of the timeline's id go into the name of a series after a restore. With eight, the
+ * chance that two restores of one backup get the same series is one in four billion.
  */
 const seriesDigits = 8
 /** A page ends at this size. It leaves space in one RPC response for the document that crosses the limit. */
@@ -67,7 +70,10 @@ export class InvoiceTable {
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof invoiceEventTypes>
   readonly #rows: OtherRows
-  /** The brand's row holds the logo, so it is too large to parse for each document. */
+  /**
+   * Caches the letterhead. The `brand` setting contains the logo, so it is too large to parse again for each
+   * document.
+   */
   #cached: { readonly newestIndex: LogIndex; readonly letterhead: Letterhead } | null = null
 
   constructor(connection: Connection, rows: OtherRows, appendEvent: AppendEvent<typeof invoiceEventTypes>) {
@@ -94,7 +100,7 @@ export class InvoiceTable {
     return this.#connection.one<Logo>('SELECT type, base64 FROM invoice_logos WHERE hash = ?', hash) ?? null
   }
 
-  /** Stores the shop's logo, unless an earlier document has, and returns its hash. */
+  /** Stores the shop's current logo in `invoice_logos`, unless it is already there, and returns its hash. */
   #keepLogo(): string | undefined {
     const { logo } = this.letterhead()
     if (logo === null) return undefined
@@ -109,7 +115,10 @@ export class InvoiceTable {
     return hash
   }
 
-  /** Notes that an order's documents wait for a trusted date. */
+  /**
+   * Records that an order's documents must wait, because the servers' clocks have jumped and the date can't
+   * be trusted.
+   */
   hold(order: OrderId): void {
     this.#connection.run('INSERT OR IGNORE INTO held_invoices ("order") VALUES (?)', order)
   }
@@ -155,8 +164,8 @@ export class InvoiceTable {
   }
 
   /**
-   * Returns the ids of a page and of the document after it. The index is named, because SQLite has no
-   * statistics here.
+   * Returns the ids of a page's documents, plus one more to show whether a next page exists. The query names
+   * its index, because SQLite has no statistics here and might choose a slow one.
    */
   #scan(query: InvoiceQuery): number[] {
     const { from = '', to = endOfTime, oldest = false, cursor, limit } = query
@@ -202,8 +211,8 @@ export class InvoiceTable {
   }
 
   /**
-   * Returns the series that a prefix has in this timeline, and its first and last issued number. Both are 0
-   * without any.
+   * Returns the series for a prefix, such as `INV`, or `INV-3FA85F64` after a restore, with its first and
+   * last issued sequence number. Both are 0 if the series has no document yet.
    */
   findSeries(prefix: string): { series: string; first: number; last: number } {
     const timeline = this.#rows.timelines.current()?.id.slice(0, seriesDigits).toUpperCase()
@@ -219,7 +228,10 @@ export class InvoiceTable {
     return { series, first, last }
   }
 
-  /** A series that has begun goes on, whatever its first number is set to. */
+  /**
+   * Returns the next number for a kind of document. `firstNumber` applies only to an empty series, so
+   * changing it can't cause a gap or a duplicate.
+   */
   #findNext(kind: keyof Numbering): { series: string; sequence: number; number: string } {
     const { prefix, firstNumber } = this.numbering().value[kind]
     const { series, last } = this.findSeries(prefix)
@@ -259,8 +271,9 @@ export class InvoiceTable {
   }
 
   /**
-   * Gives the documents after a row id the next numbers of this timeline, and returns those by the old ones.
-   * The caller replaces the numbers in the documents' JSON.
+   * Renumbers the documents whose row id is above `afterId`, with the next numbers of the current timeline's
+   * series. Returns a map from old to new numbers. The caller must replace the numbers inside the documents'
+   * JSON.
    */
   moveToTimeline(afterId: number): Map<string, string> {
     const sql = 'SELECT number, kind FROM invoices WHERE id > ? ORDER BY id'
@@ -275,8 +288,8 @@ export class InvoiceTable {
   }
 
   /**
-   * Erases the buyer of an order's documents. Name and address stay until `deleteExpiredBuyers`, unless no
-   * retention is set.
+   * Erases the buyer of an order's documents. If the shop has a retention period, only the e-mail address is
+   * deleted now. The name and postal address then stay until `deleteExpiredBuyers` deletes them.
    */
   eraseBuyers(order: OrderId): void {
     const isRetained = this.#rows.pricing.settings().value.invoiceRetentionYears > 0
@@ -286,12 +299,18 @@ export class InvoiceTable {
     this.#connection.run(sql, order)
   }
 
-  /** Returns whether a document from before `issuedBefore` still has an erased buyer. */
+  /**
+   * Returns whether any document issued before `issuedBefore` still retains the name and address of an erased
+   * customer.
+   */
   hasExpiredBuyers(issuedBefore: string): boolean {
     return this.#connection.numbers(expiredBuyers, issuedBefore, 1).length > 0
   }
 
-  /** Deletes up to `limit` erased buyers of documents from before `issuedBefore`. */
+  /**
+   * Deletes the retained names and addresses of erased customers, from up to `limit` documents issued before
+   * `issuedBefore`.
+   */
   deleteExpiredBuyers(issuedBefore: string, limit: number): void {
     this.#connection.run(`DELETE FROM invoice_buyers WHERE id IN (${expiredBuyers})`, issuedBefore, limit)
   }

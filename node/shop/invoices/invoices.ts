@@ -53,7 +53,7 @@ const monthQuery = query('invoice-month', {
   response: monthSummarySchema,
 })
 
-/** Reads invoices and credit notes from the voters. Orders issue them. */
+/** Reads invoices and credit notes from the voters. The commands of the orders module issue them. */
 export class InvoiceService {
   readonly #context: Core<InvoiceRows>
 

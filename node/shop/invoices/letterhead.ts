@@ -1,6 +1,6 @@
 /**
- * What a document keeps of the merchant's branding, so that a later change of the branding does not change
- * it.
+ * The letterhead is the part of the merchant's branding that is copied into each document, so that a later
+ * change of the branding leaves issued documents unchanged.
  */
 
 import { hash } from 'node:crypto'
@@ -25,14 +25,17 @@ const brandSchema = z
   })
   .partial()
 
-/** `records.write` stores any text, which must not stop the state machine. */
+/**
+ * Reads a brand setting, and treats invalid content as empty. `records.write` stores any text there, which
+ * must not make the state machine throw.
+ */
 function readBrand(settings: SettingsTable, name: string): z.infer<typeof brandSchema> {
   return brandSchema.safeParse(tryParseJson(settings.get(name)?.json ?? '{}')).data ?? {}
 }
 
 /**
- * Reads the letterhead from the setting `brand`. A field that the brand lacks comes from `brand-defaults`,
- * where the flag `--theme` of 1.0.0-rc.3 has stored it.
+ * Reads the letterhead from the setting `brand`. Missing fields come from the setting `brand-defaults`, where
+ * release 1.0.0-rc.3 stored the values of its `--theme` flag.
  */
 export function readLetterhead(settings: SettingsTable): Letterhead {
   const defaults = readBrand(settings, 'brand-defaults')

@@ -5,8 +5,8 @@ import { getWidestRange } from './periods.ts'
 
 const monthsShown = 12
 
-// total() is as exact as a JavaScript number. Unlike sum(), it can't overflow, whatever an earlier release
-// has accepted.
+// Use SQLite's total(), not sum(), which throws on integer overflow. An earlier release may have accepted
+// huge amounts. total() is as exact as a JavaScript number.
 const sumOf = (column: string, kind: string): string =>
   `total(${column}) FILTER (WHERE kind = '${kind}') AS ${kind}`
 const byKind = (column: string): string =>
@@ -16,7 +16,10 @@ const amounts = `${byKind('net')}, total(net) AS net, total(tax) AS tax, total(n
 const rate = `nullif(tax_country, '') AS taxCountry, rate, nullif(exemption, '') AS exemption`
 const ofMonth = `FROM invoice_totals
   WHERE (period, time_zone) IN (SELECT value ->> 0, value ->> 1 FROM json_each(?))`
-/** A credit note lists every rate of its invoice, also those of which it credits nothing. */
+/**
+ * Hides groups whose amounts are all 0. They exist because a credit note lists every tax rate of its invoice,
+ * even if it credits nothing at that rate.
+ */
 const isUsed = 'HAVING max(net != 0 OR tax != 0 OR shipping_gross != 0)'
 
 const totalSql = `SELECT ${amounts} ${ofMonth} AND scope != 'part'`
@@ -52,8 +55,8 @@ function findPeriods(reader: Reader, monthOrYear: string): string {
 }
 
 /**
- * Sums the documents whose printed date is in a `month` (`YYYY-MM`), or a year (`YYYY`). All its sums are
- * read in one step, so they agree.
+ * Sums the documents whose printed date is in a month (`YYYY-MM`) or a year (`YYYY`). The totals and tables
+ * of that period are read without yielding in between, so they are consistent with each other.
  */
 export const monthReport: Report<{ readonly month: string }, MonthSummary> = {
   url: import.meta.url,

@@ -31,19 +31,19 @@ const rateShape = {
 
 const amountsSchema = z.object({
   /**
-   * Net amounts: of invoices, of credit notes, and of all documents that withdraw an invoice and issue it
-   * anew.
+   * Net amounts. `sales` sums invoices, and `refunds` credit notes. `reissues` instead sums the documents
+   * that withdraw an invoice or replace it.
    */
   sales: z.int(),
   refunds: z.int(),
   reissues: z.int(),
-  /** The sum of those three. */
+  /** The sum of `sales`, `refunds` and `reissues`. */
   net: z.int(),
   tax: z.int(),
   gross: z.int(),
   /**
-   * The parts of `net` and `gross` that are shipping. A document prints one, and the other is rounded for
-   * each document.
+   * The shipping included in `net` and in `gross`. A document prints only one of the two, so the other is
+   * computed and rounded per document.
    */
   shippingNet: z.int(),
   shippingGross: z.int(),
@@ -52,7 +52,7 @@ const amountsSchema = z.object({
 export type MonthAmounts = z.infer<typeof amountsSchema>
 
 export const monthSummarySchema = z.object({
-  /** For a year, its last month. */
+  /** The month (`YYYY-MM`). For the sums of a year, it is December of that year. */
   month: text(),
   /** Set if the sums are those of this whole year. */
   year: text().optional(),
@@ -61,7 +61,10 @@ export const monthSummarySchema = z.object({
   total: amountsSchema,
   /** By destination, tax country and combined rate. */
   rows: z.array(amountsSchema.extend({ destinationCountry: text().nullable(), ...rateShape })),
-  /** By tax country and tax. Named taxes that are charged together each have the whole `net`. */
+  /**
+   * Grouped by tax country and tax. If several named taxes apply to the same sale, such as GST and PST, each
+   * of their rows includes its whole `net`.
+   */
   taxes: z.array(z.object({ ...rateShape, name: text().nullable(), net: z.int(), tax: z.int() })),
   /** The twelve months through this one, oldest first. */
   months: z.array(amountsSchema.extend({ month: text() })),

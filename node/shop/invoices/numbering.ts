@@ -3,13 +3,19 @@
 import { z } from 'zod'
 import { text } from '#util/id-schemas.ts'
 
-/** With a timeline and ten digits, a number then has the 35 characters that France allows (BR-FR-01). */
+/**
+ * The maximum length of a prefix. Together with a timeline's id and ten digits, a document's number then fits
+ * the 35 characters that France allows (rule BR-FR-01).
+ */
 export const prefixLengthMax = 15
 /** The highest first number of a series. */
 export const firstNumberMax = 999_999_999
 const sequenceDigits = 6
 
-/** A prefix. It is safe in URLs and in file names, also where those ignore case. */
+/**
+ * The prefix of a document's number. It is safe in URLs and in file names, even on file systems that ignore
+ * case.
+ */
 export const prefixSchema = text()
   .max(prefixLengthMax)
   .regex(
@@ -19,7 +25,7 @@ export const prefixSchema = text()
 
 const seriesSchema = z.object({ prefix: prefixSchema, firstNumber: z.int().min(1).max(firstNumberMax) })
 
-/** The series of each kind of document. With the same prefix, the kinds share one. */
+/** The number series of invoices and of credit notes. If both have the same prefix, they share one series. */
 export const numberingSchema = z.object({ invoices: seriesSchema, creditNotes: seriesSchema })
 /** The series of invoices and of credit notes. */
 export type Numbering = z.infer<typeof numberingSchema>

@@ -1,20 +1,22 @@
 /**
- * Divides time into periods that each lie in one month in every time zone. It needs no time zone data, so a
- * state machine may use it.
+ * Divides time into periods, so that no period crosses the end of a month in any time zone. Sums that are
+ * stored per period can later be added up to months in any zone. This needs no time zone data, so the state
+ * machine may use it.
  */
 
 import { formatInstant, parseInstant } from '#node/core/log/outcome.ts'
 import { hourMs, minuteMs } from '#util/durations.ts'
 import { addMonths } from './month.ts'
 
-/** No time zone is further from UTC. */
+/** The largest offset of any time zone from UTC. */
 const offsetMsMax = 14 * hourMs
 /** Every time zone's offset is a multiple of this. */
 const quarterHourMs = 15 * minuteMs
 
 /**
- * Returns an instant that stands for the period of `at`: its quarter of an hour near a month's end, and else
- * the month's middle.
+ * Returns the instant that identifies the period containing `at`. Within 14 hours of the turn of a month
+ * (UTC), each quarter of an hour is a period, identified by its start. The rest of the month is one period,
+ * identified by the 15th.
  */
 export function toPeriod(at: string): string {
   const ms = parseInstant(at)

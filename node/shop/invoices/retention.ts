@@ -20,7 +20,10 @@ export function getRetainedUntil(issuedAt: string, settings: Retention): string 
   return years === 0 ? null : `${year + years}-12-31`
 }
 
-/** Returns a timestamp such that the retention period of every document issued before it is over. */
+/**
+ * Returns the cutoff time for retention: the retention period is over for every document that was issued
+ * before it.
+ */
 export function getRetentionCutoff(nowMs: number, settings: Retention): string {
   const { invoiceRetentionYears: years, timeZone } = settings
   if (years === 0) return endOfTime

@@ -1,6 +1,6 @@
 /**
- * The amounts of the credit note that withdraws an invoice. They follow from the documents alone, so its
- * order may have changed.
+ * Computes the amounts of a reversal: the credit note that withdraws an invoice, so that a new one can
+ * replace it. The amounts come from the stored documents alone, because the order may already have changed.
  */
 
 import { sumGross, type TaxLine } from '#node/shop/quotes/totals.ts'
@@ -9,8 +9,9 @@ import { sumBy } from '#util/lists.ts'
 import type { Invoice } from './invoice.ts'
 
 /**
- * Returns what is left of an invoice after its credit notes. `adjustment` deducts them from its lines and
- * shipping.
+ * Returns the amounts that remain of an invoice after its credit notes. The reversal prints the invoice's
+ * full lines and shipping, so `adjustment` subtracts the earlier credits. For example, a $50 invoice with a
+ * $10 credit note gives an adjustment of −$10 and a total of $40.
  */
 export function computeReversal(
   invoice: Invoice,

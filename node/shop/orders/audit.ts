@@ -8,8 +8,9 @@ import { pickPersonalData } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 
 /**
- * Returns the function that describes the changes of an order from now on, for the audit log. Without `verb`,
- * the action is named after the first entry that the command adds to the order's history.
+ * Records an order's current state for the audit log, and returns a function that describes what has changed
+ * since. Without `verb`, the audited action is named after the first entry that the command adds to the
+ * order's history.
  */
 export function watchOrder(rows: OrderRows, id: OrderId, verb?: string): () => Audited[] {
   const read = () => {
@@ -30,7 +31,8 @@ export function watchOrder(rows: OrderRows, id: OrderId, verb?: string): () => A
       items,
     }
     const { contact, tracking, ...rest } = pickPersonalData(order)
-    // These are compared as a whole, because the path of a field would have what the shopper wrote.
+    // Compare the shopper's free-form fields as whole JSON strings. A diff by key would put the keys, which
+    // the shopper chose, into the audit log.
     const written = Object.entries(rest).map(([field, value]) => [field, JSON.stringify(value)] as const)
     const personal = { contact, tracking, ...Object.fromEntries(written), staffMetadata: order.staffMetadata }
     return { number, history, facts, personal }
@@ -51,8 +53,8 @@ export function watchOrder(rows: OrderRows, id: OrderId, verb?: string): () => A
 }
 
 /**
- * Like `watchOrder`, for a transition. It adds an entry if the change has set aside the order's holds, or the
- * limits of its stock or its code.
+ * Like `watchOrder`, for the command `order.transition`. It adds a separate audit entry if staff overrode the
+ * order's holds, or the limits of the stock or of the discount code.
  */
 export function watchTransition(rows: OrderRows, body: TransitionBody): () => Audited[] {
   const { order: id, to, ignoreHolds = false, hasLeft = false, ignoreLimits = false } = body

@@ -33,15 +33,18 @@ import { applyRelease, applyReviewEnd } from './review/apply-review.ts'
 const placeBody = z.object({ intent: orderIntentSchema as z.ZodType<OrderIntent> })
 const placeResult = orderRecordSchema.extend({ tags: z.array(tagSchema) })
 
-/** Places or refuses an order. It is idempotent per order id, forever. */
+/**
+ * Places or refuses an order. Repeating the command with the same order id returns the first result, however
+ * much later.
+ */
 export const placeOrder = command('order.place', {
   level: 1,
   body: placeBody,
   result: placeResult,
   apply(rows: OrderRows, { intent }, position) {
     const outcome = applyOrderPlace(rows, intent, position)
-    // A free order without a parcel is complete at once, unless it takes what can run out: it must stay
-    // within the limits.
+    // Complete a free order that needs no parcel at once. The exception is an order that takes tracked stock
+    // or a limited code: it stays open, so that it still counts toward its shopper's limits on unpaid orders.
     if (
       outcome.result.ok &&
       outcome.result.value.requiresShipping === false &&
@@ -54,9 +57,10 @@ export const placeOrder = command('order.place', {
 })
 
 /**
- * Refuses an order, given an excerpt of its intent with a sold, repriced or unavailable item. The result is
- * null if the state machine finds no such item. With `hasFailed`, the rule of its placement has thrown, and
- * no item is needed.
+ * Refuses an order without putting the whole cart into the log. The intent has only the item that is already
+ * sold, repriced or unavailable. If the state machine finds nothing wrong with that item, it stores nothing,
+ * and the result is null. With `hasFailed`, placing the order threw an exception, and it is refused without
+ * any item.
  */
 export const refuseOrder = command('order.refuse', {
   level: 1,
@@ -67,7 +71,10 @@ export const refuseOrder = command('order.refuse', {
   derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 
-/** Records that an order was refused after its request had ended. It is idempotent per order id, forever. */
+/**
+ * Records that an order was refused after the shopper's request had ended, so that the shopper is notified.
+ * Repeating the command for the same order has no effect.
+ */
 export const markLateRefusal = command('order.refused-late', {
   level: 1,
   body: z.object({ order: orderIdSchema, contact: contactSchema.optional() }),
@@ -87,7 +94,10 @@ export const resultByReference = {
   },
 }
 
-/** Adds an entry to an order's ledger: a payment, a shipment, a credit, a refund, or what undoes one. */
+/**
+ * Adds an entry to an order's history: a payment, a shipment, a credit, a refund, or the reversal of one of
+ * those.
+ */
 export const transitionOrder = command('order.transition', {
   level: 1,
   body: transitionBody,
@@ -113,7 +123,7 @@ export const updateOrderMetadata = command('order.update-metadata', {
   audit: (rows, { order }) => watchOrder(rows, order),
 })
 
-/** Deletes an order as spam. It is idempotent per order id, forever. */
+/** Deletes an order as spam. Repeating the command for the same order has no effect. */
 export const deleteOrder = command('order.delete', {
   level: 1,
   body: deletionBody,
@@ -147,7 +157,10 @@ export const expireOrder = command('order.expire', {
   apply: (rows: OrderRows, { order }, position) => applyExpiry(rows, order, position),
 })
 
-/** Issues the invoice of an order before it is paid or shipped, or in a shop without a seller. */
+/**
+ * Issues an order's invoice on request. That is needed before the order is paid or shipped, or if the shop
+ * has no seller details, because no invoice is then issued automatically.
+ */
 export const invoiceOrder = command('order.invoice', {
   level: 1,
   body: z.object({ order: orderIdSchema, shopName: text().min(1).max(200) }),
@@ -155,7 +168,10 @@ export const invoiceOrder = command('order.invoice', {
   audit: (rows, { order }) => watchOrder(rows, order, 'invoiced'),
 })
 
-/** Withdraws an order's invoice, and issues it anew. It is idempotent per withdrawn invoice, forever. */
+/**
+ * Withdraws an order's invoice, and issues a new one. Repeating the command for the same withdrawn invoice
+ * has no effect.
+ */
 export const reissueOrderInvoice = command('order.reissue-invoice', {
   level: 1,
   body: z.object({ order: orderIdSchema, invoice: text().max(invoiceNumberLengthMax) }),
@@ -172,7 +188,7 @@ export const releaseOrder = command('order.release', {
   audit: (rows, { order }) => watchOrder(rows, order, 'released'),
 })
 
-/** Ends the review after a restore or recovery, if no order is listed any more. */
+/** Ends the review of orders after a restore or recovery, if no order is left to review. */
 export const endReview = command('review.end', {
   level: 1,
   body: z.object({}),
@@ -180,7 +196,7 @@ export const endReview = command('review.end', {
   audit: () => named('review.ended'),
 })
 
-/** Issues the documents of an order that were held while the calendar was doubted. */
+/** Issues an order's documents that were held back because the servers' clocks had jumped. */
 export const issueHeldInvoice = command('order.issue-held-invoice', {
   level: 1,
   body: z.object({ order: orderIdSchema }),

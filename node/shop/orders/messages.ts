@@ -22,8 +22,8 @@ const orderRequestSchema = z.object({
   offer: offerSchema.optional(),
   checkedLines: text().max(64).optional(),
   /**
-   * See `OrderTerms`. The node with the client's request sets it, so a delayed copy of this RPC keeps the old
-   * value.
+   * See `OrderTerms`. The node that received the shopper's request sets it, so a delayed copy of this RPC
+   * still has the value from when the attempt began.
    */
   availabilityIndex: index,
   /** Set if the voters have just confirmed that no variant is sold out. */

@@ -1,6 +1,7 @@
 /**
- * The metadata of orders. What a shopper wrote is personal data, and so are declared fields. Other keys that
- * staff add are private, and are retained.
+ * The metadata of orders. Values that the shopper sent are personal data, and so are the values of custom
+ * fields that an extension declares. Both are erased with the customer. Other keys that staff add are hidden
+ * from the shopper, and survive an erasure.
  */
 
 import { z } from 'zod'
@@ -9,7 +10,10 @@ import { text } from '#util/id-schemas.ts'
 import { mergeMetadata, metadataKeyLengthMax, metadataKeysMax, type Metadata } from '#util/metadata.ts'
 import type { OrderRecord } from './order.ts'
 
-/** The keys of staff's metadata that are declared fields. The primary may lack their extension. */
+/**
+ * The metadata keys that are custom fields declared by an extension, and so hold personal data. The command
+ * lists them, because the primary may not run that extension.
+ */
 export const personalKeysSchema = z.array(text().max(metadataKeyLengthMax)).max(metadataKeysMax).optional()
 
 /** Returns an order's metadata as staff see it. */
@@ -23,8 +27,8 @@ export function getStaffMetadata({
 }
 
 /**
- * Divides what staff see into the fields that store it. A key that the shopper sent, or that was once among
- * the `personalKeys`, stays personal data, whatever its value.
+ * Splits an order's merged metadata (`all`) into the three fields that store it. A key stays personal data if
+ * the shopper sent it, or if it was ever among the `personalKeys`, even after staff change its value.
  */
 export function splitMetadata(
   { metadata: sent = {}, editedMetadata }: Pick<OrderRecord, 'metadata' | 'editedMetadata'>,

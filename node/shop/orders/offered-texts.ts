@@ -1,7 +1,7 @@
 /**
- * The texts that a quote hook has given an order are personal data: a pickup point tells where somebody
- * lives, and the note of an exemption may have their tax id. Every rule reads them as a part of the quote, so
- * they are stored there, and an erasure rewrites the order.
+ * Erases the texts that an extension's quote hook has added to an order. They are personal data: a pickup
+ * point shows where somebody lives, and the note of a tax exemption may contain a tax id. Unlike other
+ * personal data, they are stored inside the order's quote, so an erasure must rewrite the order.
  */
 
 import { omittedText } from '#node/shop/quotes/offer.ts'
@@ -19,12 +19,18 @@ function omitFromItems<Items extends OrderItems>(items: Items): Items {
   return { ...items, quote }
 }
 
-/** Returns whether an order has a hook's shipping method or exemption, or had one before an edit. */
+/**
+ * Returns whether an order has a shipping method or a tax exemption from an extension, or had one before an
+ * edit.
+ */
 export function hasOffer(order: OrderRecord): boolean {
   return isOffered(order) || order.history.some(({ previous }) => isOffered(previous))
 }
 
-/** Returns an order without the name and code of a hook's shipping method, and the note of its exemption. */
+/**
+ * Returns the order without the texts from an extension: the shipping method's name and code, and the tax
+ * exemption's note.
+ */
 export function omitOfferedTexts(order: OrderRecord): OrderRecord {
   const history = order.history.map((entry) =>
     entry.previous === undefined ? entry : { ...entry, previous: omitFromItems(entry.previous) },

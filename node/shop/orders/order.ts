@@ -21,7 +21,10 @@ import { paymentMethodSchema, type PaymentMethod } from './payment-methods.ts'
 
 /** The most tracking numbers of one shipment. */
 export const trackingNumbersMax = 20
-/** The length limit of a tracking link, and of a number, which may be one. */
+/**
+ * The maximum length of a tracking link, and of a tracking number, because staff may enter a link as the
+ * number.
+ */
 export const trackingLengthMax = 500
 /** A shipment's tracking. `carrier` is free text; the pages recognize some names. */
 export const trackingSchema = z.object({
@@ -29,7 +32,7 @@ export const trackingSchema = z.object({
   tracking: text().max(trackingLengthMax).optional(),
   /** The link that staff have given for `tracking`. */
   url: text().max(trackingLengthMax).optional(),
-  /** The numbers of further boxes. */
+  /** The tracking numbers of further boxes in the same shipment. */
   additionalTracking: z
     .array(text().max(trackingLengthMax))
     .max(trackingNumbersMax - 1)
@@ -54,8 +57,9 @@ export const orderStepSchema = orderStatusSchema.extract(['paid', 'shipped', 'ca
 /** A transition of a placed order, named by its target status. */
 export type OrderStep = z.infer<typeof orderStepSchema>
 /**
- * An order's payment state. `refund-due` means that the shop owes the shopper money, and `repayment-due` that
- * more has left for a canceled or refunded order than was paid for it.
+ * An order's payment state. `refund-due` means that the shop owes the shopper money. `repayment-due` means
+ * that the shopper got back more than they paid for a canceled or refunded order, such as both a refund and a
+ * chargeback.
  */
 export const orderPaymentSchema = z.enum([
   'partially-paid',
@@ -95,11 +99,15 @@ export const unpaidLimitSchema = z.object({
 export type UnpaidLimit = z.infer<typeof unpaidLimitSchema>
 
 /**
- * The filter on open (placed or paid) orders. `on-hold` has those with a hold. `unpaid` and `paid` divide the
- * others by their balance. `awaiting-payment` has the unpaid ones that must be paid before they ship, and
- * `to-ship` the rest. `shipped-unpaid` has the orders that have shipped, and of which only the payment is
- * open. `unresolved` has those that are no longer open, but are disputed or overshipped, or have a repayment
- * due or a possible duplicate.
+ * The filters for orders that need attention.
+ * - `any`: all open orders, which are those with the status `placed` or `paid`.
+ * - `on-hold`: open orders with a hold.
+ * - `unpaid` and `paid`: the other open orders, by their balance.
+ * - `awaiting-payment`: unpaid orders that must be paid before they ship.
+ * - `to-ship`: open orders that are neither on hold nor awaiting payment.
+ * - `shipped-unpaid`: orders that have shipped, but are not fully paid.
+ * - `unresolved`: orders that are no longer open, but are disputed or overshipped, or have a repayment due or
+ *   a possible duplicate.
  */
 export const openOrdersSchema = z.enum([
   'any',
@@ -115,11 +123,14 @@ export const openOrdersSchema = z.enum([
 export type OpenOrders = z.infer<typeof openOrdersSchema>
 
 /**
- * The reasons why an order must not ship. `restored`: it is in review after a restore or recovery.
- * `disputed`: a dispute of its payment is open or lost. `withdrawn`: a withdrawal is open. `credited`: all
- * its items are credited, or all its money is to be refunded. `cancellation-requested`: the shopper wants to
- * cancel it, and staff must decide. `overshipped`: a parcel has left with units that the order no longer
- * had. `possible-duplicate`: a provider has reported a refund or chargeback that staff may have recorded too.
+ * The reasons why an order must not ship.
+ * - `restored`: it is in review after a restore or recovery.
+ * - `disputed`: a dispute of its payment is open or lost.
+ * - `withdrawn`: a withdrawal is open.
+ * - `credited`: all its items are credited, or all its money is to be refunded.
+ * - `cancellation-requested`: the shopper wants to cancel it, and staff must decide.
+ * - `overshipped`: a parcel has left with units that the order no longer had.
+ * - `possible-duplicate`: a provider has reported a refund or chargeback that staff may have recorded too.
  */
 export const holdSchema = z.enum([
   'restored',
@@ -130,12 +141,15 @@ export const holdSchema = z.enum([
   'overshipped',
   'possible-duplicate',
 ])
-/** The holds that staff can end. The review has a release of its own, and `credited` is derived. */
+/**
+ * The holds that staff can end directly. `restored` is ended by `order.release` instead, and `credited` is
+ * derived from the ledger.
+ */
 export const releasableHoldSchema = holdSchema.exclude(['restored', 'credited'])
 /** A reason why an order must not ship. */
 export type Hold = z.infer<typeof holdSchema>
 
-/** What an order charges for. An edit changes it. */
+/** An order's items and their prices: the fields that an edit changes. */
 export const itemsSchema = z.object({
   lines: z.array(
     z.object({
@@ -143,17 +157,26 @@ export const itemsSchema = z.object({
       title: text(),
       quantity: z.int(),
       unitPrice: z.int(),
-      /** Set for a line that goes into no parcel. */
+      /** Set to false for a line that needs no shipping, such as a download. */
       requiresShipping: z.literal(false).optional(),
       /** The units that were not in stock when the order took them. Absent if there were none. */
       backordered: z.int().optional(),
     }),
   ),
-  /** Set if no line goes into a parcel. The order is then `shipped` by `system` as soon as nothing is due. */
+  /**
+   * Set to false if no line needs shipping. The order then becomes `shipped` automatically as soon as nothing
+   * is due.
+   */
   requiresShipping: z.literal(false).optional(),
-  /** With shipping, tax and discount. Credits do not change it, so show that of `getCurrent`. */
+  /**
+   * The total with shipping, tax and discount. Credits don't change it, so display the total from
+   * `getCurrent` instead.
+   */
   total: z.int(),
-  /** Absent if the order has no code and the shop had no rates. Read it with `getQuote`. */
+  /**
+   * Absent if the order has no discount code, and the shop had no tax or shipping rates. Read it with
+   * `getQuote`.
+   */
   quote: quoteSchema.optional(),
 })
 /** The lines of an order, and what they cost. */
@@ -165,11 +188,14 @@ const unitsSchema = z.array(z.object({ line: z.int(), quantity: z.int() }))
 
 const historyEntrySchema = z.object({
   /**
-   * The target of a transition, `credited` for a credit without a refund, or `changed` for a corrected
-   * contact. A refund at a gateway is `refund-requested`, and then `refunded` or `refund-failed`. It can also
-   * fail after it was `refunded`. One that staff withdraw or void is `refund-failed` by `admin`. `reopened`
-   * undoes a cancellation. A shipment is `shipped` if it leaves nothing to ship, `overshipped` if it has no
-   * unit that was to ship, and otherwise `partially-shipped`.
+   * The kind of entry. Most are named after the status that they lead to. In addition:
+   * - `credited` is a credit without a refund.
+   * - `changed` is a correction of the contact, the tracking or the payment method.
+   * - A refund through a gateway is `refund-requested`, followed by `refunded` or `refund-failed`. It can
+   *   still fail after `refunded`. A refund that staff withdraw or void gets `refund-failed` by `admin`.
+   * - `reopened` undoes a cancellation.
+   * - A shipment is `shipped` if it leaves nothing to ship, `overshipped` if none of its units should have
+   *   shipped, and otherwise `partially-shipped`.
    */
   status: z.enum([
     ...orderStatusSchema.options,
@@ -198,9 +224,7 @@ const historyEntrySchema = z.object({
    * remains.
    */
   credit: creditSchema.optional(),
-  /**
-   * Whether the units that the entry credits went back into stock. If absent, those did that had not shipped.
-   */
+  /** Whether the units that the entry credits went back into stock. If absent, only unshipped units did. */
   restock: z.boolean().optional(),
   /**
    * Set if the credited units come back from a shipment. Otherwise those that have yet to ship are credited
@@ -210,8 +234,8 @@ const historyEntrySchema = z.object({
   /** The units in a shipment. No other entry has them. */
   lines: unitsSchema.optional(),
   /**
-   * The further units in a shipment, which were credited or had shipped already. A `shipment-cancelled` has
-   * them if it takes back only those.
+   * The units in a shipment that should not have shipped, because they were credited or had shipped already.
+   * On a `shipment-cancelled` entry, it is set if only those units came back.
    */
   overshipped: unitsSchema.optional(),
   /** The number of the shipment that the entry cancels, or whose tracking it has `changed`. */
@@ -222,24 +246,25 @@ const historyEntrySchema = z.object({
   voidsReturn: z.literal(true).optional(),
   /** For `changed`: how the order is to be paid from then on. */
   paymentMethod: paymentMethodSchema.optional(),
-  /** Set if the units of the voided credit are to ship again. */
+  /** Set on a void that gives the order units to ship again, so that a `shipped` order becomes open again. */
   isUnshipping: z.literal(true).optional(),
   /** Set if the entry is the outcome of a `refund-requested` entry. */
   wasPending: z.literal(true).optional(),
   /**
-   * Set on money that a bank took back, which credits nothing, and on the `refund-failed` that reverses it.
+   * Set on a `refunded` entry that is a chargeback, and on the `refund-failed` that reverses it. A chargeback
+   * credits nothing, so the customer owes the money again.
    */
   isChargeback: z.literal(true).optional(),
-  /** For `edited`: what the order was until then. */
+  /** For `edited`: the order's items before the edit. */
   previous: itemsSchema.optional(),
   /**
-   * For `edited`: set if it only added to the lines and credits. Otherwise it replaced the lines, and ended
-   * all credits.
+   * For `edited`: set if the edit kept all stored lines and credits, and only added to them. Otherwise the
+   * edit replaced the lines, and earlier credits no longer count.
    */
   keepsLines: z.literal(true).optional(),
   /**
-   * The other order of an exchange. The entry's `amount` is offset between the two, and is no money that
-   * arrived or left.
+   * Set on an offset between an order and its exchange, and identifies the other order. The entry's `amount`
+   * only moves between the two orders, and is no real payment or refund.
    */
   exchange: orderReferenceSchema.optional(),
 })
@@ -260,38 +285,50 @@ export const orderRecordSchema = z.object({
   paymentMethod: paymentMethodSchema.optional(),
   /** The order expires if no payment has arrived by then. */
   payBy: text().optional(),
-  /** An order that is paid on delivery expires then, unless staff have confirmed it or it has shipped. */
+  /**
+   * For an order that is paid on delivery: it expires at this time, unless staff have confirmed or shipped
+   * it.
+   */
   confirmBy: text().optional(),
-  /** When the units that are to ship were first on a pick list, a packing slip or a carrier's file. */
+  /**
+   * When packing began: the unshipped units first appeared on a pick list, a packing slip or a carrier's
+   * file.
+   */
   packedAt: text().optional(),
   /**
    * Set while the provider processes a delayed payment, such as a direct debit. The order does not expire
    * meanwhile.
    */
   isPaymentProcessing: z.literal(true).optional(),
-  /** That payment waits for the shopper, who has yet to pay a voucher, for example. */
+  /** Set if the delayed payment still needs the shopper to act, for example to pay a voucher in a store. */
   isShopperActionNeeded: z.literal(true).optional(),
   /**
-   * The log index of the last correction of the e-mail address. It voids the links that were issued before.
+   * The log index of the last correction of the e-mail address. Links to the order that were issued before it
+   * no longer work.
    */
   emailChangeIndex: z.int().optional(),
   /** The log index at which staff last changed the recipient or the shipping address. */
   addressChangeIndex: z.int().optional(),
   /** Absent if there are none. */
   holds: z.array(holdSchema).optional(),
-  /** While the order is in review: the revision through which its events were published. */
+  /**
+   * While the order is in review after a restore: the number of history entries whose events were published.
+   */
   publishedRevision: z.int().optional(),
   /**
-   * The documents that were not issued, because the lost data may have had them. 0 is the invoice, and N the
-   * Nth credit note.
+   * The documents that were not issued after a restore, because they may already have been issued in the data
+   * that the restore lost. 0 is the invoice, and N the Nth credit note.
    */
   withheldDocuments: z.array(z.int()).optional(),
   /**
-   * How many documents the order had when it was reopened, or its invoice withdrawn. They add up to nothing,
-   * and the next one is an invoice again.
+   * How many of the order's first documents no longer count, because the order was reopened or its invoice
+   * was withdrawn. Their amounts sum to 0, and the next document is the current invoice.
    */
   voidedDocuments: z.int().optional(),
-  /** The credits in this many history entries are deducted in the invoice, and so get no credit note. */
+  /**
+   * The order's revision when it was invoiced. The invoice already deducts the credits up to that revision,
+   * so only later credits get credit notes.
+   */
   invoicedRevision: z.int().optional(),
   catalogVersion: z.int(),
   createdAt: text(),
@@ -319,30 +356,34 @@ export const orderRecordSchema = z.object({
    */
   newTotal: z.int().optional(),
   /**
-   * Set on a refused order whose request ended without that result, as with a 202. The shopper must be told.
+   * Set if the order was refused after the shopper's request had ended, for example with status 202. The
+   * shopper must then be notified.
    */
   isRefusedLate: z.literal(true).optional(),
   /** Set if staff deleted the order as spam. It is in no list, unless money arrives for it. */
   isDeleted: z.literal(true).optional(),
-  /** Never stored. Set in a read for an account that sees the order only because of its e-mail address. */
+  /**
+   * Never stored. Set in the result of a read if the account did not place the order, and sees it only
+   * because the order has the account's e-mail address.
+   */
   isMatchedByEmail: z.literal(true).optional(),
   /** The order whose returned items this one replaces. */
   exchangeFor: orderReferenceSchema.optional(),
   /** Absent until a payment is recorded. */
   payment: orderPaymentSchema.optional(),
-  /** The length is the order's revision. */
+  /** All changes of the order, oldest first. Their number is the order's revision. */
   history: z.array(historyEntrySchema),
   ...orderDetailsSchema.shape,
   /** Absent if no line has any. Read it with `withLineMetadata`. */
   lineMetadata: lineMetadataSchema.optional(),
   /**
-   * Staff's values for keys of the shopper's `metadata`, and for declared fields. They are erased with it.
-   * Read all with `getStaffMetadata`.
+   * Values that staff set for keys of the shopper's `metadata`, or for custom fields that an extension
+   * declares. They are personal data, and are erased with `metadata`. `getStaffMetadata` merges all metadata.
    */
   editedMetadata: metadataSchema.optional(),
   /** The keys that staff added. */
   staffMetadata: metadataSchema.optional(),
-  /** By the number of the shipment. */
+  /** The tracking details, keyed by the number of the shipment. */
   tracking: z.record(text(), trackingSchema).optional(),
   /** Set if the customer was erased. The personal data is deleted when the order closes. */
   erasure: z.literal('pending').optional(),
@@ -351,8 +392,8 @@ export const orderRecordSchema = z.object({
 export type OrderRecord = z.infer<typeof orderRecordSchema>
 
 /**
- * Returns why the shop must keep an order, or null. An invoice is another reason, which the order does not
- * show.
+ * Returns why an order must not be deleted, or null. An invoice also prevents deletion, but the caller must
+ * check that.
  */
 export function findReasonToKeep({ isPaymentProcessing, history }: OrderRecord) {
   if (isPaymentProcessing === true || history.some(({ status }) => status === 'paid'))
@@ -363,8 +404,8 @@ export function findReasonToKeep({ isPaymentProcessing, history }: OrderRecord) 
 }
 
 /**
- * Returns whether the shop owes neither goods nor money for the order, and needs no evidence for a dispute or
- * for goods that must come back. Its contact data may then be erased.
+ * Returns whether an order is closed, so that its contact data may be erased. The shop then owes neither
+ * goods nor money for it, and has no dispute, overshipment or possible duplicate refund to resolve.
  */
 export function isClosed(order: {
   readonly status: OrderStatus
@@ -387,17 +428,24 @@ export type OrderRequest = OrderDetails & {
   discountCode?: string | undefined
   paymentMethod?: PaymentMethod | undefined
   /**
-   * Applies without `paymentMethod`. It is not part of the request's hash, so a retry survives a change of
-   * settings.
+   * Used if `paymentMethod` is absent. It is not part of the request's hash, so a retry still matches after
+   * the shop's default has changed.
    */
   defaultPaymentMethod?: PaymentMethod | undefined
   /**
-   * See `OrderTerms`. It is not part of the request's hash either, so a retry may come from another network.
+   * Identifies the shopper's network, for the limits on unpaid orders (see `OrderTerms`). It is not part of
+   * the request's hash, so a retry may come from another network.
    */
   client?: string | undefined
-  /** What extensions add to the quote. No client can set it, and a retry may have another. */
+  /**
+   * What extensions add to the quote, such as shipping methods. An API client can't set it, and it may differ
+   * in a retry.
+   */
   offer?: Offer | undefined
-  /** From `hashContents`: the lines for which extensions were asked. Any others are a changed cart. */
+  /**
+   * The hash (`hashContents`) of the cart lines that extensions have checked. If the cart has other lines by
+   * now, the order is refused as `cart-changed`.
+   */
   checkedLines?: string | undefined
 }
 
@@ -422,7 +470,10 @@ export type OrderPage = CommittedPage & { stale: boolean }
 export const orderPageQuerySchema = z.object({
   /** The orders that the user has placed. */
   user: userIdSchema.optional(),
-  /** With `user`: also those that others may have placed with the account's verified e-mail address. */
+  /**
+   * With `user`: also include the orders that have the account's verified e-mail address, whoever placed
+   * them.
+   */
   includesMatchedByEmail: z.literal(true).optional(),
   /** The whole e-mail address of the contact, ignoring case. */
   email: text().max(254).optional(),

@@ -64,7 +64,7 @@ export const orderEventTypes = [
   'order.voided',
 ] as const
 
-/** What an event of an order is named after. */
+/** The name of an order's event, without the prefix `order.`. */
 type Step = HistoryEntry['status'] | 'held' | 'released' | 'payment-requested' | 'cancellation-requested'
 
 /** What this module's services depend on. */
@@ -84,7 +84,10 @@ export type OrderRows = AccountRows &
 export type OrderHead = Pick<OrderRecord, 'id' | 'number' | 'user' | 'status' | 'holds'> & {
   readonly index: LogIndex
   readonly payment: OrderPayment | null
-  /** 1 while its invoice waits for a trusted date, or for the review after a restore. */
+  /**
+   * 1 while the order's invoice is held back: after a jump of the servers' clocks, or during the review after
+   * a restore.
+   */
   readonly awaitsInvoice: 0 | 1
 }
 
@@ -147,8 +150,8 @@ export class OrderTable {
   }
 
   /**
-   * Adds a stored order to the running digest and to the sums of its hour, or with a `sign` of -1 takes it
-   * out.
+   * Adds a stored order to the digest of all orders and to the sales of its hour. With a `sign` of -1, it
+   * subtracts the order from both.
    */
   #tally(order: OrderRecord, json: string, sign: 1 | -1): void {
     const before = this.state()
@@ -182,8 +185,8 @@ export class OrderTable {
   }
 
   /**
-   * Returns an order. While a review is open, one that has not changed since the restore is in it, even if it
-   * is not listed.
+   * Returns an order, or null. While the review after a restore is open, every order that has not changed
+   * since the restore is returned with the hold `restored`, even if it is not on the review's list.
    */
   get(id: OrderId): OrderRecord | null {
     const row = this.#connection.one<OrderRow & { changed_index: LogIndex }>(
@@ -240,14 +243,18 @@ export class OrderTable {
     this.index.refresh(id)
   }
 
-  /** Makes sure that an order has the row for its personal data, by which an erasure finds it. */
+  /**
+   * Creates an order's row in `order_contacts` if it has none. An erasure finds the orders with personal data
+   * through that table.
+   */
   addContactRow(id: OrderId): void {
     const sql = 'INSERT OR IGNORE INTO order_contacts (log_index) SELECT log_index FROM orders WHERE id = ?'
     this.#connection.run(sql, id)
   }
 
   /**
-   * Stores only an order's metadata. That does not count as a change, and does not list the order for review.
+   * Stores only an order's metadata. The order's `changed_index` stays as it is, and the order is not added
+   * to the list of the review after a restore.
    */
   setMetadata(order: OrderRecord): void {
     const { id, staffMetadata } = order
@@ -264,12 +271,16 @@ export class OrderTable {
     this.appendEvent(order, step)
   }
 
-  /** Stores an order without an event. With a null `index`, it does not count as changed. */
+  /**
+   * Stores an existing order without publishing an event. With a null `index`, its `changed_index` stays, so
+   * other nodes don't see the order as changed.
+   */
   rewrite(order: OrderRecord, index: LogIndex | null): void {
     const stored = this.#connection.one<{ json: string }>('SELECT json FROM orders WHERE id = ?', order.id)
     assert(stored !== undefined, 'only a stored order changes')
     const before = JSON.parse(stored.json) as OrderRecord
-    // A command may store a version that it has read before it erased the order.
+    // If the order was erased, remove the texts from extensions again. A command may have read the order,
+    // erased it, and now be storing the version that it read first.
     const isErased = hasOffer(order) && !this.#hasContactRow(order.id)
     const json = JSON.stringify(omitPersonalData(isErased ? omitOfferedTexts(order) : order))
     this.#tally(before, stored.json, -1)
@@ -282,7 +293,8 @@ export class OrderTable {
   }
 
   /**
-   * Appends an event about the order's current revision. In review it is `order.held`, on which nothing acts.
+   * Publishes an event about the order's current revision. While the order is in review after a restore, the
+   * event is `order.held` instead, which sends no e-mail and triggers no other action.
    */
   appendEvent(order: OrderRecord, step: Step): void {
     assert(step !== 'pending', 'a stored order is not pending')
@@ -306,7 +318,7 @@ export class OrderTable {
     this.index.refresh(id)
   }
 
-  /** Returns some of the orders with an e-mail address that belong to no account, and are not erased. */
+  /** Returns up to `limit` orders that have this e-mail address, belong to no account, and are not erased. */
   findGuestOrders(email: string, limit: number): OrderId[] {
     const sql = `SELECT id FROM order_contacts INDEXED BY order_contacts_by_email
       CROSS JOIN orders USING (log_index)

@@ -57,8 +57,8 @@ import { startIndexing } from './search/indexing.ts'
 import { needsConsentToCancel } from './shipments/fulfillment.ts'
 
 /**
- * Size of the cache of the last revision that listeners were told about per order. It prevents duplicate
- * events.
+ * How many orders are remembered with the last revision that listeners were notified of. That cache prevents
+ * duplicate notifications.
  */
 const notifiedOrdersMax = 10_000
 
@@ -118,7 +118,8 @@ export class OrderService {
         continue
       }
       const stored = stores.shop.orders.get(id)!
-      // A later entry of the batch may have changed the order again.
+      // Notify listeners of the order as it was after this log entry. A later entry of the same batch may
+      // already have changed the stored order.
       const order =
         stored.history.length === revision
           ? stored
@@ -148,7 +149,10 @@ export class OrderService {
       this.#context.userEvents.emit(order.user, orderEvent(order))
   }
 
-  /** Returns whether a revision is new. A retried command returns its original, possibly outdated, result. */
+  /**
+   * Records that listeners have been notified of an order's revision. Returns false if they already know this
+   * or a later one, as when a retried command returns its original result.
+   */
   #markNotified(id: OrderId, revision: number): boolean {
     if ((this.#notifiedRevisions.get(id) ?? 0) >= revision) return false
     this.#notifiedRevisions.set(id, revision)
@@ -229,8 +233,9 @@ export class OrderService {
   }
 
   /**
-   * Like `get`, for the confirmation of an order that `user` has just placed. It asks no quorum if the
-   * nearest voter has the order, so it may miss a change in the order's first ten seconds.
+   * Like `get`, but faster, for the confirmation page of an order that `user` has just placed. In the order's
+   * first ten seconds, it accepts the nearest voter's copy without asking a quorum, so it may miss a very
+   * recent change.
    */
   async getNew(id: OrderId, user: UserId): Promise<OrderReadResult> {
     const order = await this.#reads.findNew(id, user)
@@ -251,22 +256,25 @@ export class OrderService {
   }
 
   /**
-   * Cancels an order for its shopper, even a pending one. One that is being packed stays open, with the hold
-   * `cancellation-requested`.
-   * @throws `not-found` if it is not theirs, `conflict` if shipped or in review
+   * Cancels an order for its shopper, even a pending one. If the order is being packed, it is not canceled,
+   * but gets the hold `cancellation-requested`.
+   * @throws `not-found` if the order is not the user's, `conflict` if it has shipped or is in review
    */
   async cancel(user: UserId, id: OrderId): Promise<OrderRecord> {
     const { order: before } = await this.get(id, user)
     if (before.user !== user) throw new SoukError('not-found', 'there is no such order')
-    // The log would remember its refusal beyond the release.
+    // Refuse here, without proposing the command. The log would store the refusal under the fixed command id
+    // below, and repeat it even after staff have released the order from review.
     if (isInReview(before) && isOpenStatus(before.status))
       throw new SoukError('conflict', inReviewProblem, { status: before.status })
-    // A fixed command id, so that the log deduplicates retries. A reopened order can be canceled again.
+    // Derive the command id from the order, so that the log deduplicates retries. Include the number of
+    // reopenings, so that a reopened order can be canceled again.
     const reopenings = before.history.filter(
       ({ status }) => status === 'reopened' || status === 'shipment-cancelled',
     ).length
     const { log } = this.#context
-    // Staff may have declined an earlier request.
+    // If canceling needs the consent of staff, use a fresh command id. Staff may have declined an earlier
+    // request, and the new request must not be deduplicated as its retry.
     const command = needsConsentToCancel(before)
       ? log.freshCommandId()
       : (`order-cancel:${id}:${user}:${reopenings}` as CommandId)
@@ -291,8 +299,8 @@ export class OrderService {
   }
 
   /**
-   * Marks orders as being packed, before they are printed or exported. Returns those that are marked, and
-   * unchanged since they were read. The others must not be packed.
+   * Marks orders as being packed, before they are printed or exported. Returns the orders that may be packed.
+   * It leaves out an order that could not be marked, or that has changed since the caller read it.
    * @throws `no-primary`, `outcome-unknown`
    */
   async pack(orders: readonly OrderRecord[]): Promise<OrderRecord[]> {
@@ -354,8 +362,8 @@ export class OrderService {
   }
 
   /**
-   * Replaces an order's invoice, once, and returns the new number.
-   * @throws like `issueInvoice`
+   * Replaces the order's invoice with the number `invoice`, and returns the new number. Repeating the call
+   * issues no further invoice. Throws the same errors as `issueInvoice`.
    */
   async reissueInvoice(id: OrderId, invoice: string): Promise<string> {
     return await this.#context.log.submit(reissueOrderInvoice, { order: id, invoice })

@@ -4,9 +4,10 @@ import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 
 /**
- * Returns why a user may see and cancel an order, or null. `session`: the user has placed it, perhaps as a
- * guest who then logged in. `email`: it belongs to no account, and the user has verified the address that it
- * names. Anybody can type that address, so such an order must not fill in a form, or be offered for payment.
+ * Returns on what grounds `requester` may see and cancel an order, or null if they may not.
+ * - `session`: the requester placed the order, perhaps as a guest who then logged in.
+ * - `email`: the order belongs to no account, and has the requester's verified e-mail address. Anybody could
+ *   have typed that address, so the order must not be used to prefill a form, or be offered for payment.
  */
 export function findAccess(
   { addresses, accounts }: Pick<OrderRows, 'addresses' | 'accounts'>,

@@ -17,13 +17,19 @@ export type PaymentMethod = z.infer<typeof paymentMethodSchema>
 
 const manualMethodSchema = z.object({
   enabled: z.boolean(),
-  /** Plain text with line breaks. Earlier orders still show it while the method is disabled. */
+  /** Plain text with line breaks. If the method is disabled, existing orders still show it. */
   instructions: text().max(instructionsLengthMax),
 })
 
-/** The manual payment methods. The state machine copies instructions into invoices, so never narrow it. */
+/**
+ * The settings of the manual payment methods. Never make this schema stricter: the state machine parses
+ * stored settings with it, to copy the instructions into invoices.
+ */
 const paymentSettingsSchema = z.object({
-  /** Without `account`, the instructions name it, as in countries that have no IBAN. */
+  /**
+   * `account` is optional. In countries without IBANs, the merchant writes the bank details in the
+   * instructions.
+   */
   bankTransfer: manualMethodSchema.extend({ account: bankAccountSchema.optional() }),
   /** Without `countries`, the method is offered for all. */
   onDelivery: manualMethodSchema.extend({ countries: z.array(text().length(2)).optional() }),
@@ -41,7 +47,10 @@ export const paymentSetting: Setting<PaymentSettings> = {
   },
 }
 
-/** Returns how long an order with this method, or with none, may stay unpaid. Null is forever. */
+/**
+ * Returns how long an order with this payment method, or without one, may stay unpaid. Null means that it
+ * never expires.
+ */
 export function getTimeToPayMs(
   { payWithinHours: hours, payOnlineWithinMinutes: minutes }: CheckoutSettings,
   method: string | undefined,
@@ -51,7 +60,8 @@ export function getTimeToPayMs(
 }
 
 /**
- * Returns the merchant's instructions for a method, and the account for a transfer. The provider has neither.
+ * Returns the merchant's instructions for a payment method, and the bank account for a transfer. The method
+ * `online` has neither.
  */
 export function getInstructions(
   { bankTransfer, onDelivery }: PaymentSettings,
@@ -62,12 +72,15 @@ export function getInstructions(
   return account === undefined ? { instructions } : { instructions, account }
 }
 
-/** What decides the payment methods of an order. An absent field rules out none. */
+/**
+ * The properties of a purchase that decide which payment methods are offered. An absent field excludes no
+ * method.
+ */
 export type Purchase = {
   /** In minor units. */
   readonly total?: number | undefined
   readonly requiresShipping?: boolean
-  /** Null if neither the order nor the shop names one. */
+  /** The delivery country. Null if neither the order nor the shop's settings have a country. */
   readonly country?: string | null
 }
 
@@ -76,11 +89,11 @@ export type WayToPay = {
   readonly method: PaymentMethod
   /** In minor units of the order's currency. */
   readonly amount: number
-  /** What a transfer must name: the order number. */
+  /** The reference that the shopper must put on a bank transfer: the order number. */
   readonly reference: string
   /** The merchant's plain text, with line breaks. It may be empty. */
   readonly instructions: string
-  /** Where a transfer goes, unless only the instructions say so. */
+  /** The bank account for a transfer. Absent if the bank details are only in the instructions. */
   readonly account?: BankAccount
   /** When the order expires without a payment. */
   readonly payBy: string | null

@@ -1,6 +1,6 @@
 /**
- * Records what the provider reports, and the refunds that staff request, in the same log entry as their
- * effect on the order.
+ * Records what a payment provider reports, and the refunds that staff request. One log entry updates both the
+ * order's payment record and the order itself.
  */
 
 import { hash } from 'node:crypto'
@@ -58,7 +58,7 @@ const disputedProblem =
 /** The most expired and failed sessions that an order keeps. */
 const endedSessionsMax = 5
 
-/** Returns the history entry of something that the provider has reported. */
+/** Creates the history entry for a payment, refund or chargeback that the provider has reported. */
 export function byProvider(
   status: HistoryEntry['status'],
   amount: number,
@@ -69,7 +69,10 @@ export function byProvider(
   return { status, at, by: 'system', amount, ...(reference === null ? {} : { reference }) } as const
 }
 
-/** Stores an order's record, and returns that it has changed. */
+/**
+ * Stores an order's payment record with its next revision, and returns the command result `true`, which means
+ * that something changed.
+ */
 export function store(
   tables: PaymentRows,
   record: PaymentRecord,
@@ -81,23 +84,27 @@ export function store(
 }
 
 /**
- * Returns whether staff may have recorded the money that a provider now reports as gone. Without its id, only
- * they can tell. Their amount for a chargeback may include the fee.
+ * Returns whether staff may already have recorded by hand the refund or chargeback that a provider now
+ * reports. If they did not use the provider's id, only they can tell. A chargeback by staff matches whatever
+ * its amount, because they may have included the fee.
  */
 function mayBeDuplicate(order: OrderRecord, entry: HistoryEntry): boolean {
   if (entry.wasPending || (entry.status !== 'refunded' && entry.status !== 'refund-requested')) return false
   return listVoidable(order).some(({ status, amount, reference, isChargeback }) => {
     if (status !== 'refunded') return false
-    // Of a chargeback under the dispute's id, only the difference is booked.
+    // An entry with the same reference is a possible duplicate, unless both are chargebacks. For those,
+    // `planChargeback` books only the difference, so nothing is counted twice.
     if (reference === entry.reference) return !(isChargeback && entry.isChargeback)
     return isChargeback || amount === entry.amount
   })
 }
 
 /**
- * Appends what the provider reports to an order. Until the shop has caught up with the provider after a
- * restore, the lost data may have had it, with its e-mail and document. An older order then returns to the
- * review, even if staff have released it.
+ * Appends an entry that the provider has reported to an order's history.
+ *
+ * After a restore, and until the shop has read all the provider's events again, the entry may be one that was
+ * already handled in the lost data. An order from before the restore then goes back into review, even if
+ * staff have released it, so that no e-mail or document is sent twice.
  */
 export function appendReport(
   tables: PaymentRows,
@@ -115,7 +122,10 @@ export function appendReport(
   appendEntry(tables, isOld ? putInReview(held) : held, named, position)
 }
 
-/** Returns whether a session asks for what its order still needs. Otherwise it must expire. */
+/**
+ * Returns whether an order still wants a payment session: the order can be paid online, and the session has
+ * its current amount due and address. An unwanted session must be ended.
+ */
 export function isWanted(
   session: Pick<Session, 'amount' | 'isAbandoned' | 'addressIndex'>,
   order: OrderRecord,
@@ -128,7 +138,10 @@ export function isWanted(
 
 type Progress = Pick<Session | Refund, 'status' | 'turn' | 'reason'>
 
-/** Returns whether a session or a refund has advanced, or now waits for something else. */
+/**
+ * Returns whether a report updates a known session or refund: its status has advanced, or it is still
+ * waiting, but for another party or reason.
+ */
 function supersedes(report: Progress, known: Progress): boolean {
   if (report.status !== known.status) return isLater(report.status, known.status)
   const isWaiting = known.status === 'processing' || known.status === 'pending'
@@ -162,8 +175,8 @@ export function mergeSession(
 }
 
 /**
- * Records a session's state, and its payment once. Returns whether it changed. A new open session must be
- * wanted.
+ * Records the state of a payment session, and books its payment once. An open session is recorded only if the
+ * order still wants it. Returns whether anything changed.
  */
 export function applySession(
   tables: PaymentRows,
@@ -189,7 +202,7 @@ export function applySession(
   const hasSameMarks =
     marked.isPaymentProcessing === isPaymentProcessing &&
     marked.isShopperActionNeeded === isShopperActionNeeded
-  // Staff may have recorded the payment by hand, under the provider's id.
+  // Don't book the payment again if staff have already recorded it by hand, under the provider's id.
   const known = findByReference(order, { to: 'paid', reference: session.payment ?? undefined })
   const isRecorded = known.index >= 0 && !known.isUndone
   const entry = byProvider('paid', session.amount, session.payment, position.atMs)
@@ -213,7 +226,8 @@ export function mergeRefunds(
     const isSame = (one: Refund): boolean =>
       one.payment === payment && one.id !== null && one.id === report.id
     const known = refunds.find(isSame) ?? refunds.find(isRequest)
-    // A provider may list a reversal among the refunds too. It counts as what was recorded first.
+    // Add an unknown refund, unless its id is already recorded as a dispute or a dispute's reversal. A
+    // provider may list a chargeback among the refunds too, and it must count only once.
     const isDisputed = (id: string) => isReversal(record, id) || record.disputes.some((one) => one.id === id)
     if (known === undefined && report.id !== null && !isDisputed(report.id))
       refunds.push({ ...report, payment, recorded: null, request: null })
@@ -230,7 +244,10 @@ export function mergeRefunds(
   return { ...record, sessions, refunds }
 }
 
-/** Returns the history entry that brings an order up to date with a refund, or null if there is none. */
+/**
+ * Returns the history entry that books a refund's new status on its order, or null if there is nothing to
+ * book yet.
+ */
 function planEntry(order: OrderRecord, refund: Refund, atMs: number): HistoryEntry | null {
   const { id, amount, status, recorded, request } = refund
   if (status === 'requested' || status === recorded) return null
@@ -239,12 +256,15 @@ function planEntry(order: OrderRecord, refund: Refund, atMs: number): HistoryEnt
   ]
   const entry = byProvider(name, amount, id, atMs)
   if (recorded === 'succeeded') return entry
-  // A refund of everything ends an open order, and then restocks as its request chose.
+  // Copy the `restock` choice from the refund's request. A full refund ends an open order only now that it
+  // has succeeded, so this entry decides whether the units are restocked.
   const restock =
     status === 'succeeded' && request !== null ? order.history[request.entry]?.restock : undefined
   if (recorded === 'pending') return { ...entry, wasPending: true, ...omitUndefined({ restock }) }
   const { paid, refunded, refunding } = getLedger(order)
-  // It has overtaken a refund of the shop, whose outcome decides how much of it is goodwill.
+  // Postpone booking a refund that was made at the provider if it overlaps with a pending refund of the shop.
+  // For example, $30 were paid, the shop has requested $20, and $15 are refunded in the provider's dashboard.
+  // How much of the $15 is goodwill depends on whether the $20 succeed.
   const isAhead = refunding > 0 && amount > paid - refunded - refunding
   return status === 'failed' || isAhead ? null : { ...entry, ...planReportedRefund(amount, order) }
 }
@@ -265,7 +285,8 @@ export function applyRefunds(
     appendReport(tables, order, entry, findSession(record, refund.payment), position)
     return { ...refund, recorded: refund.status }
   }
-  // Failures come first, so that a refund from the provider's dashboard can take their place.
+  // Book failed refunds first. That makes their money due again, so a refund from the provider's dashboard
+  // then counts as paying it, and not as further goodwill.
   const refunds = record.refunds
     .map((refund) => (refund.status === 'failed' ? settle(refund) : refund))
     .map(settle)
@@ -273,8 +294,8 @@ export function applyRefunds(
 }
 
 /**
- * Notes that the primary is about to send a refund to the provider. Returns false if it was withdrawn, or its
- * order is in review.
+ * Records that the primary is about to send a refund to the provider. Returns false, and the refund must not
+ * be sent, if staff have withdrawn it or its order is in review.
  */
 export function applyRefundSending(
   { payments, orders }: PaymentRows,
@@ -294,7 +315,8 @@ export function applyRefundSending(
 }
 
 /**
- * Withdraws an order's refunds that the provider can't have. Their credits stay, so the money is due again.
+ * Withdraws an order's refunds that have not been sent to the provider (see `canWithdraw`). Their credits
+ * stay, so the shop owes the money again.
  */
 export function applyRefundWithdrawal(
   tables: PaymentRows,
@@ -325,13 +347,17 @@ export function applyRefundWithdrawal(
 }
 
 /**
- * Derives a refund's token from its reference. A position in the history would be used again after a restore.
+ * Derives the prefix of a refund's token, which identifies the request at the provider, from its reference.
+ * The entry's index in the history would not do, because a restore can make the same index occur twice.
  */
 function toTokenPrefix(reference: string): string {
   return `${hash('sha256', reference).slice(0, 16)}-`
 }
 
-/** Divides a request among the order's payments, as far as they go. */
+/**
+ * Splits a refund request into one refund per payment, newest payment first. Any amount beyond what those
+ * payments can still refund is left out.
+ */
 function divideRefund(
   record: PaymentRecord,
   reference: string,
@@ -358,7 +384,10 @@ function divideRefund(
   return refunds
 }
 
-/** Answers a request whose reference is that of the history entry at `index`. */
+/**
+ * Handles a refund request whose reference was already used by the history entry at `index`. It succeeds
+ * without a change if it asks for the same refund, and fails otherwise.
+ */
 function repeatRequest(
   { refunds }: PaymentRecord,
   order: OrderRecord,
@@ -397,8 +426,8 @@ export function applyRefundRequest(
     const problem = 'this refund was made before a restore, and is recorded under its id at the provider'
     return failed('conflict', problem, toErrorData({ problem, path: 'reference' }, status))
   }
-  // An attempt that read the order before its payment at the provider has recorded this refund as a manual
-  // one.
+  // If this reference is already recorded as a manual refund, treat the request as a retry of that refund.
+  // The first attempt may have run before the shop knew of the order's payment at the provider.
   if (history.some((entry) => entry.status === 'refunded' && entry.reference === reference))
     return applyTransition(tables, { ...body, to: 'refunded' }, position)
   if (revision !== undefined && revision !== history.length)

@@ -17,7 +17,10 @@ import {
 import type { PaymentRows } from './payments-table.ts'
 
 type Matter = Pick<Session, 'payment' | 'amount' | 'turn' | 'reason'>
-/** Finds what a list says about an order, if the order belongs there. */
+/**
+ * Returns the payment, amount and reason to show for an order in one list of the backlog, or undefined if the
+ * order does not belong in that list.
+ */
 type Finder = (record: PaymentRecord, order: OrderRecord) => Matter | undefined
 
 const findPendingRefund: Finder = ({ refunds }, order) => {
@@ -50,7 +53,10 @@ const findTestPayment: Finder = ({ sessions }, order) => {
   return amount > 0 ? { ...paid[0]!, amount } : undefined
 }
 
-/** Returns the backlog. Each of its lists has at most `listedMax` orders. */
+/**
+ * Returns the backlog: the payments, refunds and disputes that are pending or need attention. Each list has
+ * at most `listedMax` orders.
+ */
 export function readBacklog({ payments, orders, unmatched }: PaymentRows): Backlog {
   const list = (ids: readonly OrderId[], find: Finder): Backlog['openDisputes'] =>
     ids.flatMap((id) => {

@@ -23,7 +23,10 @@ export type CheckOptions = GatewayEnvironment & {
 const pollMs = 3_000
 const listWaitMsMax = 2 * 60_000
 const pagesMax = 10
-/** No shop has this id, so those that share the sandbox ignore the payment. */
+/**
+ * The shop id of the check's sessions. No real shop has it, so shops that share the sandbox account ignore
+ * these payments.
+ */
 const shop = 'check'
 
 function expectThat(isTrue: boolean, otherwise: string): void {
@@ -36,15 +39,24 @@ function chooseAmount(gateway: GuardedGateway): number {
   return amounts.find((amount) => gateway.canCharge(amount)) ?? amounts[0]!
 }
 
-/** What all sessions of a shop have in common. A provider may refuse either, such as a URL without HTTPS. */
+/**
+ * The storefront's URL and locale, which all payment sessions of a shop share. A provider may refuse either,
+ * for example a URL without HTTPS.
+ */
 export type Storefront = { readonly url: string; readonly locale: string }
 
-/** Returns the storefront of a node that has yet to open a shopper's session. */
+/**
+ * Returns a best guess of the storefront's URL and locale, for use until this node has opened a session for a
+ * shopper.
+ */
 export function guessStorefront({ publicUrl }: GatewayPort): Storefront {
   return { url: publicUrl ?? 'https://example.com', locale: 'en' }
 }
 
-/** Opens a session that belongs to no shop. Unless somebody gets its URL, it expires unpaid. */
+/**
+ * Opens a trial session, which tests the gateway and belongs to no shop. Unless somebody is given its URL, it
+ * expires unpaid.
+ */
 export function openTrialSession(
   gateway: GuardedGateway,
   order: string,
@@ -68,7 +80,10 @@ class GatewayCheck {
     this.#storefront = guessStorefront(port)
   }
 
-  /** Runs and reports a step, whose work returns its detail. Returns whether it passed. */
+  /**
+   * Runs one step of the check, and reports its outcome. `work` returns the detail text to show. Returns
+   * whether the step passed.
+   */
   async #step(step: string, work: () => Promise<string>): Promise<boolean> {
     let result: CheckStep
     try {
@@ -201,7 +216,10 @@ class GatewayCheck {
   }
 }
 
-/** Checks a gateway, and returns the steps that it got to. It makes no request with live keys. */
+/**
+ * Checks a gateway against its provider's sandbox, and returns the steps that were run. With live keys, it
+ * fails without making any request.
+ */
 export async function checkGateway(port: GatewayPort, options: CheckOptions): Promise<CheckStep[]> {
   const check = new GatewayCheck(port, options)
   await check.run()

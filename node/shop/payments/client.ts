@@ -18,44 +18,56 @@ type Problem = { readonly failure: Failure; readonly message: string; readonly a
 const requestsMax = 100
 /** The most webhooks in progress. Anybody can send one, so they must not use up `requestsMax`. */
 const webhooksMax = 20
-/** The token bucket for webhooks that cause a request even if they are forged. */
+/**
+ * The rate limit (a token bucket) for the webhooks of gateways that must call the provider even to detect a
+ * forged webhook.
+ */
 const webhookRate = { intervalMs: 1_000, burst: 100 }
 const logIntervalMs = 60_000
-/** One failed trial session may be bad luck. */
+/**
+ * How many trial sessions must fail before the checkout is reported as failing. A single failure may be a
+ * glitch.
+ */
 const failedTrialsMin = 2
 /** How soon a check follows a failure. */
 const verifyAgainMs = 30_000
 /**
- * How often the primary checks the secrets of a gateway whose events it can't poll, and how often a node
- * checks for a missing permission.
+ * How often the primary checks the secrets of a gateway that has no event list to poll. A node also repeats a
+ * check this often after it has failed for a missing permission.
  */
 const verifyIdleMs = 5 * 60_000
 /**
- * How long a general failure is reported. The primary would have met it again by then. Others are reported
- * for a day.
+ * How long a failure that affects all requests (`generalFailures`) is reported. If it persisted, the primary
+ * would have hit it again by then. Other failures are reported for a day.
  */
 const generalFailureMs = 10 * 60_000
 
 /** How long polling pauses after a 429. It doubles with each further one. */
 const backoffMs = { min: 10_000, max: 10 * 60_000 }
 
-/** The requests that would harm the cluster that has replaced this one. The others need no permit. */
+/**
+ * The operations that change existing payments. They need a permit from the fence, because a cluster that a
+ * restore has replaced must not touch the payments of its successor.
+ */
 const changesOldPayments: ReadonlySet<Operation> = new Set(['create-refund', 'expire-session', 'capture'])
 
-/** A gateway with one set of secrets, and what is known about those. */
+/** A gateway with one set of secrets, and the health that this node has observed with those secrets. */
 type Instance = {
   readonly gateway: GuardedGateway
   readonly problems: Map<Operation, Problem>
-  /** Null once the secrets have passed their check. */
+  /** When the secrets are next checked. Null once they have passed the check. */
   verifyAtMs: number | null
   verifiedAtMs: number
   /** Why the provider has refused the secrets or the currency, until a check passes. */
   refusal: Failure | null
-  /** When the next trial session is due. Null while sessions work. */
+  /**
+   * When the next trial session is due. A trial session tests whether the checkout works, after a shopper's
+   * session has failed. Null while sessions work.
+   */
   trialAtMs: number | null
   failedTrials: number
   readonly streaks: FailureStreaks
-  /** The kinds of the gateway's troubles in the cluster, when this node last looked. */
+  /** The kinds of troubles that the cluster reported for this gateway when this node last looked. */
   followed: readonly string[]
 }
 
@@ -92,7 +104,10 @@ export class GatewayClient {
     return this.definition.id
   }
 
-  /** A node learns the shop's currency only when it joins, and SIGHUP replaces the secrets. */
+  /**
+   * Returns the gateway instance for the current secrets and currency, and creates it if either has changed.
+   * SIGHUP replaces the secrets, and a node learns the shop's currency only when it joins.
+   */
   get #current(): Instance {
     const { clock, clusterTime } = this.#context
     const known = this.#instance?.gateway
@@ -130,7 +145,9 @@ export class GatewayClient {
     }
   }
 
-  /** Returns what is wrong with the gateway at this node. A visitor can cause none of it. */
+  /**
+   * Returns what is wrong with the gateway at this node. It leaves out failures that a visitor could provoke.
+   */
   health() {
     const { gateway, refusal, failedTrials, streaks, problems } = this.#current
     const lasting = streaks.listLasting(this.#context.clock.monotonicMs())
@@ -142,10 +159,14 @@ export class GatewayClient {
     }
   }
 
-  /** Returns whether this node should poll the provider now. A shopper's request need not ask. */
+  /**
+   * Returns whether this node should poll the provider now. Calls on behalf of a shopper don't need to check
+   * this.
+   */
   mayPoll(): boolean {
     const { fence, log } = this.#context
-    // A new member learns only after its start that it belongs to a copy.
+    // Check on every call whether this cluster is a copy of the shop, which must not call providers. A new
+    // member learns that only after it has started.
     return !fence.isCopy() && log.mayRunUrgentJobs() && !this.#isBackingOff()
   }
 
@@ -153,7 +174,10 @@ export class GatewayClient {
     return this.#context.clock.monotonicMs() < this.#backoff.untilMs
   }
 
-  /** The requests that fail together count once. */
+  /**
+   * Pauses polling after a 429, for twice as long as the last time. Further failures during the pause don't
+   * extend it.
+   */
   #backOff(): void {
     if (this.#isBackingOff()) return
     const durationMs = Math.min(Math.max(2 * this.#backoff.durationMs, backoffMs.min), backoffMs.max)
@@ -173,7 +197,10 @@ export class GatewayClient {
     if (instance === this.#current && instance.refusal === null) await this.#trySessionIfDue(instance)
   }
 
-  /** Repeats a check that has failed at another member, so that its trouble outlives that member. */
+  /**
+   * Schedules a check on this node if another member reports a trouble with this gateway. If the check fails
+   * here too, the trouble stays visible even after that member has stopped.
+   */
   #followOthers(instance: Instance): void {
     const kinds = this.#context.troubles
       .list()
@@ -191,7 +218,8 @@ export class GatewayClient {
     const { clock, log } = this.#context
     const { traits, creationError } = instance.gateway
     if (!traits.canVerify && creationError === null) return
-    // Polling the events finds a revoked key without using more of the provider's quota.
+    // Check the secrets periodically only if the gateway has no event list. Otherwise polling that list
+    // already detects a revoked key, without using more of the provider's quota.
     const idleAtMs = !traits.listsNotices && log.isPrimary() ? instance.verifiedAtMs + verifyIdleMs : Infinity
     if (clock.monotonicMs() < (instance.verifyAtMs ?? idleAtMs)) return
     try {
@@ -209,8 +237,9 @@ export class GatewayClient {
   }
 
   /**
-   * A shopper's session may fail because of what they have entered. A trial session has none of that, and
-   * shows the recovery without waiting for the next shopper.
+   * Opens a trial session if one is due, to test whether the checkout works. A shopper's session may have
+   * failed because of their own input, which a trial session doesn't have. A trial also detects recovery
+   * without waiting for the next shopper.
    */
   async #trySessionIfDue(instance: Instance): Promise<void> {
     const { clock, random } = this.#context
@@ -228,9 +257,9 @@ export class GatewayClient {
   }
 
   /**
-   * Creates a shopper's session, without the recipient if the provider refuses it. That refusal is not
-   * reported, because it may quote the address.
-   * @throws like `request`
+   * Creates a shopper's payment session. If the provider rejects it, tries once more without the recipient's
+   * address. The first rejection is not reported, because its message may quote the address. Throws the same
+   * errors as `request`.
    */
   async createSession(session: NewSession, key: string) {
     this.#storefront = { url: new URL(session.paidUrl).origin, locale: session.locale }
@@ -304,7 +333,10 @@ export class GatewayClient {
     }
   }
 
-  /** The provider repeats a webhook that is refused, and polling finds the same. */
+  /**
+   * Counts a webhook against the rate limit, and throws `overloaded` if the limit is exceeded. Refusing a
+   * real webhook loses nothing: the provider sends it again, and polling finds the same change.
+   */
   #chargeWebhook(): void {
     const { intervalMs, burst } = webhookRate
     const nowMs = this.#context.clock.monotonicMs()
@@ -322,7 +354,8 @@ export class GatewayClient {
       instance.problems.delete('webhook')
       return notices
     } catch (error) {
-      // Anybody can send a wrong webhook, so it is no problem while right ones arrive.
+      // Report an invalid webhook as a problem only if no valid one has arrived for a day. Anybody can send
+      // an invalid webhook, so by itself it shows no misconfiguration.
       if (clock.wallMs() - (this.#lastWebhookMs ?? 0) > dayMs) this.#remember(instance, 'webhook', error)
       throw error
     }
@@ -345,7 +378,10 @@ export class GatewayClient {
     )
   }
 
-  /** Counts the kinds of calls that fail. Those that a visitor can cause must not page an operator. */
+  /**
+   * Counts the kinds of calls that are failing. Invalid webhooks and refused amounts don't count, because a
+   * visitor can cause those, and must not be able to page an operator.
+   */
   countProblems(): number {
     return this.#listProblems().filter(([name, { failure }]) => name !== 'webhook' && failure !== 'amount')
       .length

@@ -37,17 +37,26 @@ export const recordSession = command('payment.session', {
 
 const sessionKey = z.object({ order: orderIdSchema, gateway: gatewayIdSchema, session: providerIdSchema })
 
-/** Precedes every attempt to capture a session. Returns whether its order still wants the money. */
+/**
+ * Asks for permission to capture a session's money, and must precede every attempt. Returns whether the order
+ * still wants the payment.
+ */
 export const permitCapture = command('payment.capture', { level: 1, body: sessionKey, apply: applyCapture })
 
-/** Marks an open session as unwanted. Returns false while its capture may be under way. */
+/**
+ * Marks an open session as unwanted, so that it is never captured. Returns false, and changes nothing, while
+ * a capture may be in progress.
+ */
 export const abandonSession = command('payment.session-abandon', {
   level: 1,
   body: sessionKey,
   apply: applyAbandonment,
 })
 
-/** Stops waiting for a session about which the shop can't ask. */
+/**
+ * Stops waiting for a session whose outcome the shop can't find out, for example because its gateway was
+ * removed.
+ */
 export const giveUpSession = command('payment.session-give-up', {
   level: 1,
   body: sessionKey,
@@ -85,8 +94,8 @@ export const requestRefund = command('payment.refund', {
 })
 
 /**
- * Precedes the first attempt to create a refund at the provider. Returns whether the refund is still
- * requested.
+ * Records that a refund is about to be created at the provider, and must precede the first attempt. Returns
+ * whether the refund is still wanted.
  */
 export const sendRefund = command('payment.refund-send', {
   level: 1,
@@ -126,7 +135,10 @@ export const recordUnmatched = command('payment.unmatched', {
   apply: ({ unmatched }: PaymentRows, payment) => succeeded(unmatched.add(payment)),
 })
 
-/** Takes a payment without an order off the list, because staff have refunded it or sent its goods. */
+/**
+ * Removes a payment without an order from the list of unmatched payments, because staff have refunded it or
+ * sent its goods.
+ */
 export const settleUnmatched = command('payment.unmatched-settle', {
   level: 1,
   body: z.object({ payment: providerIdSchema, by: transitionBody.shape.by.unwrap() }),

@@ -25,28 +25,47 @@ import type { PaymentRows } from './payments-table.ts'
 /** The body of `payment.disputes`: all that the provider now shows of a payment's disputes. */
 export type DisputesBody = {
   order: OrderId
-  /** Its `unclear` disputes end unless they are reported again. */
+  /**
+   * The payment that the report is about. Its recorded `unclear` disputes are removed unless `disputes` has
+   * them again.
+   */
   payment?: string | undefined
   disputes: Dispute[]
-  /** Its refunds. A hold must not end before the refund that has settled its dispute is booked. */
+  /**
+   * The payment's refunds. They are booked in the same log entry, so that a hold does not end before the
+   * refund that settled the dispute is booked.
+   */
   refunds?: RefundReport[] | undefined
-  /** The record's revision from before the provider was asked. Without one, the report counts anyway. */
+  /**
+   * The payment record's revision from before the provider was asked. The report is ignored if the record has
+   * changed since. If it is absent, the report is always applied.
+   */
   revision?: number | undefined
 }
 
-/** A dispute that a notice names, with as much of its state as the notice has. */
+/**
+ * A dispute that a notice (a webhook or a provider's event) refers to, with whatever state the notice
+ * includes.
+ */
 export type NamedDispute = Pick<Dispute, 'id' | 'payment' | 'amount'> & Partial<Dispute>
 
-/** Starts the id of money that no dispute explains. Unlike a dispute, it is gone once it is not reported. */
+/**
+ * The id prefix of a pseudo-dispute: a movement of money that the gateway can't explain. Unlike a real
+ * dispute, it is removed once the gateway no longer reports it.
+ */
 const unexplainedPrefix = 'unclear-'
-/** Notices may be reordered, so their statuses only advance. An appeal can turn a loss into a win. */
+/**
+ * The sequence in which notices may advance a dispute's status. Notices can arrive out of order, so they
+ * never move it back. `won` is last, because an appeal can turn a loss into a win.
+ */
 const noticeStatuses: readonly Dispute['status'][] = ['open', 'lost', 'won']
 const disputedFailure = 'not sent, because a dispute may have returned this money'
 
 /**
- * Adds the disputes that a provider does not show, as to a key without the permission. Unless a notice has
- * their state, they are `unclear`, which holds the order and bars refunds until staff have looked them up.
- * @param listed Null if the list itself can't be read.
+ * Completes a provider's list of disputes with those that the shop knows of but the list lacks, for example
+ * because the API key may not read disputes. Unless a notice supplies their state, they become `unclear`,
+ * which holds the order and blocks refunds until staff have looked them up.
+ * @param listed The provider's list, or null if it can't be read.
  */
 export function addUnshown(listed: Dispute[] | null, recorded: Dispute[], named?: NamedDispute): Dispute[] {
   const isUnexplained = ({ id }: Dispute): boolean => id.startsWith(unexplainedPrefix)
@@ -68,14 +87,16 @@ export function addUnshown(listed: Dispute[] | null, recorded: Dispute[], named?
   return [...shown, ...others.values()]
 }
 
-/** The result does not depend on the order of the fields. */
+/** Serializes disputes for comparison. The result does not depend on the order of their fields. */
 function serialize(disputes: readonly Dispute[]): string {
   return JSON.stringify(disputes, Object.keys(disputeSchema.shape))
 }
 
 function mergeDispute(known: Dispute | undefined, report: Dispute): Dispute {
   if (known !== undefined && (report.updatedMs ?? Infinity) < (known.updatedMs ?? 0)) return known
-  // A provider may forget a reversal, which must not turn it into a refund. Only saying so does.
+  // Keep the reversal ids that were reported earlier. A provider may stop listing a reversal with its
+  // dispute, and that money must not then be booked again as a refund. Only the status `refunded` clears
+  // these ids.
   const earlier = report.status === 'refunded' ? [] : (known?.reversals ?? [])
   const reversals = [...new Set([...earlier, ...(report.reversals ?? [])])].slice(0, reversalsMax)
   const before = known === undefined ? 0 : getChargedBack(known)
@@ -86,7 +107,8 @@ function mergeDispute(known: Dispute | undefined, report: Dispute): Dispute {
 export function mergeDisputes(record: PaymentRecord, body: DisputesBody): PaymentRecord | null {
   const merged = indexBy(record.disputes, 'id')
   for (const report of body.disputes) {
-    // A provider may list a reversal among the refunds too. It counts as what was recorded first.
+    // Skip a dispute whose id is already recorded as a refund. A provider may list the same reversal as both,
+    // and it must count only once.
     if (record.refunds.some(({ id }) => id === report.id)) continue
     merged.set(report.id, mergeDispute(merged.get(report.id), report))
   }
@@ -94,17 +116,22 @@ export function mergeDisputes(record: PaymentRecord, body: DisputesBody): Paymen
   const disputes = all.filter((dispute) => {
     const isGone = dispute.payment === body.payment && body.disputes.every(({ id }) => id !== dispute.id)
     const isExplained = isGone && dispute.status === 'unclear' && getChargedBack(dispute) === 0
-    // A reversal that was recorded by itself becomes a part of the dispute that names it.
+    // Drop an `unclear` dispute that is no longer reported. Also drop a reversal that was recorded as a
+    // dispute of its own, once another dispute lists it among its `reversals`.
     return !isExplained && !isReversal({ disputes: all.filter((one) => one !== dispute) }, dispute.id)
   })
   return serialize(disputes) === serialize(record.disputes) ? null : { ...record, disputes }
 }
 
-/** Returns the entry for the difference between what a dispute has taken and what its order has booked. */
+/**
+ * Returns the history entry that books the difference between what a dispute has taken and the chargebacks
+ * that the order already has for it. Returns null if there is no difference.
+ */
 function planChargeback({ history }: OrderRecord, dispute: Dispute, atMs: number): HistoryEntry | null {
   const { id, status, reversals = [] } = dispute
   const taken = getChargedBack(dispute)
-  // Staff may have recorded the loss under one of these ids, even before the provider has reported it.
+  // Book nothing while the dispute is unclear, or is open and has taken nothing. Staff may already have
+  // recorded the loss under the dispute's id, and booking the difference would reverse their entry.
   if (status === 'unclear' || (status === 'open' && taken === 0)) return null
   const entries = history.filter(
     ({ isChargeback, reference = '' }) => isChargeback && (reference === id || reversals.includes(reference)),
@@ -115,15 +142,19 @@ function planChargeback({ history }: OrderRecord, dispute: Dispute, atMs: number
   return { ...byProvider(name, Math.abs(taken - booked), id, atMs), isChargeback: true }
 }
 
-/** Describes the disputes that hold an order. A hold that staff have ended returns only if this changes. */
+/**
+ * Returns a fingerprint of the disputes that put an order on hold, or '' if there are none. After staff have
+ * ended the hold, it returns only if this fingerprint changes.
+ */
 function describeHold({ disputes }: PaymentRecord): string {
   const holding = disputes.filter(({ status }) => status !== 'won' && status !== 'refunded')
   return holding.map(({ id, status }) => `${id} ${status}`).join()
 }
 
 /**
- * Returns a failure for each queued refund whose payment a dispute has since taken, or may take. Staff did
- * not know that, and a provider may make a partial refund on top of a partial chargeback.
+ * Returns a failure report for each unsent refund of a payment, if a dispute has since taken the payment's
+ * money or may take it. Staff requested the refund without knowing that, and a provider may pay a partial
+ * refund on top of a partial chargeback.
  */
 function stopRefunds(known: PaymentRecord, { disputes, refunds }: PaymentRecord, payment: string) {
   const isAtRisk = disputes.some((dispute) => {
@@ -138,8 +169,9 @@ function stopRefunds(known: PaymentRecord, { disputes, refunds }: PaymentRecord,
 }
 
 /**
- * Records the states of disputes with their chargebacks, and holds the order unless all are won or refunded.
- * Returns whether anything changed. Nothing does if another report has come between, which may be newer.
+ * Records the states of disputes and books their chargebacks. The order is on hold unless all its disputes
+ * are won or refunded. Returns whether anything changed. The report is ignored if the record has changed
+ * since `revision`, because that other change may be newer.
  */
 export function applyDisputes(
   tables: PaymentRows,
@@ -154,8 +186,8 @@ export function applyDisputes(
   if (before === null || record === null || isOvertaken) return succeeded(false)
   const isDisputed = (order: OrderId): boolean =>
     describeHold(order === id ? record : tables.payments.get(order)) !== ''
-  // The hold covers the entries: a chargeback must not close the order, nor a release precede a refund that
-  // is due.
+  // Start the hold before booking anything, and end it only afterward. Otherwise a chargeback could close the
+  // order, or the order could be released for shipping before a refund is booked.
   if (isDisputed(id) && describeHold(record) !== describeHold(known))
     updateHold(tables, id, 'disputed', isDisputed, position.index)
   for (const dispute of record.disputes) {

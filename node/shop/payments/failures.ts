@@ -26,12 +26,21 @@ type Streak = {
   readonly atMs: number
 }
 
-/** A call keeps failing once it has failed this often in a row, over this long. */
+/**
+ * A call counts as failing persistently once it has failed `countMin` times in a row, over at least
+ * `durationMsMin`.
+ */
 const lasting = { countMin: 3, durationMsMin: minuteMs }
-/** The primary repeats a failed call within five minutes, so an older failure no longer matters. */
+/**
+ * A failure is forgotten after this long. The primary repeats a failed call within five minutes, so a
+ * persistent failure would have occurred again by then.
+ */
 const forgetAfterMs = 11 * minuteMs
 
-/** A visitor can forge a webhook, choose an amount, or pay with an account that the provider declines. */
+/**
+ * Returns whether a visitor could have caused a failure: by forging a webhook, choosing an amount, or paying
+ * with an account that the provider declines.
+ */
 function canVisitorCause(operation: Operation, failure: Failure): boolean {
   if (operation === 'webhook' || operation === 'create-session' || failure === 'amount') return true
   return (
@@ -50,7 +59,10 @@ export class FailureStreaks {
     this.#streaks.set(operation, { failure, count: count + 1, sinceMs, atMs })
   }
 
-  /** The end of an outage ends what it has caused, because this node may never repeat those calls. */
+  /**
+   * Ends an operation's streak of failures. If `verify` was failing too, the provider was down, so all
+   * streaks of general failures end as well. This node may never repeat those other calls.
+   */
   recordSuccess(operation: Operation): void {
     const wasDown = this.#streaks.has('verify')
     for (const [other, { failure }] of this.#streaks)

@@ -1,4 +1,7 @@
-/** Reads the lists in which a provider says what has changed, so that no webhook is needed. */
+/**
+ * Polls a provider's lists of events and of changes, so that the shop works without webhooks. Each item is a
+ * **notice**, which only says which session or payment to ask the provider about.
+ */
 
 import { dayMs, minuteMs } from '#util/durations.ts'
 import { isSoukError } from '#util/errors.ts'
@@ -20,11 +23,14 @@ const noticesMax = 5
 const intervalMinMs = minuteMs
 const retryMinMs = 10_000
 /**
- * A provider may list something late, so each pass starts this long before the newest known notice. PayPal
- * usually lists a dispute after four minutes, and sometimes much later.
+ * A provider may add a notice to its list late, so each pass starts this long before the newest known notice.
+ * PayPal usually lists a dispute after four minutes, and sometimes much later.
  */
 const overlapsMs = { events: 5 * minuteMs, changes: 3 * dayMs }
-/** A notice may be ahead of the object that it names, so it is followed once more after this time. */
+/**
+ * A notice may arrive before the provider's API shows the change, so each notice is handled a second time
+ * after this delay.
+ */
 const secondLookMs = 4 * minuteMs
 const rememberedMax = 20_000
 
@@ -33,17 +39,20 @@ type List = keyof typeof overlapsMs
 /** A pass through a list. `queue` is the rest of the current page. After a failure, the pass is repeated. */
 type Pass = { cursor: string | null; newestMs: number; queue: Notice[]; hasFailed: boolean }
 
-/** Where the primary is in the list of one account. */
+/** The primary's progress through one list of one provider account. */
 type Position = {
   readonly secrets: GuardedGateway['secrets']
-  /** By the provider's clock. */
+  /** The time from which the next pass reads, by the provider's clock. */
   sinceMs: number
-  /** In cluster time. The times below are monotonic. */
+  /** When the list last had something new, in cluster time. The times below are monotonic. */
   changedMs: number
   dueMs: number
   failingSinceMs: number | null
   pass: Pass | null
-  /** When each notice of a payment is next followed. Passes overlap, so they have the same ones again. */
+  /**
+   * When each notice about a payment is to be handled again. Passes overlap, so they return the same notices
+   * repeatedly.
+   */
   readonly looksMs: LruMap<string, number>
 }
 
@@ -61,7 +70,10 @@ class Feed {
     this.#list = list
   }
 
-  /** Other secrets may belong to another account. */
+  /**
+   * Returns the position in the list, and starts over if the secrets have changed, because they may belong to
+   * another account.
+   */
   #getPosition(): Position {
     const { secrets } = this.#client.gateway
     if (secrets === this.#position?.secrets) return this.#position
@@ -98,7 +110,7 @@ class Feed {
       position.dueMs = clock.monotonicMs() + computeWaitMs(nowMs - position.changedMs, intervalMinMs)
     } catch (error) {
       if (!isSoukError(error)) throw error
-      // The provider may no longer know the cursor.
+      // Restart the pass if the provider rejects the request, because its cursor may have expired.
       if (getFailure(error) === 'rejected') position.pass = null
       const nowMs = clock.monotonicMs()
       position.failingSinceMs ??= nowMs
@@ -137,8 +149,8 @@ class Feed {
   }
 
   /**
-   * Returns a notice for each unmatched payment. A restored cart or a retry may have placed its order since,
-   * or its gateway may be back.
+   * Returns a notice for each payment whose order the shop doesn't have, so that it is checked again. A
+   * restored cart or a retry may have placed the order since, or a removed gateway may be back.
    */
   #listUnmatched(): Notice[] {
     const { shopId: shop } = this.#reconciler
@@ -162,8 +174,8 @@ class Feed {
         if ('version' in notice || 'status' in notice)
           looksMs.set(key, dueMs === undefined ? nowMs + secondLookMs : Infinity)
       } catch (error) {
-        // A notice that fails must not block those behind it. The next pass finds it again, unless the
-        // provider has lost its object.
+        // Go on after a notice fails, so that it does not block the notices behind it. Mark the pass as
+        // failed, so that the next pass retries the notice, unless the provider no longer has its object.
         if (!isSoukError(error)) throw error
         if (getFailure(error) !== 'missing') pass.hasFailed = true
       }
@@ -181,14 +193,17 @@ class Feed {
     if (notice.shop !== this.#reconciler.shopId || order === undefined) return false
     if ((orders.getHead(order)?.number ?? null) === null) return !unmatched.hasSession(notice.id)
     const session = payments.get(order).sessions.find(({ id }) => id === notice.id)
-    // An active session is polled anyway, but maybe only after the pass that ends the catch-up.
+    // Skip a session that is paid, or that is active and so is polled anyway. But while catching up after a
+    // restore, handle an active session now, because the poller might reach it only after the catch-up has
+    // ended.
     return session?.status !== 'paid' && (session === undefined || !isActive(session) || this.#isCatchingUp())
   }
 }
 
 /**
- * While this node is the primary, finds disputes, refunds that were made or failed at a provider, and the
- * payments that a restore lost. The two lists are read apart, because a key may be allowed only one.
+ * While this node is the primary, polls a provider for disputes, for refunds that were made or have failed
+ * there, and for payments that a restore lost. The two lists are read independently, because an API key may
+ * have permission for only one.
  */
 export function startFeeds(context: PaymentContext, reconciler: Reconciler): void {
   for (const list of ['events', 'changes'] as const) {

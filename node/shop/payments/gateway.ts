@@ -2,10 +2,11 @@
  * The contract between Souk and a payment gateway. See docs/extending/gateways.md.
  *
  * Amounts are integers in the shop's minor units. Ids match `/^[\w-]{1,200}$/`, and must not collide with
- * another provider's. A gateway keeps no state that matters: any node may make any call, and repeat it.
+ * another provider's. A gateway must not depend on state between calls: any node may make any call, and
+ * repeat it.
  */
 
-/** Why a call failed. Only the first three say that it may succeed unchanged. */
+/** Why a call failed. Only after the first three may the same call succeed if it is retried. */
 export type GatewayFailure =
   | 'unreachable'
   | 'server-error'
@@ -18,7 +19,7 @@ export type GatewayFailure =
   | 'amount'
   | 'currency'
   | 'rejected'
-  /** A webhook is not the provider's. */
+  /** A webhook's signature is invalid, so it is not from the provider. */
   | 'signature'
 
 /** An HTTP request. The default method is GET. */
@@ -46,11 +47,14 @@ export type GatewayHost = {
   readonly fetch: (url: string, request?: GatewayRequest) => Promise<GatewayResponse>
   /** Returns Unix time. */
   readonly nowMs: () => number
-  /** Creates the error to throw. Staff see the message, without the secrets. Any other error is a defect. */
+  /**
+   * Creates an error for the gateway to throw. Staff see the message, with any secrets removed. Souk treats
+   * any other error as a defect of the gateway.
+   */
   readonly error: (failure: GatewayFailure, message: string) => Error
   /**
-   * Formats an amount, such as 1250 as `12.50`. `digits` defaults to those of ISO 4217, so 4990 in a shop
-   * with whole HUF is `4990.00`. Returns null if they can't express the amount.
+   * Formats an amount in minor units as a decimal, such as 1250 as `12.50`. `digits` defaults to those of ISO
+   * 4217, so 4990 in a shop that counts whole HUF is `4990.00`. Returns null if the amount needs more digits.
    */
   readonly toDecimal: (amount: number, digits?: number) => string | null
   /** Parses an amount, such as `12.50` as 1250. A fraction of the minor unit is rounded up. */
@@ -84,8 +88,9 @@ export type NewSession = {
   readonly title: string
   readonly email: string | null
   /**
-   * Pass it on, because a provider may protect the seller only for the address on the payment. It is null if
-   * nothing is delivered. After `rejected`, Souk tries again with null and another key.
+   * The shipping address, or null if nothing is delivered. Send it to the provider, whose seller protection
+   * may cover only the address on the payment. If the call fails with `rejected`, Souk tries again with null
+   * and another key.
    */
   readonly recipient: Recipient | null
   /** A BCP 47 tag, such as `de` or `en-US`. */
@@ -121,9 +126,12 @@ export type GatewayPayment = {
   readonly session: string
   /** The ids of its refunds and disputes that the shop has recorded. */
   readonly recorded: readonly string[]
-  /** The disputes that the shop has recorded, or that a notice names. The provider's list may lack them. */
+  /**
+   * The ids of the disputes that the shop has recorded, or that a notice refers to. The provider's list may
+   * lack them.
+   */
   readonly disputes: readonly string[]
-  /** The `reversals` of the recorded disputes, which the provider may have forgotten. */
+  /** The `reversals` of the recorded disputes. The provider may no longer report them with their dispute. */
   readonly reversals: readonly string[]
 }
 
@@ -152,19 +160,24 @@ export type GatewayDispute = {
   /** What the shopper has disputed. */
   readonly amount: number
   /**
-   * `refunded`: the merchant has agreed to a refund, which `listRefunds` has. `unclear`: the gateway can't
-   * tell what has happened to the money. Souk then holds the order, books nothing, and asks again. Report a
-   * movement that nothing explains in the same way, under an id that starts with `unclear-`, until
-   * something does.
+   * `refunded` means that the merchant has agreed to a refund, which `listRefunds` returns.
+   *
+   * `unclear` means that the gateway can't tell what has happened to the money. Souk then holds the order,
+   * books nothing, and asks again later. Also report any unexplained movement of money as `unclear`, with an
+   * id that starts with `unclear-`, for as long as it is unexplained.
    */
   readonly status: 'open' | 'lost' | 'won' | 'refunded' | 'unclear'
   readonly reason: string
   /**
-   * What the provider has taken after a decision, less what it has given back. It includes no hold, fee or
-   * refund. The default is `amount` if the dispute is `lost`, and otherwise 0.
+   * The amount that the provider has taken after deciding the dispute, less what it has given back. It
+   * excludes temporary holds, fees and refunds. The default is `amount` if the dispute is `lost`, and
+   * otherwise 0.
    */
   readonly chargedBack?: number
-  /** At most 20 ids under which the provider lists `chargedBack` a second time. They count as no refunds. */
+  /**
+   * Up to 20 further ids under which the provider lists the `chargedBack` money, for example among its
+   * refunds. Souk does not book those as refunds.
+   */
   readonly reversals?: readonly string[]
   /** When it last changed, in Unix time by the provider's clock. Souk ignores an older state. */
   readonly updatedMs?: number
@@ -174,11 +187,20 @@ export type GatewayDispute = {
   readonly isRefundable?: boolean
 }
 
-/** Says what Souk should ask about. Notices may be lost, repeated and reordered. */
+/**
+ * A hint that a session, a payment or a dispute has changed, so that Souk asks the gateway about it. Notices
+ * may be lost, repeated and reordered.
+ */
 export type GatewayNotice =
-  /** `shop` and `order` spare Souk a call if the session is another shop's, or is known to be paid. */
+  /**
+   * A session has changed. With the optional `shop` and `order`, Souk can skip a session that is another
+   * shop's, or that it knows to be paid.
+   */
   | { readonly kind: 'session'; readonly id: string; readonly shop?: string; readonly order?: string }
-  /** A payment's refunds or disputes have changed. `change` spares Souk the calls if it knows that refund. */
+  /**
+   * A payment's refunds or disputes have changed. With the optional `change`, Souk can skip a refund whose
+   * status it already knows.
+   */
   | {
       readonly kind: 'payment'
       readonly payment: string
@@ -186,14 +208,18 @@ export type GatewayNotice =
         readonly id: string
         readonly status: GatewayRefund['status'] | GatewayDispute['status']
       }
-      /** Tells this notice from an earlier one in a list, such as by the id of its event. */
+      /**
+       * Distinguishes this notice from earlier ones about the same payment, for example by the id of its
+       * event.
+       */
       readonly version?: string
     }
   | DisputeNotice
 
 /**
- * It holds the order even if the dispute can't be read, so it must not come from an unverified webhook. Its
- * state counts only if `listDisputes` lacks the dispute, and only advances: `open`, `lost`, `won`.
+ * A notice of a dispute. It puts the order on hold even if the dispute can't be read, so it must not come
+ * from an unverified webhook. Its state is used only if `listDisputes` lacks the dispute, and the status then
+ * only advances: `open`, `lost`, `won`.
  */
 type DisputeNotice = Partial<Pick<GatewayDispute, 'amount' | 'status' | 'reason' | 'reversals'>> & {
   readonly kind: 'dispute'
@@ -234,21 +260,25 @@ export interface PaymentGateway {
   /** Returns null if the provider has no such session, as when it has discarded an unpaid one. */
   getSession(id: string): Promise<GatewaySession | null>
   /**
-   * Takes the money of an `approved` session. A declined one is `failed`. Define it only if no session is
-   * paid without it: Souk then ends a session by never capturing it.
+   * Takes the money of an `approved` session. If that is declined, the session is `failed`. Define this
+   * method only if no session can be paid without it, because Souk then ends a session simply by never
+   * capturing it.
    */
   captureSession?(id: string, key: string): Promise<GatewaySession>
   /** Ends an `open` session if the provider can, and returns its state. */
   expireSession?(id: string): Promise<GatewaySession>
-  /** Returns a definite refusal as a `failed` refund without an id. After an error, Souk tries again. */
+  /**
+   * Creates a refund. If the provider definitely refuses it, return a `failed` refund without an id. If the
+   * method throws, Souk tries again.
+   */
   createRefund(refund: NewRefund, key: string): Promise<GatewayRefund>
   /** Returns all refunds of a payment, oldest first, and at most 500. */
   listRefunds(payment: GatewayPayment): Promise<readonly GatewayRefund[]>
   /** Returns all disputes of a payment, oldest first, and at most 100. */
   listDisputes?(payment: GatewayPayment): Promise<readonly GatewayDispute[]>
   /**
-   * Returns what has happened since a Unix time. For 0, that is the last 30 days. Without it, Souk can't find
-   * the sessions that a restore has lost.
+   * Returns a page of the provider's events since a Unix time. For 0, return the last 30 days. Without this
+   * method, Souk can't find the sessions that a restore has lost.
    */
   listNotices?(sinceMs: number, cursor: string | null): Promise<NoticePage>
   /**
@@ -264,8 +294,8 @@ export interface PaymentGateway {
    */
   readonly verifiesWebhooksLocally?: boolean
   /**
-   * Returns at most 10 notices of a webhook.
-   * @throws `signature`
+   * Verifies a webhook, and returns its notices, at most 10.
+   * @throws `signature` if the webhook is not from the provider
    */
   readWebhook?(webhook: Webhook): Promise<readonly GatewayNotice[]>
 }
@@ -282,7 +312,10 @@ export type GatewayDefinition = {
   readonly secretFiles?: { readonly [name: string]: string }
   /** The events to which the merchant should subscribe the webhook. */
   readonly webhookEvents?: readonly string[]
-  /** Matches the ids of the provider's refunds, which staff then can't record by hand as well. */
+  /**
+   * Matches the provider's refund ids. Staff can't record a refund by hand under such an id, because Souk
+   * would book it twice.
+   */
   readonly refundIdPattern?: RegExp
   /** Returns the URL of a payment in the provider's dashboard. */
   readonly linkToPayment?: (payment: string, isLive: boolean) => string

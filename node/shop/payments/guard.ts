@@ -1,4 +1,6 @@
-/** Runs a gateway, which may be foreign code: bounds every call, and validates every result. */
+/**
+ * Wraps a gateway, which may be third-party code: every call gets a timeout, and every result is validated.
+ */
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
@@ -32,9 +34,15 @@ import {
 } from './payment.ts'
 import { gatewayError, getFailure, type GatewayPort } from './port.ts'
 
-/** A call may make several requests, and a shopper may be waiting. */
+/**
+ * The timeout of one call to a gateway. A call may make several requests, but a shopper may be waiting for
+ * it.
+ */
 const callTimeoutMs = 15_000
-/** A shorter word of a secret file, such as `sandbox`, is no secret. */
+/**
+ * Words of a secret file are redacted from messages only from this length on. A shorter word, such as
+ * `sandbox`, is no secret.
+ */
 const secretLengthMin = 8
 const emptyPage = { notices: [], newestMs: 0, next: null }
 
@@ -84,7 +92,10 @@ function toDecimal(amount: number, own: number, digits: number): string | null {
   return digits === 0 ? units : `${units.slice(0, -digits)}.${units.slice(-digits)}`
 }
 
-/** Returns NaN for any other text, which then fails the validation of the result. */
+/**
+ * Parses a decimal such as `12.50` into minor units, and rounds up. Returns NaN for invalid text, so that the
+ * gateway's result then fails validation.
+ */
 function fromDecimal(decimal: string, digits: number): number {
   const [, whole, fraction = ''] = /^(?=.*\d)(\d*)(?:\.(\d+))?$/.exec(decimal) ?? []
   if (whole === undefined) return Number.NaN
@@ -92,7 +103,7 @@ function fromDecimal(decimal: string, digits: number): number {
   return Number(whole + fraction.slice(0, digits).padEnd(digits, '0')) + Number(isRoundedUp)
 }
 
-/** Returns the schemas of the results that have a provider's own text, which they clean. */
+/** Returns the schemas of a gateway's results. They pass any free text from the provider through `redact`. */
 function createSchemas(redact: (message: string) => string) {
   const remark = z.custom<string>((value) => typeof value === 'string').transform(redact)
   const session = z
@@ -113,7 +124,8 @@ function createSchemas(redact: (message: string) => string) {
     .extend({ failure: remark.nullable(), reason: remark.optional() })
     .refine((one) => one.id !== null || one.status === 'failed', 'only a refused refund has no id')
   const dispute = disputeSchema.extend({ amount: z.int().min(0), reason: remark })
-  // A change that is not a refund's says nothing, so Souk asks.
+  // Drop a `change` that has no refund status, such as that of a dispute. Without it, Souk asks the provider
+  // about the payment.
   const change = z.object({ id, status: refundReportSchema.shape.status }).optional().catch(undefined)
   const hint = text().max(500).optional()
   const notice = z.discriminatedUnion('kind', [
@@ -140,7 +152,7 @@ export type RemoteSession = z.infer<ReturnType<typeof createSchemas>['session']>
 /** A validated `GatewayNotice`. */
 export type Notice = z.infer<ReturnType<typeof createSchemas>['webhook']>[number]
 
-/** What a gateway gets besides its port. `nowMs` is Unix time. */
+/** What `GuardedGateway` needs besides the gateway's port. `nowMs` returns Unix time. */
 export type GatewayEnvironment = {
   readonly clock: Clock
   readonly nowMs: () => number
@@ -220,7 +232,7 @@ export class GuardedGateway {
     }
   }
 
-  /** A provider's messages may quote a secret, an email address, or a return URL with its token. */
+  /** Removes secrets, e-mail addresses and URLs with a token from a provider's message, and shortens it. */
   #redact(message: string): string {
     const words = Object.values(this.secrets).flatMap((secret) => secret.split(/[\s=]+/))
     return words
@@ -246,7 +258,8 @@ export class GuardedGateway {
       const result = await withTimeout(this.#clock, Promise.resolve(send(this.#gateway)), callTimeoutMs, late)
       const { data, error } = schema.safeParse(result)
       if (error !== undefined) throw new Error(`the gateway returned an invalid ${describeIssue(error)}`)
-      // A field that is undefined would differ from the stored state, which lacks it.
+      // Drop fields that are `undefined` by a JSON round trip. The stored state lacks such fields, so they
+      // would look like a change.
       return JSON.parse(JSON.stringify(data)) as T
     } catch (error) {
       throw this.#toError(error)
@@ -338,7 +351,7 @@ export function linkToPayment(
   try {
     return urlSchema.safeParse(definition.linkToPayment?.(payment, isLive)).data ?? null
   } catch {
-    // The page then shows the payment's id without a link.
+    // Ignore an error in the gateway's code. The page then shows the payment's id without a link.
     return null
   }
 }

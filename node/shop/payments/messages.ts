@@ -16,7 +16,7 @@ const orderStateSchema = z.object({
   record: paymentRecordSchema,
   isOverdue: z.boolean(),
 })
-/** A placed order without personal data, its record, and whether its payment deadline has passed. */
+/** A placed order without personal data, its payment record, and whether its payment deadline has passed. */
 export type OrderState = z.infer<typeof orderStateSchema>
 
 /** Reads an order's state by its id or that of a payment. The result is null if there is no such order. */
@@ -29,7 +29,7 @@ export const orderStateQuery = query('payment-order', {
   response: orderStateSchema.nullable(),
 })
 
-/** Reads the work that is left. */
+/** Reads the backlog: the payments, refunds and disputes that are pending or need attention. */
 export const backlogQuery = query('payment-backlog', {
   level: 1,
   request: z.object({}),

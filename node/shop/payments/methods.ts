@@ -69,8 +69,8 @@ export class PaymentMethodService {
   }
 
   /**
-   * Returns whether a purchase can be ordered: it is free, a method can take it, or the shop has none and
-   * collects money itself.
+   * Returns whether a purchase can be ordered: it is free, or a payment method accepts it, or the shop has no
+   * methods at all and collects the money on its own.
    */
   isPayable(purchase: Purchase): boolean {
     if (purchase.total === 0 || this.listMethods(purchase).length > 0) return true
@@ -85,16 +85,16 @@ export class PaymentMethodService {
     return paymentMethod ?? (this.hasProvider ? 'online' : null)
   }
 
-  /** Returns whether an order must be paid before it ships, and is not. */
+  /** Returns whether an order is unpaid, and must be paid before it ships. */
   isAwaited(order: OrderRecord): boolean {
     const isPrepaid = (this.getMethod(order) ?? 'on-delivery') !== 'on-delivery'
     return (isPrepaid || order.requiresShipping === false) && isUnpaid(order)
   }
 
   /**
-   * Returns the ways to pay for an order, its own method first. An order by transfer can also be paid online.
-   * The reverse is not offered, because a transfer would miss the deadline of an online payment, unless the
-   * provider can't take what is due.
+   * Returns the ways to pay for an order, its own method first. An order by bank transfer can also be paid
+   * online. An online order can't be paid by transfer, which would miss its short deadline, unless no gateway
+   * accepts the amount due.
    */
   listWays(order: OrderRecord): WayToPay[] {
     const { isPaymentProcessing, isShopperActionNeeded } = order

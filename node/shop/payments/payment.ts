@@ -1,4 +1,7 @@
-/** What the shop knows of an order's payments at gateways. Amounts are in the shop's minor units. */
+/**
+ * The payment record: what the shop knows of an order's payments at gateways. A **session** is one attempt to
+ * pay on the provider's page. Amounts are in the shop's minor units.
+ */
 
 import { z } from 'zod'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
@@ -13,16 +16,19 @@ export const gatewayIdSchema = text().regex(/^[a-z][a-z0-9-]{0,31}$/)
 export const providerNameSchema = text().min(1).max(40)
 /** The most refunds of one payment that are read from its provider. */
 export const refundsMax = 500
-/** The same for its disputes. */
+/** The most disputes of one payment that are read from its provider. */
 export const disputesMax = 100
 /** The most reversals of one dispute. */
 export const reversalsMax = 20
 /** Longest stored or reported message of the provider. */
 export const messageLengthMax = 300
-/** The most orders in a list of the status. */
+/** The maximum number of orders in each list of the backlog. */
 export const listedMax = 100
 
-/** The name is stored too, because the gateway may be removed. */
+/**
+ * The gateway's id and the provider's name. The name is stored so that it can still be shown if the gateway
+ * is removed.
+ */
 const gatewayFields = { gateway: gatewayIdSchema, provider: providerNameSchema }
 
 /** Who must act before a payment, a refund or a dispute can go on. */
@@ -39,9 +45,15 @@ export const sessionReportSchema = z.object({
   /** The id of its payment, once the shopper has submitted the page. */
   payment: providerIdSchema.nullable(),
   ...waitFields,
-  /** The order's `addressChangeIndex`, or 0, when the gateway got its address. Absent if it got none. */
+  /**
+   * The version of the address that was sent to the gateway: the order's `addressChangeIndex` at that time,
+   * or 0. Absent if no address was sent.
+   */
   addressIndex: z.int().optional(),
-  /** The provider has refused the address, so another session would have none either. */
+  /**
+   * Set if the provider rejected the address, so the session was created without it. A new session would not
+   * have the address either.
+   */
   isAddressRefused: z.literal(true).optional(),
 })
 /** A session, as the provider reports it. */
@@ -51,11 +63,14 @@ const sessionSchema = sessionReportSchema.extend({
   /** In cluster time. */
   createdMs: z.int(),
   /**
-   * Whether its refunds were listed after it was paid. Until then, the event of a refund may have found no
-   * order.
+   * Whether the payment's refunds were listed at least once after it was recorded. That is needed, because an
+   * event about an earlier refund found no order and was dropped.
    */
   hasListedRefunds: z.boolean(),
-  /** The shop no longer wants it, but could not end it. It is never captured, and another may open. */
+  /**
+   * Set if the shop no longer wants the session, but could not end it at the provider. It is never captured,
+   * and the order may open another session.
+   */
   isAbandoned: z.literal(true).optional(),
   /** When the log last permitted its capture, in cluster time. */
   captureMs: z.int().optional(),
@@ -69,8 +84,8 @@ export const refundReportSchema = z.object({
   /** Null if the provider has not created the refund. */
   id: providerIdSchema.nullable(),
   /**
-   * Identifies its request among those of the payment, in the idempotency key and the metadata. Null if there
-   * is none.
+   * Identifies the shop's request among the payment's refunds. It is part of the idempotency key, and is
+   * stored with the refund at the provider. Null if the shop did not request the refund.
    */
   token: text().max(100).nullable(),
   amount: z.int().min(1),
@@ -86,12 +101,13 @@ const refundSchema = refundReportSchema.extend({
   /** `requested` until the provider has responded. */
   status: z.enum(['requested', ...outcomeSchema.options]),
   /**
-   * The status that the order's history reflects. Null if it failed unrecorded, or waits for the outcome of
-   * another.
+   * The status that is booked in the order's history. Null if nothing is booked: the refund had already
+   * failed when the shop learned of it, or its booking waits for the outcome of another refund.
    */
   recorded: outcomeSchema.nullable(),
   /**
-   * The index of the request in the order's history, and all that it asked for. Null if the history has none.
+   * The request that caused the refund: its index in the order's history, and its total amount across all
+   * payments. Null if the history has no such request.
    */
   request: z.object({ entry: z.int(), total: z.int() }).nullable(),
   /** Set before the primary first asks the provider to create it. From then on the provider may have it. */
@@ -110,7 +126,7 @@ export const disputeSchema = z.object({
   amount: z.int(),
   status: z.enum(['open', 'lost', 'won', 'refunded', 'unclear']),
   reason: text().max(messageLengthMax),
-  /** The ids under which the provider lists its money a second time. */
+  /** Further ids under which the provider lists this dispute's money, for example among its refunds. */
   reversals: z.array(providerIdSchema).max(reversalsMax).optional(),
   chargedBack: z.int().min(0).optional(),
   updatedMs: z.int().optional(),
@@ -128,7 +144,7 @@ export const paymentRecordSchema = z.object({
   sessions: z.array(sessionSchema),
   refunds: z.array(refundSchema),
   disputes: z.array(disputeSchema),
-  /** Counts the reports that have changed it. Absent for 0. */
+  /** How many reports from a provider have changed the record. Absent for 0. */
   revision: z.int().optional(),
   /** In cluster time. */
   changedMs: z.int(),
@@ -160,15 +176,22 @@ export function isUnresolved({ status }: Dispute): boolean {
   return status === 'open' || status === 'unclear'
 }
 
-/** Returns what a dispute has taken. A gateway that leaves it out says so with `lost`. */
+/**
+ * Returns the amount that a dispute has taken. If the gateway reports none, that is the whole amount of a
+ * `lost` dispute, and otherwise 0.
+ */
 export function getChargedBack({ chargedBack, status, amount }: Dispute): number {
   return chargedBack ?? (status === 'lost' ? amount : 0)
 }
 
-/** Returns whether a bank may yet return the money itself, so that a refund could pay the customer twice. */
+/**
+ * Returns whether a dispute blocks refunds of an order. The bank may still return the money itself, so a
+ * refund could pay the customer twice.
+ */
 export function isRefundBarred({ disputes }: PaymentRecord, order: OrderRecord): boolean {
   return disputes.some(({ status, isRefundable }) =>
-    // What is unclear may stay so. Staff end the hold once they have looked it up.
+    // An `unclear` dispute may never be resolved, so it blocks refunds only while the order is on hold. Staff
+    // end that hold once they have checked the payment at the provider.
     status === 'unclear' ? hasHold(order, 'disputed') : status === 'open' && isRefundable !== true,
   )
 }
@@ -196,12 +219,15 @@ export function findSession({ sessions }: PaymentRecord, payment: string): Sessi
   return sessions.find((one) => one.status === 'paid' && one.payment === payment)
 }
 
-/** Returns whether an id is that of a dispute's money, which the provider may no longer say. */
+/**
+ * Returns whether an id is recorded as a reversal: another id under which the provider lists a dispute's
+ * money.
+ */
 export function isReversal({ disputes }: Pick<PaymentRecord, 'disputes'>, id: string): boolean {
   return disputes.some(({ reversals }) => reversals?.includes(id) === true)
 }
 
-/** Returns the report with which the shop itself ends a refund. */
+/** Returns a report that marks a refund as failed, for when the shop itself gives it up. */
 export function toFailure({ id, token, amount }: Refund, failure: string): RefundReport {
   return { id, token, amount, status: 'failed', failure }
 }
@@ -212,8 +238,9 @@ export function isPending({ status }: Refund): boolean {
 }
 
 /**
- * Returns whether staff may withdraw a refund: the provider can't have it, or the shop can't ask any more. In
- * review, only the original shop may have sent it, and the provider then reports that.
+ * Returns whether staff may withdraw a refund: it was never sent to the provider, or its gateway was removed.
+ * While the order is in review after a restore, a refund marked as sent may be withdrawn too. Only the shop
+ * before the restore can have sent it, and the provider then reports it anyway.
  */
 export function canWithdraw(refund: Refund, order: OrderRecord, isGatewayRemoved: boolean): boolean {
   if (isGatewayRemoved) return isPending(refund)
@@ -292,8 +319,8 @@ export const nodeGatewaysSchema = z.object({
 export type NodeGateways = z.infer<typeof nodeGatewaysSchema>
 
 /**
- * A payment that staff must settle: this shop does not have its order, as after a restore, or can't ask
- * whether it was made.
+ * An unmatched payment, which staff must settle by hand. Either the shop does not have its order, as after a
+ * restore, or the shop can't ask the provider whether it was made.
  */
 export const unmatchedPaymentSchema = z.object({
   ...gatewayFields,
@@ -312,14 +339,19 @@ const orderAmountsSchema = z.array(
   z.object({ ...gatewayFields, ...waitFields, order: orderIdSchema, number: text(), amount: z.int() }),
 )
 
-/** The work that is left, with the newest orders of each kind. */
+/**
+ * The backlog: the payments, refunds and disputes that are pending or need attention. Each list has the
+ * newest orders.
+ */
 export const backlogSchema = z.object({
   /** How many orders the primary asks each gateway about. */
   openOrders: z.array(z.object({ gateway: gatewayIdSchema, count: z.int() })),
   pendingRefunds: orderAmountsSchema,
-  /** How many of those are `refund-due` only because of their pending refunds. */
+  /**
+   * How many orders in `pendingRefunds` will no longer be `refund-due` once their pending refunds succeed.
+   */
   refundedSoon: z.int(),
-  /** Orders that still owe the money of a failed refund. */
+  /** Orders for which the shop still owes the money of a failed refund. */
   failedRefunds: orderAmountsSchema,
   openDisputes: orderAmountsSchema,
   /** Orders that are on hold because the gateway can't tell what has happened to their money. */
@@ -328,7 +360,7 @@ export const backlogSchema = z.object({
   waitingPayments: orderAmountsSchema,
   /** Orders whose books still count a payment that was made in test mode. */
   testPayments: orderAmountsSchema,
-  /** The oldest ones that nobody has settled. */
+  /** The oldest unmatched payments that staff have not settled. */
   unmatchedPayments: z.array(unmatchedPaymentSchema),
 })
 /** The open sessions and the refunds that are not done. */

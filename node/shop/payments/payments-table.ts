@@ -18,10 +18,13 @@ export type PaymentRows = OrderRows & { readonly payments: PaymentsTable; readon
 /** What this module's services depend on. */
 export type PaymentContext = Core<PaymentRows>
 
-/** A payment, and its place in the order in which they were made. */
+/** A payment's id and time, which are its position in the chronological list of payments. */
 export type ListedPayment = { readonly id: string; readonly createdMs: number }
 
-/** The log index of the last order change before a restore, and the gateways that have caught up since. */
+/**
+ * The progress of catching up with the providers after a restore. `index` is the log index of the last order
+ * change before the restore. `done` lists the gateways whose events have all been read since.
+ */
 type CatchUp = { readonly index: LogIndex; readonly done: readonly string[] }
 
 /**
@@ -42,8 +45,8 @@ export class PaymentsTable {
   }
 
   /**
-   * Returns the log index of the last order change before a restore, until the primary has read all of a
-   * gateway's events since.
+   * While the shop is catching up with a gateway after a restore, returns the log index of the last order
+   * change before the restore. Returns null once the primary has read all that gateway's events.
    */
   catchUpIndex(gateway: string): LogIndex | null {
     const catchUp = this.#getCatchUp()
@@ -106,7 +109,10 @@ export class PaymentsTable {
     return this.#connection.one<ListedPayment>(sql, gateway, createdMs, id) ?? null
   }
 
-  /** Returns whether the primary has something to ask or tell a gateway about an order. */
+  /**
+   * Returns whether an order has an active session or an unfinished refund at a gateway, so that the primary
+   * must poll it.
+   */
   isOpen(gateway: string, order: OrderId): boolean {
     const sql = 'SELECT 1 FROM payment_open WHERE "order" = ? AND gateway = ?'
     return this.#connection.one(sql, order, gateway) !== undefined

@@ -26,11 +26,16 @@ import { Reconciler, toSessionKey, type CheckoutPage } from './reconciler.ts'
 import { watchRemovedGateways } from './removed.ts'
 import { Scanner } from './scanner.ts'
 
-/** The most rounds of `startCheckout`. One may end a session, and one may lose against another request. */
+/**
+ * The maximum number of rounds of `startCheckout`. A round can be spent on ending an old session, or be lost
+ * to a concurrent request.
+ */
 const roundsMax = 4
-/** The least time between two checks that one order's page causes at one node. */
+/** The minimum time between two calls to the provider that views of one order's page cause, per node. */
 const refreshIntervalMs = 3_000
-/** The same for any two orders, so that visitors can't use up a provider's rate limit. */
+/**
+ * The minimum time between such calls for any orders, so that visitors can't use up a provider's rate limit.
+ */
 const refreshGapMs = 100
 const refreshedMax = 10_000
 const statusTimeoutMs = 300
@@ -38,8 +43,9 @@ const statusTimeoutMs = 300
 const verifyIntervalMs = 1_000
 
 /**
- * Returns whether a visitor can go on with a session. Its page and its return URLs may lead to the address,
- * which one who has no recipient must not see. And the payment of one who has should not lack it.
+ * Returns whether an existing session can be reused for this visitor. It must be at the chosen gateway, and
+ * must have the shipping address exactly if the visitor may see it (`recipient` is set). Otherwise the
+ * provider's page could reveal the address to a stranger, or the customer's payment would lack the address.
  */
 function isReusable(session: Session, { recipient }: CheckoutPage, gateway: string): boolean {
   const hasAddress = session.addressIndex !== undefined || session.isAddressRefused === true
@@ -87,7 +93,10 @@ export class GatewayService {
     })
   }
 
-  /** A copy of the shop ignores its gateways, because they have the live shop's payments. */
+  /**
+   * The reconcilers of the gateways in use. A copy of the shop, such as a test restore, uses none, because
+   * its gateways hold the live shop's payments.
+   */
   get #active(): readonly Reconciler[] {
     return this.#reconcilers.length === 0 || this.#context.fence.isCopy() ? [] : this.#reconcilers
   }
@@ -131,12 +140,15 @@ export class GatewayService {
     return this.#clients.filter((client) => client.isOffered(amount)).map(({ definition }) => definition)
   }
 
-  /** Returns the brands of the offered gateways. The read is tracked, so a cached page may make it. */
+  /**
+   * Returns the brands of the offered gateways. A cached page may call this, because the read is tracked, and
+   * a change invalidates the page.
+   */
   listBrands(): string[] {
     return [...new Set(this.#readBrands().split('\n').filter(Boolean))]
   }
 
-  /** Returns the gateways whose payments move no money. */
+  /** Returns the gateways that are in test mode, where payments move no real money. */
   listInTestMode(): GatewayDefinition[] {
     return this.#clients.filter(({ gateway }) => !gateway.traits.isLive).map(({ definition }) => definition)
   }
@@ -154,11 +166,11 @@ export class GatewayService {
   }
 
   /**
-   * Returns the URL of an order's session at a gateway, which is in the log by then. It ends a session at
-   * another gateway first. Returns null if nothing is due, or a payment is under way that does not wait
-   * for the shopper.
+   * Returns the URL of the provider's page on which the shopper pays for an order. The session is committed
+   * to the log before its URL is returned. A session at another gateway is ended first. Returns null if
+   * nothing is due, or if a payment is in progress and needs no action by the shopper.
    * @throws `overloaded` or `conflict` with `failure` if the gateway fails; `conflict` after the deadline;
-   * `forbidden` if the visitor may not see its voucher; `not-found`, `no-primary`
+   * `forbidden` if the visitor may not see the order's voucher; `not-found`, `no-primary`
    */
   async startCheckout(id: OrderId, page: CheckoutPage, gateway: string): Promise<string | null> {
     const reconciler = this.#require(gateway)
@@ -173,7 +185,8 @@ export class GatewayService {
       if (current !== undefined && current.id === checked?.id && current.turn === checked.turn) return null
       checked = current
       const owner = current?.turn === 'shopper' ? this.#find(current.gateway) : undefined
-      // A voucher can show the name, the address and the tax number that its payer has typed.
+      // Show a pending voucher only to the customer, and not to anybody who has a payment link. It can
+      // contain the name, the address and the tax number that the payer typed.
       if (owner !== undefined && page.isPublic === true)
         throw new SoukError('forbidden', 'only the customer may see the payment instructions')
       if (current !== undefined && owner === undefined && !isReusable(current, page, gateway)) {
@@ -189,7 +202,8 @@ export class GatewayService {
   }
 
   /**
-   * Ends a session for another. If its gateway fails or is gone, that must not keep the shopper from paying.
+   * Ends a session so that another can be opened. If its gateway fails or was removed, the session is only
+   * marked as abandoned, so that the shopper can still pay.
    */
   async #leave(state: OrderState, session: Session): Promise<void> {
     const reconciler = this.#find(session.gateway)
@@ -197,7 +211,8 @@ export class GatewayService {
       await reconciler?.checkSession(state, session, true)
       if (reconciler !== undefined) return
     } catch (error) {
-      // The client has reported it, and the primary keeps asking about the session.
+      // Ignore the gateway's failure, and abandon the session below. `GatewayClient` has logged the failure,
+      // and the primary keeps polling the session.
       if (!isSoukError(error)) throw error
     }
     await this.#context.log.submit(abandonSession, toSessionKey(state.record, session))
@@ -228,8 +243,8 @@ export class GatewayService {
   }
 
   /**
-   * Reads a webhook, and records the current state of what it names. After an error, the provider sends it
-   * again.
+   * Verifies a webhook, asks the provider for the current state of the objects that it refers to, and records
+   * that state. If this throws, the provider sends the webhook again.
    * @throws `invalid-request` for a wrong signature, `not-found` without the gateway, `conflict`,
    * `overloaded`, `no-primary`
    */
@@ -260,7 +275,7 @@ export class GatewayService {
     return { node: nodeConfig.node, isPrimary: log.isPrimary(), gateways }
   }
 
-  /** Returns the state of the gateways in the whole cluster. It takes under a second, and calls none. */
+  /** Returns the state of the gateways on all nodes. It takes under a second, and calls no provider. */
   async status(): Promise<GatewayStatus> {
     const { log, rpc, failureDetector } = this.#context
     const own = this.#describeNode()

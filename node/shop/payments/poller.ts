@@ -14,11 +14,17 @@ const tickMs = 1_000
 const ordersMax = 5
 /** The open orders that one tick looks at. */
 const pageSize = 200
-/** The most orders whose last check is remembered, or that wait for an early one. */
+/** The maximum number of orders in each of `#checkedMs` and `#changed`. */
 const rememberedMax = 20_000
-/** Stripe allows a shop with few sales 10,000 reads a month, which is about one every five minutes. */
+/**
+ * The bounds of the polling interval. Stripe allows a shop with few sales 10,000 reads a month, which is
+ * about one every five minutes.
+ */
 const intervalMs = { min: 5_000, max: 5 * 60_000 }
-/** An order or the events are checked again after this fraction of the time since they last changed. */
+/**
+ * The polling interval, as a fraction of the time since the last change. For example, an order that changed
+ * ten minutes ago is checked again after one minute.
+ */
 const intervalShare = 0.1
 
 /** Returns how long to wait before asking again about something that last changed `ageMs` ago. */
@@ -35,7 +41,9 @@ export class Poller {
   readonly #client: GatewayClient
   readonly #reconciler: Reconciler
   readonly #checkedMs = new LruMap<OrderId, number>(rememberedMax)
-  /** Open orders that have changed. They need not wait for their turn. */
+  /**
+   * Open orders that have just changed. They are checked at once, without waiting for their polling interval.
+   */
   readonly #changed = new Set<OrderId>()
   readonly #running = new Set<OrderId>()
   #after = ''
@@ -94,7 +102,8 @@ export class Poller {
     try {
       await this.#reconciler.reconcile(order)
     } catch (error) {
-      // The client has reported a failure of the gateway, and the order stays open for the next attempt.
+      // Log an expected failure only at debug level, because `GatewayClient` has already reported it. The
+      // order stays open, so it is tried again later.
       const level = isSoukError(error) || clock.isStopped ? 'debug' : 'error'
       logger[level](
         { order, reason: String(error) },

@@ -43,19 +43,25 @@ export type CheckoutPage = Pick<
   NewSession,
   'title' | 'email' | 'recipient' | 'locale' | 'paidUrl' | 'unpaidUrl'
 > & {
-  /** That of the order from which `recipient` was taken. */
+  /** The `addressChangeIndex` of the order from which `recipient` was taken. */
   readonly addressChangeIndex?: number | undefined
-  /** The visitor may only see the order's public view, as after a lookup. */
+  /**
+   * True if the visitor may see only the order's public view, for example after finding it by its number and
+   * e-mail address.
+   */
   readonly isPublic?: boolean
 }
 
 type SessionState = Omit<RemoteSession, 'shop' | 'order'> & Pick<Session, 'addressIndex' | 'isAddressRefused'>
 
-/** No provider's page stays open for longer. */
+/** The longest time for which any provider's payment page stays open. */
 export const sessionLifetimeMs = dayMs
-/** The most times in a row that the provider is asked about disputes which keep changing. */
+/** How often in a row the provider is asked about a payment's disputes while they keep changing. */
 const looksMax = 5
-/** How long a refund waits for a provider that fails to list disputes. */
+/**
+ * How long a refund is delayed while the provider fails to list the payment's disputes. After that, the
+ * refund is sent anyway.
+ */
 const disputesWaitMs = 2 * minuteMs
 
 function toExpired({ id, amount, payment }: Session): SessionState {
@@ -66,12 +72,12 @@ function isUndecided({ status }: SessionState): boolean {
   return status === 'open' || status === 'approved'
 }
 
-/** Returns how commands name a session. */
+/** Returns the key that identifies a session in commands. */
 export function toSessionKey({ order }: PaymentRecord, { gateway, id }: Session): SessionKey {
   return { order, gateway, session: id }
 }
 
-/** Returns whether a record may lack what a notice about one of its payments says. */
+/** Returns whether a notice about a payment may contain something that the payment record lacks. */
 export function isNews({ refunds }: PaymentRecord, notice: Exclude<Notice, { kind: 'session' }>): boolean {
   const change = notice.kind === 'payment' ? notice.change : undefined
   return refunds.every(({ id, status }) => id !== change?.id || isLater(change.status, status))
@@ -83,7 +89,10 @@ function findNamedDispute(notice: Notice, session: Session): NamedDispute | unde
   return { id, payment, amount, ...omitUndefined({ status, reason, reversals }) }
 }
 
-/** Describes a payment to its gateway. `named` is a dispute that a notice names. */
+/**
+ * Returns a payment in the form that a gateway expects. `named` is the id of a dispute that a notice refers
+ * to.
+ */
 function toGatewayPayment(record: PaymentRecord, session: Session, named?: string): GatewayPayment {
   const id = session.payment!
   const disputes = record.disputes.filter(({ payment }) => payment === id)
@@ -98,8 +107,8 @@ function toGatewayPayment(record: PaymentRecord, session: Session, named?: strin
 }
 
 /**
- * Brings the log and one provider into agreement about an order. Every step is idempotent, so any node may
- * run it at any time.
+ * Synchronizes an order's payment record with one provider. Every step is idempotent, so any node may run it
+ * at any time.
  */
 export class Reconciler {
   readonly client: GatewayClient
@@ -124,8 +133,8 @@ export class Reconciler {
   }
 
   /**
-   * Does all that is left to do for an order. Only the primary calls it, so that refunds rarely meet at the
-   * provider.
+   * Does all pending work for an order: sends and checks its refunds, and checks its active sessions. Only
+   * the primary calls it, so that two nodes rarely send the same refund at once.
    */
   async reconcile(order: OrderId): Promise<void> {
     const state = await this.#read({ order })
@@ -136,7 +145,10 @@ export class Reconciler {
       await this.checkSession(state, session)
   }
 
-  /** Asks about the object that a notice names, unless it belongs to another shop. */
+  /**
+   * Asks the provider about the session or payment that a notice refers to, and records its state. Notices
+   * for another shop are ignored.
+   */
   async handle(notice: Notice): Promise<void> {
     if (notice.kind === 'session') return await this.#handleSession(notice)
     const state = await this.#read({ gateway: this.client.id, payment: notice.payment })
@@ -145,7 +157,10 @@ export class Reconciler {
     await this.#pullAll(state, session, findNamedDispute(notice, session))
   }
 
-  /** Asks about the refunds of a payment, which takes fewer requests than asking about all of it. */
+  /**
+   * Asks the provider only about a payment's refunds, which takes fewer requests than also asking about its
+   * disputes.
+   */
   async checkRefunds(payment: string): Promise<void> {
     const state = await this.#read({ gateway: this.client.id, payment })
     const session = state && findSession(state.record, payment)
@@ -159,7 +174,8 @@ export class Reconciler {
       state?.record.sessions.find((one) => one.id === id && one.gateway === gateway)
     const hinted = orderIdSchema.safeParse(hint).data
     if (hinted !== undefined && find(await this.#read({ order: hinted }))?.status === 'paid') return
-    // Only the provider's API says whose session it is.
+    // Fetch the session from the provider's API, and take its shop and order from there. The values in the
+    // notice are only hints.
     const remote = await this.client.request('session', (one) => one.getSession(id))
     const order = orderIdSchema.safeParse(remote?.order).data
     if (remote?.shop !== this.shopId || order === undefined) return
@@ -186,10 +202,12 @@ export class Reconciler {
     const payBy = getDeadline(order)
     const payByMs = payBy === null ? null : parseInstant(payBy)
     const session = { ...page, shop: this.shopId, order: order.id, amount: getAmountDue(order), payByMs }
-    // A provider may refuse an address only when it takes the money, and would do so again.
+    // Leave out the address if an earlier session failed because of it. A provider may reject an address only
+    // when it takes the money, and would reject it again.
     if (record.sessions.some(({ status, reason = '' }) => status === 'failed' && /address/i.test(reason)))
       session.recipient = null
-    // A provider may reject a key that returns with other parameters.
+    // Derive the idempotency key from all the session's parameters. A provider may reject a key that is
+    // reused with other parameters.
     const key = toKey('session', record.sessionCount + 1, session)
     const { remote, hasAddress } = await this.client.createSession(session, key)
     const address = hasAddress ? { addressIndex: addressChangeIndex } : ({ isAddressRefused: true } as const)
@@ -198,8 +216,8 @@ export class Reconciler {
   }
 
   /**
-   * Records a session's state, after capturing it if it is approved, or ending it if it is not wanted.
-   * Returns its URL if the shopper should still pay there.
+   * Asks the provider about a session, and records its state. An approved session is captured first, and an
+   * unwanted session is ended first. Returns the session's URL if the shopper should still pay there.
    * @param isLeft Whether the shopper has chosen another gateway.
    */
   async checkSession(state: OrderState, session: Session, isLeft = false): Promise<string | null> {
@@ -208,7 +226,8 @@ export class Reconciler {
     if (isKept && remote.status === 'approved') remote = await this.#capture(state, session, remote)
     else if (isUndecided(remote) && (!isKept || isLeft)) remote = await this.#end(state, session, remote)
     await this.#record(state, remote)
-    // The caller decides who may see a voucher, so it must have known of it.
+    // Return a voucher's URL only if the recorded session already showed the voucher. The caller uses that
+    // record to decide whether this visitor may see it.
     if (remote.status === 'processing' && remote.turn === 'shopper')
       return session.turn === 'shopper' ? remote.url : null
     return isKept && !isLeft && remote.status === 'open' ? remote.url : null
@@ -222,7 +241,8 @@ export class Reconciler {
       const remote = await this.client.request('session', (gateway) => gateway.getSession(id))
       if (remote !== null) return remote
     } catch (error) {
-      // The shop has moved to another account.
+      // Give up on a session that the provider reports as missing once its lifetime is over. The shop has
+      // probably switched to another account at the provider.
       const isOver = status === 'open' && clusterTime.nowMs() - createdMs > sessionLifetimeMs
       if (!isOver || getFailure(error) !== 'missing') throw error
     }
@@ -232,8 +252,9 @@ export class Reconciler {
   }
 
   /**
-   * Captures a session that was just seen to be approved. The provider may have forgotten the key of an
-   * earlier attempt, so nothing captures without that look.
+   * Captures a session's money, if the log permits it. Call this only right after the provider has shown the
+   * session as approved. The idempotency key alone can't prevent a second capture, because the provider may
+   * have forgotten it.
    */
   async #capture(state: OrderState, session: Session | undefined, seen: SessionState): Promise<SessionState> {
     const { order, record, isOverdue } = state
@@ -243,7 +264,10 @@ export class Reconciler {
     return await this.client.request('capture', (gateway) => gateway.captureSession(session.id, key))
   }
 
-  /** Ends a session at the provider, or else abandons it. Returns its state afterwards. */
+  /**
+   * Ends a session at the provider. If that is not possible, marks it as abandoned in the log. Returns the
+   * session's state afterward.
+   */
   async #end(state: OrderState, session: Session, seen: SessionState): Promise<SessionState> {
     const { clusterTime, log } = this.#context
     const { canExpire, needsCapture } = this.client.gateway.traits
@@ -253,7 +277,8 @@ export class Reconciler {
     if (!isUndecided(remote) || isCapturing(session, clusterTime.nowMs())) return remote
     if (session.isAbandoned !== true) {
       if (!(await log.submit(abandonSession, toSessionKey(state.record, session)))) return remote
-      // Only a look that follows the log's decision shows that no capture came first.
+      // Read the session again, now that the log permits no further capture. Only this later read proves that
+      // no capture happened first.
       if (needsCapture) remote = await this.#look(state, session)
     }
     return needsCapture && isUndecided(remote) ? toExpired(session) : remote
@@ -284,8 +309,8 @@ export class Reconciler {
       const failures = pending.map((refund) => toFailure(refund, 'the payment was made in test mode'))
       return await this.#recordRefunds(state, payment, failures)
     }
-    // A provider forgets an idempotency key. The tokens of the existing refunds prevent a second one after
-    // that.
+    // List the payment's existing refunds first, and skip each request whose token is among them. The
+    // idempotency key alone can't prevent a second refund, because providers forget keys after a while.
     const existing = await this.#pullBeforeRefunds(state, session, pending)
     for (const { id, amount, isSent, token } of pending) {
       const isMade = id !== null || existing.some((one) => one.token === token)
@@ -296,15 +321,20 @@ export class Reconciler {
       const created = await this.client.request('create-refund', (gateway) =>
         gateway.createRefund({ payment, amount, token: request.token }, key),
       )
-      // An earlier attempt may have finished since the list was read, and be the reason for the refusal.
+      // If the provider refuses a refund that was sent before, list the refunds again before recording the
+      // failure. The earlier attempt may have just succeeded, and be the reason for the refusal.
       if (created.id === null && isSent === true) await this.#pullRefunds(state, session)
       await this.#recordRefunds(state, payment, [created])
     }
   }
 
-  /** Records a payment's refunds, and returns them. Before money is sent, a dispute may still stop it. */
+  /**
+   * Records a payment's refunds, and returns them. If a refund is about to be sent for the first time, it
+   * also reads the payment's disputes, because a dispute may stop that refund.
+   */
   async #pullBeforeRefunds(state: OrderState, session: Session, pending: Refund[]): Promise<RefundReport[]> {
-    // A dispute's only event may have come before the payment was recorded.
+    // Read the disputes of a newly recorded payment once. A dispute's only event may have arrived before the
+    // shop knew the payment, and been dropped.
     const isRequired = pending.length === 0 || this.client.gateway.traits.listsAllChanges
     if (isRequired && !session.hasListedRefunds) return await this.#pullAll(state, session)
     const isQueued = pending.some(({ status, isSent }) => status === 'requested' && isSent !== true)
@@ -330,8 +360,9 @@ export class Reconciler {
   }
 
   /**
-   * Records a payment's disputes and refunds, and returns the refunds. A dispute can return to any status, so
-   * only a look that follows a report shows that the report was not late.
+   * Records a payment's disputes and refunds, and returns the refunds. After recording a change, it asks the
+   * provider again, until nothing changes. A dispute can go from any status to any other, so only a later
+   * read proves that the recorded state was not outdated.
    */
   async #pullAll(first: OrderState, session: Session, named?: NamedDispute): Promise<RefundReport[]> {
     let state = first
@@ -340,7 +371,8 @@ export class Reconciler {
       const { order, revision = 0 } = record
       const payment = toGatewayPayment(record, session, named?.id)
       const recorded = record.disputes.filter((one) => one.payment === payment.id)
-      // A gateway without a list has only its notices, so what those have said stands.
+      // If the gateway can't list disputes, its notices are the only source. So keep the recorded disputes,
+      // except the one that this notice updates.
       const shown = this.client.gateway.traits.listsDisputes
         ? await this.#listDisputes(session, payment)
         : recorded.filter(({ id }) => id !== named?.id)
@@ -357,13 +389,14 @@ export class Reconciler {
     throw overloaded('the order keeps changing')
   }
 
-  /** Returns null if this key can't read them. */
+  /** Returns a payment's disputes, or null if the gateway's API key can't read them. */
   async #listDisputes(session: Session, payment: GatewayPayment): Promise<Dispute[] | null> {
     if (this.#isFromTestMode(session)) return null
     try {
       return await this.client.request('disputes', (gateway) => gateway.listDisputes(payment))
     } catch (error) {
-      // A key without this permission is a trouble, and must not stop refunds.
+      // Go on without the disputes if the API key lacks the permission. That is reported to operators as a
+      // trouble, and must not stop refunds.
       if (getFailure(error) !== 'forbidden') throw error
       return null
     }

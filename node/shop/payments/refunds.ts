@@ -30,9 +30,10 @@ export class RefundService {
   }
 
   /**
-   * Refunds an order. If it was paid through a gateway, the refund is requested there unless `isManual`. Any
-   * other refund is only recorded, but that of an exchange needs `isManual`, because its money may have come
-   * through a gateway. Idempotent per reference, and throws like `OrderService.change`.
+   * Refunds an order. If it was paid through a gateway, the refund is requested there, unless `isManual` is
+   * set. Any other refund is only recorded, and staff send the money themselves. An exchange that the
+   * original order has paid for requires `isManual`, because that money may have come through a gateway.
+   * Idempotent per reference, and throws like `OrderService.change`.
    */
   async create(
     id: OrderId,
@@ -51,8 +52,8 @@ export class RefundService {
       reference = '',
       ...fields
     } = change
-    // The read must not be stale: without its payment at a gateway, the refund would be recorded but not
-    // made.
+    // Read the order linearizably. A stale read could miss its payment at a gateway, and the refund would
+    // then be recorded without any money being sent.
     const state = await log.query(orderStateQuery, { order: id })
     if (state === null) return await this.#orders.change(id, change, command)
     const current = state.order
@@ -80,21 +81,26 @@ export class RefundService {
   }
 
   /**
-   * Withdraws an order's queued refunds, and those that wait for a gateway which no node has any more.
-   * @throws `conflict` if a provider may have them all, `not-found`, `no-primary`
+   * Withdraws an order's refunds that were not sent yet, and its pending refunds at gateways that no node has
+   * any more.
+   * @throws `conflict` if the provider may already have all of them, `not-found`, `no-primary`
    */
   async withdraw(order: OrderId, by: string): Promise<void> {
     const { sessions = [] } = (await this.#gateways.find(order)) ?? {}
     const lacking = new Set(sessions.map(({ gateway }) => gateway).filter((id) => !this.#gateways.get(id)))
     const { nodes = [] } = lacking.size === 0 ? {} : await this.#gateways.status()
-    // The primary makes the refunds, so its word is needed.
+    // Treat a gateway as removed only if the primary is among the nodes that responded. The primary sends the
+    // refunds, so it must confirm that it lacks the gateway.
     const isKnown = nodes.some(({ isPrimary }) => isPrimary)
     const present = new Set(nodes.flatMap(({ gateways }) => gateways.map(({ gateway }) => gateway)))
     const removed = isKnown ? [...lacking.difference(present)] : []
     await this.#context.log.submit(withdrawRefunds, { order, by, removed })
   }
 
-  /** Waits up to two seconds for the responses to an order's refunds, so that the next page can show them. */
+  /**
+   * Waits up to two seconds for the provider to respond to an order's requested refunds, so that the next
+   * page can show their outcome.
+   */
   async awaitResponses(id: OrderId): Promise<void> {
     for (let count = 0; count < responseWait.count; count += 1) {
       const record = await this.#gateways.find(id).catch(ignoreExpected)

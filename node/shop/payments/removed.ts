@@ -8,9 +8,12 @@ import type { PaymentContext } from './payments-table.ts'
 import { sessionLifetimeMs, toSessionKey } from './reconciler.ts'
 
 const intervalMs = 60_000
-/** How long the primary must have lacked a gateway. A shorter time may be a mistake in one node's flags. */
+/**
+ * How long the primary must have lacked a gateway before the gateway counts as removed. A shorter absence may
+ * be a mistake in one node's flags.
+ */
 const absenceMs = hourMs
-/** A direct debit has its outcome by then. */
+/** How long to wait for a `processing` payment. A direct debit has its outcome by then. */
 const processingLifetimeMs = 14 * dayMs
 const pageSize = 200
 

@@ -17,14 +17,14 @@ const batch = { size: 20, pauseMs: hourMs }
 /** The requests that it takes to ask about a payment's refunds, and about its disputes too. */
 const costs = { refunds: 1, all: 4 }
 const catchUpRetryMs = 5 * minuteMs
-/** As far back as a shopper can dispute a payment. */
+/** The scan covers payments up to this age, which is as long as a shopper can dispute a payment. */
 const paymentAgeMsMax = 180 * dayMs
 const openOrdersMax = 20_000
 const newestPayment: ListedPayment = { id: '', createdMs: Number.MAX_SAFE_INTEGER }
 
 /**
- * While this node is the primary, asks a provider about what its lists may never name: unresolved disputes,
- * and the refunds of settled payments. Each step asks about one of each.
+ * While this node is the primary, polls a provider for changes that its event lists may miss: those of
+ * unresolved disputes, and refunds of completed payments. Each step checks one dispute and one payment.
  */
 export class Scanner {
   readonly #context: PaymentContext
@@ -53,13 +53,16 @@ export class Scanner {
     try {
       await work
     } catch (error) {
-      // The client has reported it, and the next round tries again.
+      // Ignore an expected failure. `GatewayClient` has reported it, and the next round tries again.
       if (!isSoukError(error)) throw error
       if (getFailure(error) !== 'missing') this.#scan.hasFailed = true
     }
   }
 
-  /** The wait doubles from the last change up to a day, because a dispute can be open for months. */
+  /**
+   * Checks the next order whose unresolved dispute is due for a check. The interval doubles after each check
+   * without a change, up to a day, because a dispute can stay open for months.
+   */
   async #checkDispute(): Promise<void> {
     if (!this.#isActive()) return
     const { clusterTime, shop } = this.#context
@@ -86,12 +89,14 @@ export class Scanner {
     const nowMs = clusterTime.nowMs()
     const scan = this.#scan
     if (gateway.traits.listsAllChanges || nowMs < scan.dueMs) return
-    // Without events, a restored shop has caught up once it has asked about all that it knows of.
+    // After a restore, the shop must catch up with the provider. If the gateway has no event list, that is
+    // done once this scan has checked all known recent payments and open orders.
     const isCatchingUp = !gateway.traits.listsNotices && shop.payments.catchUpIndex(id) !== null
     const payment = shop.payments.findPaymentBefore(id, scan.last)
     if (payment !== null && nowMs - payment.createdMs < paymentAgeMsMax) {
       scan.last = payment
-      // An order that has yet to ship must not wait for the provider's list of disputes.
+      // Check the disputes too if the order has not shipped yet, or if the gateway has no list of changes. A
+      // provider may list a dispute late, and a disputed order must be put on hold before it ships.
       const { status } = shop.orders.getHead(shop.payments.findOrder(id, payment.id)!)!
       const needsAll = isOpenStatus(status) || !gateway.traits.listsChanges
       scan.count += needsAll ? costs.all : costs.refunds

@@ -9,10 +9,13 @@ import { applySession, isWanted, store } from './apply.ts'
 import { isActive, sessionReportSchema, type PaymentRecord, type Session } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'
 
-/** Names a session in a command. */
+/** Identifies a session in a command. */
 export type SessionKey = { order: OrderId; gateway: string; session: string }
 
-/** How long after its permission a capture may still reach the provider. A call takes at most 20 seconds. */
+/**
+ * How long after the log has permitted a capture that capture may still reach the provider. A call takes at
+ * most 20 seconds.
+ */
 const captureLifetimeMs = 2 * 60_000
 /** The most sessions of an order that may still be paid. */
 const activeSessionsMax = 10
@@ -33,8 +36,8 @@ export function isCapturing({ captureMs }: Session, nowMs: number): boolean {
 }
 
 /**
- * Permits one attempt to capture a session, if its order wants exactly that amount now. An order in review
- * may have been paid in the data that a restore lost.
+ * Permits one attempt to capture a session, if its order still wants exactly that amount. An order in review
+ * gets no permission, because it may have been paid in the data that a restore lost.
  */
 export function applyCapture(tables: PaymentRows, key: SessionKey): ApplyOutcome<boolean> {
   const { record, session, change } = find(tables, key)
@@ -43,7 +46,8 @@ export function applyCapture(tables: PaymentRows, key: SessionKey): ApplyOutcome
   const isOverdue = tables.deadlines.hasPassed(key.order, tables.calendarMs())
   if (order === null || isInReview(order) || !isWanted(session, order, isOverdue)) return succeeded(false)
   const nowMs = tables.clusterTimeMs()
-  // Keep `changedMs` on a retry: the poller backs off by its age.
+  // Keep `changedMs` on a retry. The poller waits longer the older that time is, so resetting it would
+  // prevent the backoff.
   const changedMs = session.captureMs === undefined ? nowMs : record.changedMs
   tables.payments.put({ ...change({ captureMs: nowMs }), changedMs })
   return succeeded(true)
@@ -60,8 +64,9 @@ export function applyAbandonment(tables: PaymentRows, key: SessionKey): ApplyOut
 }
 
 /**
- * Stops waiting for a session. One that may have been paid no longer holds its order, and is listed until
- * staff have looked it up at the provider.
+ * Stops waiting for a session whose outcome the shop can't find out. An active session counts as expired, so
+ * its order can expire too. It may have been paid, so it is listed as an unmatched payment until staff have
+ * looked it up at the provider.
  */
 export function applyGivingUp(
   tables: PaymentRows,

@@ -1,4 +1,7 @@
-/** Reports what keeps shoppers from paying. The provider's own messages stay in the admin. */
+/**
+ * Reports payment problems to operators as troubles. The provider's own error messages are shown only in the
+ * admin.
+ */
 
 import { withValues, type Message } from '#util/message.ts'
 import type { TroubleKind } from '#util/trouble-kinds.ts'

@@ -1,7 +1,10 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { UnmatchedPayment } from './payment.ts'
 
-/** The `payment_unmatched` table: the payments that staff must settle. */
+/**
+ * The `payment_unmatched` table: payments that staff must settle by hand, because the shop lacks their order
+ * or can't confirm them.
+ */
 export class UnmatchedTable {
   readonly #connection: Connection
 
@@ -22,7 +25,10 @@ export class UnmatchedTable {
     return this.#connection.one('SELECT 1 FROM payment_unmatched WHERE session = ?', session) !== undefined
   }
 
-  /** Marks a payment as settled by someone, once. Returns false if it is unknown. */
+  /**
+   * Marks a payment as settled by the staff member `by`, unless it already is. Returns false if the payment
+   * is unknown.
+   */
   settle(payment: string, by: string): boolean {
     const sql = 'UPDATE payment_unmatched SET settled_by = ifnull(settled_by, ?) WHERE payment = ?'
     this.#connection.run(sql, by, payment)

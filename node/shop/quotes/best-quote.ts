@@ -1,4 +1,7 @@
-/** Chooses the one discount of an order. The same function runs for the cart and in the state machine. */
+/**
+ * Chooses an order's discount. At most one applies: the entered code or an automatic discount. The same
+ * function runs for the cart page and in the state machine.
+ */
 
 import { checkConditions, type AppliedDiscount } from '#node/shop/discounts/discount.ts'
 import type { DiscountRows } from '#node/shop/discounts/discounts-table.ts'
@@ -10,7 +13,7 @@ import type { QuoteChoices, QuoteResult } from './quote.ts'
 /** The tables from which every node prices a cart. */
 export type BestQuoteRows = QuoteRows & Pick<DiscountRows, 'discounts'>
 
-/** Returns the automatic discounts that apply to lines at the instant `at`, by code. */
+/** Returns the automatic discounts that apply to these lines at the instant `at`, sorted by code. */
 export function listAutomatic(
   rows: BestQuoteRows,
   lines: readonly PricedLine[],
@@ -26,7 +29,10 @@ function hasDelivery({ shippingOptions }: QuoteResult): boolean {
   return shippingOptions.some(({ pickup }) => pickup === undefined)
 }
 
-/** Prices lines with the entered discount, unless it loses more in free shipping than it takes off. */
+/**
+ * Prices lines with the entered code, unless the total is lower without it. For example, a $2 code is ignored
+ * if it drops the order below the threshold for free shipping, and so adds $5.
+ */
 function quoteEntered(pricing: QuoteRows['pricing'], lines: readonly PricedLine[], choices: QuoteChoices) {
   const entered = pricing.quote(lines, choices)
   if (choices.discount === undefined) return entered
@@ -35,8 +41,9 @@ function quoteEntered(pricing: QuoteRows['pricing'], lines: readonly PricedLine[
 }
 
 /**
- * Prices lines with the entered discount of `choices` or with none, unless one of `automatic` lowers the
- * total. If one of them gives `shownTotal`, it wins, so that a new automatic discount refuses no order.
+ * Returns the quote with the lowest total: with the entered code of `choices` (or with none), or with one of
+ * the `automatic` discounts. If a candidate has the total that the shopper saw (`shownTotal`), it wins
+ * instead, so that a discount that starts during the checkout does not get the order refused.
  */
 export function findBestQuote(
   { pricing }: BestQuoteRows,
@@ -47,7 +54,8 @@ export function findBestQuote(
 ): QuoteResult {
   const entered = quoteEntered(pricing, lines, choices)
   if (automatic.length === 0) return entered
-  // Rates depend on the discounted value, so a discount can leave an order without its shipping.
+  // Skip an automatic discount that leaves the order without any delivery option. Shipping rates can have a
+  // minimum subtotal, which is checked after the discount.
   const others = automatic
     .map((discount) => pricing.quote(lines, { ...choices, discount }))
     .filter((other) => hasDelivery(other) || !hasDelivery(entered))

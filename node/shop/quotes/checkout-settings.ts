@@ -1,6 +1,6 @@
 /**
- * The settings by which the state machine prices orders. They are the body of a command, so never widen a
- * schema.
+ * The settings by which the state machine prices orders. They are the body of a command, so never let a
+ * schema accept more values: a node of an older release would reject them.
  */
 
 import { z } from 'zod'
@@ -35,17 +35,26 @@ export const checkoutSettingsSchema = z.object({
    * keeps it open.
    */
   payWithinHours: z.int().min(1).max(payWithinHoursMax).nullable(),
-  /** The same for an order that is paid online. */
+  /** An order that is paid online is canceled after this time without any payment. Null keeps it open. */
   payOnlineWithinMinutes: z
     .int()
     .min(payOnlineWithinMinutesMin)
     .max(payWithinHoursMax * 60)
     .nullable(),
-  /** The most tracked units in one client's orders that are neither paid nor shipped. */
+  /**
+   * The maximum number of stock-tracked units in the unpaid, unshipped orders of one client (an IP address or
+   * network).
+   */
   unpaidUnitsMax: unpaidLimitSchema,
-  /** The most variants of which those orders have more units than are left in stock. */
+  /**
+   * The maximum number of scarce variants in one client's unpaid orders. A variant is scarce if those orders
+   * hold more units of it than are left in stock.
+   */
   unpaidScarceVariantsMax: unpaidLimitSchema,
-  /** The most of those orders with the same code, if its uses are limited. */
+  /**
+   * The maximum number of one client's unpaid orders that use the same discount code, if that code has
+   * limited uses.
+   */
   unpaidCodeUsesMax: unpaidLimitSchema,
   /** How long an invoice keeps the name and address of an erased customer. */
   invoiceRetentionYears: z.int().min(0).max(30),
@@ -56,12 +65,13 @@ export const checkoutSettingsSchema = z.object({
   shippingRates: z.array(shippingRateSchema).max(shippingRatesMax),
   taxRates: z.array(taxRateSchema).max(taxRatesMax),
   /**
-   * For a shop in the EU: whose rates consumers in other member states pay. Null until the merchant has
-   * decided.
+   * For a shop in the EU: whether consumers in other member states pay the VAT of the shop's country (`home`)
+   * or of their own (`destination`). Null until the merchant has decided.
    */
   euVat: z.enum(['home', 'destination']).nullable(),
   /**
-   * Describes the imported tax rates by postal code, which are stored separately. It changes only with them.
+   * A summary of the imported tax rates by postal code, which are stored separately. It changes only when
+   * those rates do.
    */
   postalRates: postalRatesSummarySchema.nullable(),
 })

@@ -13,9 +13,9 @@ import type { QuoteRows } from './pricing-table.ts'
 import { startDueRates } from './tax-rate.ts'
 
 /**
- * Replaces the checkout settings, with `revision` by compare-and-set. Without `postalRates`, the imported tax
- * rates and their summary stay. Writing the current value succeeds, so retries are idempotent. It also starts
- * the tax rates that are due.
+ * Replaces the checkout settings, and activates any scheduled tax rates that are due. If `revision` is given,
+ * it must be the current one. Without `postalRates`, the imported tax rates and their summary stay. Writing
+ * the current value always succeeds, so retries are idempotent.
  */
 export const configureCheckout = command('checkout.configure', {
   level: 1,

@@ -1,6 +1,7 @@
 /**
- * The arithmetic of credits and of later charges. A credit belongs to lines, to the shipping, or to nothing.
- * `test/cases/totals.json` states the rules.
+ * The arithmetic of credits, and of charges that an edit adds later. A credit is for specific lines, for the
+ * shipping, or **unassigned**: a plain amount, such as $5 of goodwill. `test/cases/totals.json` states the
+ * rules.
  */
 
 import { z } from 'zod'
@@ -18,14 +19,18 @@ export const creditSchema = z.object({
    * a price reduction.
    */
   lines: z.array(z.object({ line: z.int(), quantity: z.int(), amount: z.int() })),
-  /** What is credited of the shipping, or null. `shippingShares` divides it like the order's `shipping`. */
+  /**
+   * The credited part of the shipping, or null. `shippingShares` splits it among the entries of the order's
+   * `shipping`.
+   */
   shipping: z.int().nullable(),
   shippingShares: z.array(z.int()).optional(),
-  /** The part of the lines and shipping that the shop keeps. */
+  /** The restocking fee: the part of the value of the lines and shipping that the shop keeps. */
   fee: z.int().optional(),
   /**
-   * The part of `taxes` that names nothing. It is negative where the lines or the shipping take over an
-   * earlier such amount.
+   * The part of `taxes` that is a plain amount, and not for specific lines or the shipping. It is negative if
+   * earlier plain amounts are counted toward this credit's lines. For example, after a $5 goodwill credit,
+   * returning the only $30 shirt credits $25, and this is −$5.
    */
   unassigned: z.array(taxLineSchema).optional(),
   taxes: z.array(taxLineSchema),
@@ -39,37 +44,57 @@ export type Remainder = {
   /** The units of each line, and their value. */
   readonly quantities: readonly number[]
   readonly values: readonly number[]
-  /** What is left of each share of the shipping. Free shipping is left until a credit names it. */
+  /**
+   * What is left of each share of the shipping. `hasShipping` is also true for free shipping, until a credit
+   * includes it.
+   */
   readonly shipping: readonly number[]
   readonly hasShipping: boolean
-  /** What is owed at each rate. */
+  /** The net amount and the tax that remain at each tax rate. */
   readonly taxes: readonly TaxLine[]
-  /** The credited amounts that name nothing, as they are booked now. */
+  /** The sum of the credits that are plain amounts, by the tax rates at which they are currently booked. */
   readonly unassigned: readonly TaxLine[]
 }
 
 /** What to credit. It must not exceed the remainder. */
 export type CreditRequest = {
-  /** The units of each line, and an amount off those that are kept. */
+  /**
+   * `quantities` has the units to credit of each line. `reductions` has a price reduction on the units that
+   * the customer keeps.
+   */
   readonly quantities: readonly number[]
   readonly reductions?: readonly number[]
-  /** What the kept units of each line are worth. By default, their share of its value. */
+  /**
+   * The value that each line should have afterward. By default, the remaining units keep their share of the
+   * line's value.
+   */
   readonly values?: readonly number[]
   readonly shipping: number | null
-  /** How `shipping` is divided. By default, like what is left of the shipping. */
+  /**
+   * How `shipping` is split among the order's shipping shares. By default, in proportion to what is left of
+   * each.
+   */
   readonly shippingShares?: readonly number[]
-  /** Further money that names nothing. It includes tax. */
+  /** An additional plain amount, which is not for specific lines or the shipping. It includes tax. */
   readonly amount: number
-  /** The restocking fee. The credit has less if the lines and shipping are worth less. */
+  /** The restocking fee. It is capped at the value of the credited lines and shipping. */
   readonly fee?: number
-  /** Whether earlier amounts that named nothing were for these lines and this shipping. */
+  /**
+   * Whether earlier credits of plain amounts were really for these lines and this shipping, so that only the
+   * rest is credited now.
+   */
   readonly alreadyCredited?: boolean
 }
 
-/** For each rate of an order: each of its taxes, and then the net amount. */
+/**
+ * One row for each tax rate of an order. A row has the amount of each named tax, followed by the net amount.
+ */
 type Amounts = number[][]
 
-/** Returns the amounts at each of an order's rates. A credit lacks the rates that were charged after it. */
+/**
+ * Converts tax lines to one row for each of the order's rates. Missing rates get zeros: a credit has no line
+ * for a rate that an edit added later.
+ */
 function toAmounts(totals: Totals, taxes: readonly TaxLine[]): Amounts {
   return totals.taxes.map(({ rate, parts: names }) => {
     const {
@@ -97,17 +122,20 @@ const add = (one: Amounts, other: Amounts): Amounts => combine(one, other, (left
 const subtract = (one: Amounts, other: Amounts): Amounts => combine(one, other, (left, right) => left - right)
 const sumAll = (amounts: Amounts): number => sum(amounts.flat())
 
-/** Returns the proportional part of the amounts that sums to `gross`, or all of them if they are less. */
+/**
+ * Returns a part of `amounts` that sums to `gross`, taken proportionally from each. If they sum to less,
+ * returns all of them.
+ */
 function takePart(amounts: Amounts, gross: number): Amounts {
-  // Two taxes that round up at once can leave a net amount of -1.
+  // Clamp negative values to 0. If two named taxes both round up, a net amount of -1 can remain.
   const rows = amounts.map((row) => row.map((value) => Math.max(0, value)))
   const shares = allocate(Math.min(gross, sumAll(rows)), rows.map(sum))
   return rows.map((row, rate) => allocate(shares[rate]!, row))
 }
 
 /**
- * Takes `wanted` from `available`. What is not there at its own rate, and a `further` amount, come from what
- * is left at all rates.
+ * Takes the `wanted` amounts from the `available` ones, rate by rate. Any shortfall, and the `further`
+ * amount, are taken proportionally from what is left at all rates.
  */
 function takeLike(available: Amounts, wanted: Amounts, further = 0): Amounts {
   const fitting = combine(wanted, available, Math.min)
@@ -142,15 +170,17 @@ export function computeRemainder(totals: Totals, credits: readonly Credit[]): Re
 }
 
 /**
- * Returns the value of each line once these units have come back. What earlier reductions and charges have
- * changed of it is spread evenly over the units.
+ * Returns the value that each line keeps after the `returned` units are credited. Earlier reductions and
+ * charges are spread evenly over a line's units. For example, if three $10 mugs got $3 off and one is
+ * returned, the other two are worth $18.
  */
 export function valueKept(totals: Totals, remainder: Remainder, returned: readonly number[]): number[] {
   return totals.lines.map(({ amount, discount, quantity }, line) => {
     const units = remainder.quantities[line]!
     const value = remainder.values[line]!
     const kept = units - (returned[line] ?? 0)
-    // Units that have left may have had a discount, whose rounding must not reach those at the full price.
+    // If the remaining units are at their full price, value them exactly. Units that were credited earlier
+    // may have had a discount, and its rounding must not carry over to these.
     if (value === scale(amount, units, quantity)) return scale(amount, kept, quantity)
     const price = (count: number): number => scale(amount - discount, count, quantity)
     const reduction = price(units) - value
@@ -162,7 +192,8 @@ export function valueKept(totals: Totals, remainder: Remainder, returned: readon
 /** Computes the taxes of an order whose lines and shipping have these values. */
 function computeAmounts(totals: Totals, values: readonly number[], shipping: readonly number[]): Amounts {
   const taxable = [
-    // Named taxes are rounded in the sequence of their rates, which later lines must not change.
+    // List the order's existing rates first, with amounts of 0. The rounding of named taxes depends on the
+    // sequence of the rates, and lines that are added later must not change that sequence.
     ...totals.taxes.map(({ rate }) => ({ rate, amount: 0 })),
     ...totals.lines.map(({ rate }, line) => ({ rate, amount: values[line] ?? 0 })),
     ...totals.shipping.map(({ rate }, index) => ({ rate, amount: shipping[index] ?? 0 })),
@@ -174,7 +205,10 @@ function computeAmounts(totals: Totals, values: readonly number[], shipping: rea
   return amounts
 }
 
-/** Takes a fee off `returned`, split over its rates. The fee keeps its share of the tax. */
+/**
+ * Deducts a restocking fee from the `returned` amounts, in proportion to their tax rates. The fee is taxed,
+ * so the shop also keeps the tax on it.
+ */
 function deductFee(returned: Amounts, feeMax: number, pricesIncludeTax: boolean) {
   if (pricesIncludeTax) {
     const kept = takePart(returned, feeMax)
@@ -188,10 +222,12 @@ function deductFee(returned: Amounts, feeMax: number, pricesIncludeTax: boolean)
 }
 
 /**
- * Computes a credit as the difference between what was kept before and after it. An amount that names nothing
- * is booked in proportion to what is owed at each rate. If a later return needs its place at one rate, it
- * moves to the others, so it shortens no return while anything is owed. No rate is ever credited more than it
- * was charged, so credits for everything sum to the order.
+ * Computes a credit, as the difference between the order's value before and after it.
+ *
+ * A plain amount is split over the tax rates in proportion to what is owed at each. If a later return needs
+ * more than is left at its rate, the plain amount moves to the other rates. So it reduces a return's credit
+ * only once nothing else is owed. No rate is ever credited more than it was charged, so crediting everything
+ * returns exactly the order's total.
  */
 export function computeCredit(totals: Totals, remainder: Remainder, request: CreditRequest): Credit {
   const { quantities, reductions = [], shipping } = request
@@ -226,23 +262,27 @@ export function computeCredit(totals: Totals, remainder: Remainder, request: Cre
   }
 }
 
-/** Returns the request that credits all that remains, including the fees that were kept. */
+/**
+ * Returns the request that credits everything that remains of an order, including restocking fees that the
+ * shop has kept.
+ */
 export function requestAll({ quantities, shipping, hasShipping, taxes }: Remainder): CreditRequest {
   return { quantities, shipping: hasShipping ? sum(shipping) : null, amount: sumGross(taxes) }
 }
 
 /** What to add to an order. */
 export type Charge = {
-  /** `line` is the index of the line that grows, or the number of lines so far for a new one. */
+  /** `line` is the index of the line to increase. For a new line, it is the next free index. */
   readonly lines: readonly (Totals['lines'][number] & { readonly line: number })[]
   readonly shipping: Totals['shipping']
-  /** Has the named taxes of the rates that are new to the order. */
+  /** Supplies the named taxes of any rates that the order does not have yet. */
   readonly taxes: readonly TaxLine[]
 }
 
 /**
- * Adds a charge to an order that has these credits. Like that of a credit, its tax is the difference between
- * what is kept before and after it, so a charge and a credit of the same value cancel exactly.
+ * Adds a charge to the totals of an order that has these credits. As for a credit, the tax is the difference
+ * between the order's tax before and after. So a charge and a credit of the same value cancel out to the
+ * cent.
  */
 export function addCharge(totals: Totals, credits: readonly Credit[], charge: Charge): Totals {
   const lines = [...totals.lines]
@@ -270,9 +310,7 @@ export function addCharge(totals: Totals, credits: readonly Credit[], charge: Ch
   return withSums(totals, { lines, shipping, taxes: toTaxLines(grown, amounts) })
 }
 
-/**
- * Returns the totals of an order that has only these lines and this shipping, which nothing was credited of.
- */
+/** Recomputes an order's totals for new lines and shipping, as if nothing had been credited. */
 export function restate(totals: Totals, { lines, shipping }: Pick<Totals, 'lines' | 'shipping'>): Totals {
   const taxes = totals.taxes.filter(({ rate }) => [...lines, ...shipping].some((one) => one.rate === rate))
   const kept = { ...totals, lines, shipping, taxes }

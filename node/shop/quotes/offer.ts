@@ -1,4 +1,7 @@
-/** What the quote hooks of extensions add to a quote. Only this data reaches the primary. */
+/**
+ * An **offer** is what the quote hooks of extensions add to a quote: shipping options, and a tax exemption.
+ * The hooks run on the node that got the request, and only this data reaches the primary.
+ */
 
 import { z } from 'zod'
 import { listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
@@ -8,21 +11,30 @@ import { shippingOptionSchema, type ShippingOption } from './shipping.ts'
 /** The most shipping options of an offer. */
 export const offeredOptionsMax = 20
 
-/** Stands for the name and the code of an offered method, where they are erased or private. */
+/**
+ * The placeholder for the name and the code of an extension's shipping method, where they are erased or must
+ * not be shown.
+ */
 export const omittedText = '…'
 
 /** The results of all hooks for one cart and address. */
 export const offerSchema = z.object({
-  /** With it, a parcel needs a method even in a shop without rates, where it would otherwise ship free. */
+  /**
+   * Shipping options from extensions. If this is set, a parcel needs a shipping method even in a shop without
+   * shipping rates, where it would otherwise ship free.
+   */
   shipping: z.array(shippingOptionSchema).max(offeredOptionsMax).optional(),
-  /** Leaves out the merchant's deliveries. */
+  /** If true, the merchant's own delivery methods are not offered. Pickups still are. */
   replacesRates: z.boolean().optional(),
   exemption: exemptionSchema.optional(),
 })
 /** The results of all hooks for one cart and address. */
 export type Offer = z.infer<typeof offerSchema>
 
-/** Returns the merchant's options and then the offer's, if the shop serves the country. */
+/**
+ * Returns the merchant's `own` shipping options together with those of the offer. The offer's options are
+ * ignored if the shop does not ship to the country.
+ */
 export function addOffered(
   own: ShippingOption[],
   { shipping }: Offer,
@@ -31,6 +43,7 @@ export function addOffered(
 ): ShippingOption[] {
   if (shipping === undefined || listShippingCountries(settings)?.includes(country) === false) return own
   const kept = own.filter(({ name }) => shipping.every((option) => option.name !== name))
-  // The first option is the default, and a pickup must not become that because the deliveries were replaced.
+  // If only pickups remain of the merchant's options, list the offer's options first. The first option is the
+  // default, and that should stay a delivery.
   return kept.every(({ pickup }) => pickup !== undefined) ? [...shipping, ...kept] : [...kept, ...shipping]
 }

@@ -46,9 +46,9 @@ export function compactPostalCode(postalCode: string): string {
 }
 
 /**
- * Returns the starts of a destination's postal code that a rate can name. Those of a British postcode are its
- * area, its district and itself, because `PA2 0AB` is not in the district `PA20`, and `EH1` is not in the
- * area `E`.
+ * Returns the prefixes of a destination's postal code that a rate can match. For a British postcode, these
+ * are only its area, its district and the whole code, because `PA2 0AB` is not in the district `PA20`, and
+ * `EH1` is not in the area `E`.
  */
 export function listPostalPrefixes({ country = '', postalCode = '' }: Destination): string[] {
   const code = compactPostalCode(postalCode).slice(0, postalPrefixLengthMax)

@@ -12,7 +12,7 @@ import { taxRateSchema, type TaxRate } from './tax-rate.ts'
 /** Largest table as JSON. With the settings, it must fit in one command. */
 export const postalRatesSizeBytesMax = 2_600_000
 
-/** What the settings say about the table. */
+/** The summary of the imported table that is stored in the checkout settings. */
 export const postalRatesSummarySchema = z.object({
   count: z.int().min(1),
   countries: z.array(countrySchema).max(300),
@@ -22,8 +22,8 @@ export const postalRatesSummarySchema = z.object({
 const shippingRules = taxRateSchema.shape.shipping.options
 
 /**
- * Returns a rate's line. Only a rate with a postal code and without an exemption has one, and its texts have
- * no tab or line break.
+ * Formats a rate as a line of the table. The rate must have a postal code and no exemption, and its texts
+ * must contain no tab or line break.
  */
 export function toPostalLine(rate: TaxRate): string {
   const { country, postalPrefix, region, city, taxClass, parts = [] } = rate
@@ -39,7 +39,10 @@ export function readPostalKind(line: string): Pick<TaxRate, 'country' | 'taxClas
   return { country: line.slice(0, 2), taxClass: line.split('\t', 4)[3] || null }
 }
 
-/** The command stores any text, which must not stop the state machine. */
+/**
+ * Parses a line of the table, and returns `[]` if it is invalid. The command stores any text, which must not
+ * make the state machine throw.
+ */
 function parseLine(line: string): TaxRate | [] {
   const [key = '', region, city, taxClass, rate, rule, ...names] = line.split('\t')
   const parts = []
@@ -59,8 +62,8 @@ function parseLine(line: string): TaxRate | [] {
 }
 
 /**
- * Returns up to `limit` rates whose lines begin with `start`: a country code, a postal code, and a tab unless
- * longer codes count too.
+ * Returns up to `limit` rates whose lines begin with `start`. That is a country code and a postal code, such
+ * as `US10001`. End it with a tab to match only that exact postal code.
  */
 export function findPostalRates(table: string, start: string, limit = 100): TaxRate[] {
   const endOfLine = (at: number): number => (table.indexOf('\n', at) + 1 || table.length + 1) - 1

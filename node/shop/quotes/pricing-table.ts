@@ -24,7 +24,10 @@ import type { TaxRules } from './tax.ts'
 /** The events about the checkout settings. */
 export const pricingEventTypes = ['checkout-settings.updated'] as const
 
-/** The dot keeps `records.write`, which stores any JSON, from writing a row that the state machine trusts. */
+/**
+ * The name of the `settings` row with the checkout settings. The generic command `records.write` stores
+ * unchecked JSON, but accepts no name with a dot, so it can't corrupt this row.
+ */
 const settingName = 'checkout.settings'
 const postalRatesName = 'checkout.postal-rates'
 /** Capacity of the attribute cache (a few megabytes). */
@@ -46,15 +49,16 @@ function pickAttributes(variant: Attributes): Attributes {
 const defaultAttributes = pickAttributes(variantDefaults)
 
 /**
- * The checkout settings, a row of `settings`, and the variant attributes that they refer to. Every node has
- * both.
+ * Reads what is needed to price an order: the checkout settings, which are a row of `settings`, and each
+ * variant's weight and tax class. Every node has both.
  */
 export class PricingTable {
   readonly #appendEvent: AppendEvent<typeof pricingEventTypes>
   readonly #rows: Pick<QuoteRows, 'settings' | 'products' | 'variants'>
   readonly #attributes = new LruMap<VariantId, Attributes>(cachedMax)
   /**
-   * The parsed settings, and the newest revision of any setting when they were last compared with their row.
+   * Caches the parsed checkout settings. `newestIndex` is the newest revision of any setting when the cache
+   * was last validated.
    */
   #cached: {
     readonly newestIndex: LogIndex
@@ -111,8 +115,9 @@ export class PricingTable {
   }
 
   /**
-   * Returns whether an order that moves to another address keeps its tax. The rates may have changed since
-   * its quote, so within a region it is enough that both addresses have the same tax now.
+   * Returns whether an order keeps its tax if its address changes `from` one place `to` another. The rates
+   * may have changed since the order was placed, so within one region it is enough that both addresses have
+   * the same tax today.
    */
   isTaxedAlike(lines: readonly PricedLine[], placed: Quote, from: Destination, to: Destination): boolean {
     const describe = ({ lines: taxed, shipping, taxes }: Omit<Quote, 'discountCode'>): string =>
@@ -162,7 +167,10 @@ export class PricingTable {
     return this.#getAttributes(variant).weightGrams
   }
 
-  /** Returns the measurement from which a variant's unit price follows, or null. */
+  /**
+   * Returns a variant's measurement, such as 500 ml, from which its price per unit of measure is computed, or
+   * null.
+   */
   measurement(variant: VariantId): Measurement | null {
     return this.#getAttributes(variant).unitPriceMeasurement
   }

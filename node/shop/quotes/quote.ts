@@ -26,20 +26,32 @@ import { findClassRate, findTax, type TaxRules, toExempt } from './tax.ts'
 import { computeDiscount, computeTotals, totalsSchema, type Reduction } from './totals.ts'
 
 export const quoteSchema = totalsSchema.extend({
-  /** With the value that it had then, which an edit of the order applies again. */
+  /**
+   * The discount code with the value that it had when the order was placed. An edit of the order applies that
+   * same value.
+   */
   discountCode: appliedDiscountSchema.nullable(),
-  /** For an exchange without a code of its own: that of the order which it replaces. It is no further use. */
+  /**
+   * For an exchange without a code of its own: the code of the original order. It does not count as another
+   * use of the code.
+   */
   inheritedCode: appliedDiscountSchema.optional(),
   shippingMethod: shippingOptionSchema.nullable(),
   /** The country whose tax is charged. Absent if the shop has no location. */
   taxCountry: text().optional(),
   /** Why the destination has no tax. */
   exemption: exemptionSchema.optional(),
-  /** Set if `exemption` is the buyer's instead, from an offer. An edit and an exchange keep it. */
+  /**
+   * Set if `exemption` applies to the buyer and not to the destination. It then comes from an extension, and
+   * edits and exchanges keep it.
+   */
   isBuyerExempt: z.literal(true).optional(),
   /** Set if the shop charges tax, but had neither a rate nor an exemption for the destination. */
   lacksTaxRate: z.literal(true).optional(),
-  /** Set if the lines cost less than in the catalog, because the tax of the shop's location came off. */
+  /**
+   * Set if the lines cost less than in the catalog, because the shop's own tax was deducted from the prices,
+   * as for an export.
+   */
   isHomeTaxDeducted: z.literal(true).optional(),
 })
 /** The totals of an order, with the code and the shipping method that led to them. */
@@ -54,8 +66,8 @@ export type PricingAttributes = {
 }
 
 /**
- * A line to price. `unitPrice` is in minor units. With `isPriceFinal`, the tax of the shop's location never
- * comes off it.
+ * A line to price. `unitPrice` is in minor units. With `isPriceFinal`, the shop's own tax is never deducted
+ * from that price.
  */
 export type QuoteLine = PricingAttributes & {
   readonly unitPrice: number
@@ -67,7 +79,7 @@ export type QuoteLine = PricingAttributes & {
 
 /**
  * What the shopper has chosen. Without a country, the destination is the shop's location. Without
- * `shippingMethod`, the first applies.
+ * `shippingMethod`, the first available method is used.
  */
 export type QuoteChoices = {
   readonly destination?: Destination | undefined
@@ -78,7 +90,7 @@ export type QuoteChoices = {
   readonly offer?: Offer | undefined
 }
 
-/** Returns the exemption that an offer has given an order. */
+/** Returns the tax exemption that an extension has given to an order's buyer, if any. */
 export function getBuyerExemption(placed: Quote | undefined): Exemption | undefined {
   return placed?.isBuyerExempt ? placed.exemption : undefined
 }
@@ -88,8 +100,9 @@ export type QuoteResult = {
   readonly quote: Quote
   readonly shippingOptions: readonly ShippingOption[]
   /**
-   * Why the order can't be placed: no rate covers it (`no-rate`, and the quote has no shipping), or the
-   * chosen method does not (`other-method`, and the quote has the first).
+   * Why the order can't be placed. With `no-rate`, no shipping rate covers the order, and the quote has no
+   * shipping. With `other-method`, the chosen method is not available, and the quote uses the first available
+   * one.
    */
   readonly shippingProblem: 'no-rate' | 'other-method' | null
   /**
@@ -98,7 +111,10 @@ export type QuoteResult = {
   readonly missingForFreeShipping: number | null
 }
 
-/** Returns the subtotal of which a discount leaves at least `value`, or Infinity. */
+/**
+ * Returns the subtotal that is needed for `value` to remain after the discount, or Infinity. For example,
+ * with 20% off, $40 needs a subtotal of $50.
+ */
 function addDiscount(value: number, reduction: Reduction | undefined): number {
   if (reduction === undefined) return value
   if ('amount' in reduction) return value + reduction.amount
@@ -106,8 +122,8 @@ function addDiscount(value: number, reduction: Reduction | undefined): number {
 }
 
 /**
- * Applies a free-shipping code. Without limits of its own, it pays for the cheapest delivery within the
- * shop's country.
+ * Applies a free-shipping code to the shipping options. If the code lists no methods and has no price limit,
+ * it covers only the cheapest delivery within the shop's country.
  */
 function waive(
   options: readonly ShippingOption[],
@@ -229,7 +245,8 @@ export function quote(lines: readonly QuoteLine[], choices: QuoteChoices, rules:
   const isOther = wanted !== undefined && shippingMethod?.name !== wanted
   const shippingProblem =
     shipped.length === 0 ? null : shippingMethod === null ? 'no-rate' : isOther ? 'other-method' : null
-  // It assumes that the discount covers what is added, so that the amount is enough in any case.
+  // Compute how much more the shopper must add to get free shipping. Assume that the discount also applies to
+  // the added items, so that the amount is enough in any case.
   const threshold = findFreeThreshold(rates, weightGrams, value)
   const missing = addDiscount(threshold - excluded, reduction) + excluded - subtotal
   const isFree = listed.some((option, index) => option.price > shippingOptions[index]!.price)

@@ -31,11 +31,11 @@ export type QuoteRequest = Omit<QuoteChoices, 'discount' | 'ownShipping'> & {
 /** A cart's quote. An order with this `hash` is placed only at these prices and this total. */
 export type CartQuote = QuoteResult & {
   readonly hash: string
-  /** Why the code does not apply. The quote is then without it. */
+  /** Why the entered code does not apply. The quote is then computed without the code. */
   readonly discountRefusal: DiscountRefusal | null
   /**
-   * The total with a better automatic discount, which the quote leaves out because no method can take that
-   * amount. An order that names no total gets that discount.
+   * Set if a better automatic discount was skipped, because no payment method accepts the resulting total,
+   * which this field has. An order that is placed without an expected total still gets that discount.
    */
   readonly unpayableTotal?: number
 }
@@ -59,7 +59,10 @@ export class QuoteService {
     read: () => this.#context.shop.pricing.settings(),
     fingerprint: ({ revision }) => revision,
   })
-  /** The monotonic time at which the primary last disagreed with a shopper's quote. */
+  /**
+   * For each shopper, the monotonic time at which the primary last refused an order because it disagreed with
+   * their quote.
+   */
   readonly #refusedAtMs = new LruMap<UserId, number>(refusedUsersMax)
   #isPayable: PayableCheck = () => true
 
@@ -71,7 +74,10 @@ export class QuoteService {
     context.log.handleQuery(quoteQuery, ({ cart, ...request }) => this.#quoteLocally(cart, request))
   }
 
-  /** Sets the check that keeps an automatic discount from leaving a total that nobody can pay. */
+  /**
+   * Sets the check of whether any payment method accepts a total. A quote skips an automatic discount whose
+   * total fails that check.
+   */
   setPayableCheck(isPayable: PayableCheck): void {
     this.#isPayable = isPayable
   }
@@ -92,7 +98,10 @@ export class QuoteService {
     return this.#context.shop.pricing.weightGrams(variant)
   }
 
-  /** Returns the measurement from which a variant's unit price follows, or null. */
+  /**
+   * Returns a variant's measurement, such as 500 ml, from which its price per unit of measure is computed, or
+   * null.
+   */
   measurement(variant: VariantId): Measurement | null {
     return this.#context.shop.pricing.measurement(variant)
   }
@@ -145,8 +154,8 @@ export class QuoteService {
   }
 
   /**
-   * Changes the newest settings, calling `change` again after a conflict. Throws like `configure`, and what
-   * `change` throws.
+   * Applies `change` to the newest settings and stores the result, and retries after a concurrent change.
+   * Throws the errors of `configure` and of `change`.
    */
   async update(change: (newest: CheckoutSettings) => CheckoutSettings, postalRates?: string): Promise<void> {
     await this.#settings.readModifyWrite(
@@ -177,14 +186,18 @@ export class QuoteService {
   }
 
   /**
-   * Notes that the primary has refused a shopper's total, shipping or code. It may have other rules under the
-   * same version, as after a hotfix, so it makes that shopper's quotes for an hour.
+   * Records that the primary has refused a shopper's total, shipping method or code. For the next hour, this
+   * node asks the primary for that shopper's quotes. The primary may have other pricing rules under the same
+   * version number, as after a hotfix.
    */
   noteRefusal(user: UserId): void {
     this.#refusedAtMs.set(user, this.#context.clock.monotonicMs())
   }
 
-  /** With other rules, this node would show the same wrong total after every refusal. */
+  /**
+   * Returns whether this node may price a cart differently than the primary. If so, the quote must come from
+   * the primary, or the shopper would see the same wrong total again after every refusal.
+   */
   #mayDifferFromPrimary(user: UserId): boolean {
     const { clock, log, members, release, selfId } = this.#context
     const primary = log.primary()?.id ?? selfId
@@ -218,12 +231,15 @@ export class QuoteService {
         findBestQuote(shop, cart.items, { ...choices, shippingMethod, discount }, among)
       const best = findBest(automatic)
       if (automatic.length === 0 || isPayable(best)) return best
-      // The shopper can't remove an automatic discount. The log accepts the total of any candidate.
+      // No payment method accepts the best total, and the shopper can't remove an automatic discount. So use
+      // the best discount that leaves a payable total. The state machine accepts the total of any applicable
+      // discount.
       const other = findBest(automatic.filter((one) => isPayable(findBest([one]))))
       return isPayable(other) ? { ...other, unpayableTotal: best.quote.total } : best
     }
     const result = findPayable(choices.shippingMethod)
-    // Each method can have another best discount, so it shows the price that choosing it would give.
+    // Price each other shipping option as if the shopper had chosen it. The best discount can differ by
+    // method: a free-shipping discount may win for one method, and a percentage for another.
     const isChoosing = (automatic.length > 0 || discount !== undefined) && choices.destination !== undefined
     const shippingOptions = result.shippingOptions.map((option) =>
       isChoosing && option.name !== result.quote.shippingMethod?.name

@@ -29,8 +29,9 @@ export function scale(amount: number, numerator: number, denominator: number): n
 }
 
 /**
- * Splits an amount in proportion to the weights, by the largest remainder method. The earlier of equal
- * remainders comes first. Unless the amount is 0, a weight must be positive.
+ * Splits an amount in proportion to the weights, by the largest remainder method. For example, 100 with three
+ * equal weights gives 34, 33 and 33: on a tie, the earlier share gets the extra unit. Unless the amount is 0,
+ * at least one weight must be positive.
  */
 export function allocate(amount: number, weights: readonly number[]): number[] {
   if (amount === 0) return weights.map(() => 0)

@@ -24,7 +24,9 @@ export const shippingOptionSchema = z.object({
   deliveryDays: z.object({ min: z.int().min(0).max(365), max: z.int().min(0).max(365) }).nullable(),
   /** Set if the shopper collects the goods. They are then taxed at the shop's location. */
   pickup: z.object({ instructions: text().max(pickupInstructionsLengthMax) }).optional(),
-  /** Set if an extension has offered it: its id of the service or the pickup point. */
+  /**
+   * Set if an extension has offered this option: the extension's id of the service or of the pickup point.
+   */
   code: text().min(1).max(100).optional(),
 })
 /** A shipping method with its price for one cart and destination. */
@@ -37,8 +39,8 @@ export type ShippingOption = z.infer<typeof shippingOptionSchema>
 export const shippingRateSchema = shippingOptionSchema.omit({ code: true }).extend({
   countries: z.array(countryOrOthersSchema).min(1, 'must have at least one country').max(300),
   /**
-   * In the countries of these places, the rate covers only them. There it replaces the method's less specific
-   * rates.
+   * Limits the rate to these regions or postal codes, within their countries. In those places, it overrides
+   * the method's less specific rates.
    */
   only: placesSchema,
   /** The places that the rate does not cover. */
@@ -61,15 +63,16 @@ export function isLimitedIn({ only = [] }: ShippingRate, country: string | undef
 }
 
 /**
- * Returns the rates for a destination: of each method those for the most specific place, in the merchant's
- * order of methods.
+ * Returns the shipping rates that apply to a destination. For each method, these are its rates for the most
+ * specific matching place. The methods are in the merchant's order.
  */
 export function findShippingRates(rates: readonly ShippingRate[], destination: Destination): ShippingRate[] {
   const { country = '' } = destination
   const ranked = rates
     .map((rate) => ({ rate, rank: isLimitedIn(rate, country) ? rankPlaces(rate.only!, destination) : 0 }))
     .filter(({ rank }) => rank >= 0)
-  // A place that is left out must not fall to the rates for other countries.
+  // If a delivery rate lists this country, don't use the delivery rates for "all other countries". Otherwise
+  // a place that the merchant has excluded with `except` would get those rates.
   const isNamed = ranked.some(({ rate }) => rate.pickup === undefined && rate.countries.includes(country))
   const covering = ranked.filter(
     ({ rate: { countries, except, pickup } }) =>
@@ -100,8 +103,8 @@ function covers(rate: ShippingRate, weightGrams: number, subtotal: number): bool
 }
 
 /**
- * Returns the options that the rates of a destination give a cart. Of two ranges of postal codes that
- * overlap, the earlier wins.
+ * Returns the shipping options for a cart, from the `rates` of its destination. If several rates of one
+ * method match, as with overlapping ranges of postal codes, the first one wins.
  */
 export function listShippingOptions(
   rates: readonly ShippingRate[],

@@ -27,8 +27,8 @@ export const taxRateSchema = z.object({
   region: regionSchema.nullable(),
   postalPrefix: postalPrefixSchema.nullable(),
   /**
-   * Beside a postal code, it only chooses among the rates of that code, because shoppers spell cities in many
-   * ways.
+   * If the rate also has a postal code, the city need not match. It only selects among the rates of that
+   * postal code, because shoppers spell cities in many ways.
    */
   city: text().min(1).max(100).optional(),
   /** Null for the standard class. */
@@ -37,14 +37,15 @@ export const taxRateSchema = z.object({
   /** The named taxes whose rates sum to `rate`. Each is rounded and shown separately. */
   parts: z.array(taxPartSchema).min(1).max(taxPartsMax, 'a place has at most 4 taxes').optional(),
   /**
-   * How shipping is taxed: at this rate, not at all, or at the rates of the goods. Only the standard class
-   * decides.
+   * How shipping is taxed: at this rate, not at all, or at the rates of the goods. Only the value on the
+   * standard class's rate is used.
    */
   shipping: z.enum(['taxed', 'untaxed', 'goods']),
   /** For a standard rate of 0: why there is no tax. */
   exemption: exemptionSchema.optional(),
   /**
-   * For a standard rate of 0: whether the tax of the shop's own location comes off prices that include it.
+   * For a standard rate of 0: whether the shop's own tax is deducted from prices that include it. With 19%
+   * VAT, a €119 item then costs €100.
    */
   deductsHomeTax: z.boolean().optional(),
   /** Set while the rate is scheduled. On this day in the shop's time zone, it replaces the current one. */
@@ -52,7 +53,10 @@ export const taxRateSchema = z.object({
     .date('must be a date, such as 2027-01-31')
     .startsWith('2', 'must be a date, such as 2027-01-31')
     .optional(),
-  /** The start of `firstDay`, because the state machine may not use time zone data. */
+  /**
+   * The instant at which `firstDay` begins. It is stored, because the state machine must not use time zone
+   * data.
+   */
   startsAt: z.iso.datetime({ precision: 3 }).optional(),
 })
 /** The tax rate of one class of goods at a destination. */
@@ -62,7 +66,8 @@ export type TaxRate = z.infer<typeof taxRateSchema>
  * Returns a city's name without what differs between its usual spellings: capitals, spaces and punctuation.
  */
 export function foldCity(city = ''): string {
-  // Newer Unicode versions add capitals, but not among these Latin, Greek and Cyrillic letters.
+  // Lowercase only Latin, Greek and Cyrillic letters. Newer Unicode versions add no capitals in these ranges,
+  // so every node gets the same result.
   return city.replace(/[ .'’-]/g, '').replace(/[A-Z\u00C0-\u052F]+/g, (letters) => letters.toLowerCase())
 }
 
@@ -81,7 +86,10 @@ export function isDue({ startsAt }: TaxRate, now: string): boolean {
   return startsAt !== undefined && startsAt <= now
 }
 
-/** Makes each rate that is due the current one of its place and class. Of several, the latest stays. */
+/**
+ * Returns the rates with each scheduled rate that is due replacing the current rate of its place and class.
+ * If several are due for the same place and class, the latest wins.
+ */
 export function startDueRates(rates: TaxRate[], now: string): TaxRate[] {
   const due = rates.filter((rate) => isDue(rate, now))
   if (due.length === 0) return rates

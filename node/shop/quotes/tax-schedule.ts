@@ -20,8 +20,7 @@ export function startScheduledRates(context: Core<QuoteRows>): void {
     const { value: settings, revision } = shop.pricing.settings()
     const now = formatInstant(getTrustedMs(clusterTime))
     if (!settings.taxRates.some((rate) => isDue(rate, now))) return
-    // The next poll repeats a command that failed for a conflict, or for lack of a primary or of disk
-    // space.
+    // Ignore a conflict, or the lack of a primary or of disk space. The next poll tries again.
     await submitSettings(context, { settings, revision }).catch(ignoreExpected)
   }
   repeatingTask(context, pollIntervalMs, startDue, 'failed to start scheduled tax rates; retrying')

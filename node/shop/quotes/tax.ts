@@ -35,8 +35,9 @@ export function listCountryRates(
 }
 
 /**
- * Returns the most specific rate of each class in a country. A place at 0% is exempt from the classes' rates
- * for larger places.
+ * Returns the most specific rate of each tax class at a destination. If the standard rate there is 0%, the
+ * rates of other classes for larger places don't apply either. For example, a tax-free island does not get
+ * its country's reduced rate.
  */
 function matchRates(rules: TaxRules, country: string | undefined, destination: Destination) {
   const { settings, postalRates } = rules
@@ -49,10 +50,12 @@ function matchRates(rules: TaxRules, country: string | undefined, destination: D
     if (rate.region !== null && rate.region !== destination.region) return -1
     if (rate.postalPrefix !== null && !prefixes.includes(rate.postalPrefix)) return -1
     if (rate.postalPrefix === null && rate.city !== undefined && !isInCity) return -1
-    // A city ranks above a region, and below a whole postal code.
+    // Rank the rate by how specific its place is. A matching city ranks above a region, and below a whole
+    // postal code.
     return rankPlace(rate.region, rate.postalPrefix) * 4 + (isInCity ? 6 : Number(rate.city === undefined))
   }
-  // Of two rates for one place, the merchant's own comes later, and so replaces the imported one.
+  // List the imported rates first. The last of equally ranked rates wins, so the merchant's own rate
+  // overrides an imported rate for the same place.
   const matching = [...imported.toReversed(), ...listCountryRates(settings, country)]
     .map((rate) => ({ rate, rank: rank(rate) }))
     .filter((match) => match.rank >= 0)
@@ -63,8 +66,8 @@ function matchRates(rules: TaxRules, country: string | undefined, destination: D
 }
 
 /**
- * Returns the member state whose VAT a shop in another one must consider. Without a rate, Monaco counts as
- * France (Directive 2006/112, article 7).
+ * If the shop is in the EU and `country` is another member state, returns that state, and otherwise null.
+ * Monaco counts as France, unless it has a rate of its own (Directive 2006/112, article 7).
  */
 export function findOtherMemberState(settings: CheckoutSettings, country: string | undefined): string | null {
   const member =
@@ -74,14 +77,15 @@ export function findOtherMemberState(settings: CheckoutSettings, country: string
 }
 
 /**
- * Returns the tax at a destination. Within the EU, the shop's own rates apply if the merchant chose them, and
- * wherever a member state has none (Directive 2006/112, article 59c). A territory with a rate of 0, such as
- * the Canary Islands, stays exempt.
+ * Returns the tax at a destination. In another EU member state, the shop's home rates apply if the merchant
+ * chose `euVat: 'home'`, or has no rate for that state (Directive 2006/112, article 59c). A territory with a
+ * rate of 0, such as the Canary Islands, stays exempt.
  */
 export function findTax(rules: TaxRules, destination: Destination): DestinationTax {
   const { settings } = rules
   const member = findOtherMemberState(settings, destination.country)
-  // The postal codes of Monaco are not places in France.
+  // If Monaco is taxed as France, ignore the destination's region and postal code, so that they can't match a
+  // local French rate.
   const place = member === null || member === destination.country ? destination : {}
   const country = member ?? destination.country
   const own = matchRates(rules, country, place)
@@ -103,7 +107,10 @@ export function findClassRate({ rates }: DestinationTax, taxClass: string | null
   return rates.get(taxClass) ?? rates.get(null)
 }
 
-/** Returns the tax of an exempt buyer: none, and prices that include the shop's own tax lose it. */
+/**
+ * Returns the tax for an exempt buyer: a rate of 0. If prices include tax, the shop's own tax is deducted
+ * from them.
+ */
 export function toExempt({ country }: DestinationTax, exemption: Exemption): DestinationTax {
   const place = { country: country ?? otherCountries, region: null, postalPrefix: null, taxClass: null }
   const rate: TaxRate = { ...place, rate: '0', shipping: 'untaxed', exemption, deductsHomeTax: true }

@@ -29,7 +29,10 @@ export const totalsSchema = z.object({
       amount: z.int(),
       discount: z.int(),
       rate: text(),
-      /** The part of `discount` that no code gave: what was credited off the units that these replace. */
+      /**
+       * The part of `discount` that does not come from a discount code: a price reduction that staff gave on
+       * the units which this line replaces.
+       */
       reduction: z.int().optional(),
     }),
   ),
@@ -39,8 +42,8 @@ export const totalsSchema = z.object({
   shipping: z.array(z.object({ rate: text(), amount: z.int() })),
   taxes: z.array(taxLineSchema),
   /**
-   * The minor units by which the tax at one rate is rounded otherwise, so that an even exchange costs
-   * nothing.
+   * A correction, in minor units, to the rounding of the tax at one rate. It makes an exchange for items of
+   * equal value cost exactly nothing.
    */
   taxRounding: z.object({ rate: text(), amount: z.int() }).optional(),
   total: z.int(),
@@ -119,8 +122,8 @@ export function withSums(totals: Totals, parts: Pick<Totals, 'lines' | 'shipping
 }
 
 /**
- * Returns what an order costs beyond its lines and shipping: restocking fees, less the credits that name
- * nothing. It includes tax only if prices do.
+ * Returns the part of an order's total that is neither lines nor shipping: restocking fees, minus credits of
+ * plain amounts. It includes tax only if prices do.
  */
 export function getAdjustment({ pricesIncludeTax, subtotal, discount, shipping, taxes }: Totals): number {
   const whole = pricesIncludeTax ? sumGross(taxes) : sumBy(taxes, ({ net }) => net)
@@ -135,8 +138,8 @@ export function computeDiscount(subtotal: number, reduction: Reduction | undefin
 }
 
 /**
- * Splits shipping over the rates of the shipped goods. Goods that cost nothing count by their price before
- * the discount, or else by units.
+ * Splits the shipping price over the tax rates of the shipped goods, in proportion to their discounted value.
+ * If that is 0 for all goods, it uses their price before the discount, or else their quantities.
  */
 function splitShipping(price: number, lines: Totals['lines']): Taxable[] {
   const weigh = (getWeight: (line: Totals['lines'][number]) => number): Taxable[] =>
@@ -189,7 +192,8 @@ export function allocateTaxes({ lines, shipping, taxes }: Totals): { lines: numb
   const shares = parts.map(() => 0)
   for (const { rate, tax } of taxes) {
     const weights = parts.map((part) => (part.rate === rate ? part.amount : 0))
-    // A restocking fee may be all that is left at a rate.
+    // Skip a rate that has tax but no line or shipping to assign it to. That happens if only a restocking fee
+    // is left at that rate.
     if (sum(weights) === 0) continue
     for (const [index, share] of allocate(tax, weights).entries()) shares[index]! += share
   }

@@ -71,8 +71,8 @@ function* checkPlaces(rate: ShippingRate, list: 'only' | 'except'): Generator<Fi
 }
 
 /**
- * Returns the places for which a rate is the most specific one: its whole countries, and the parts of the
- * others.
+ * Returns the areas that a shipping rate covers, to detect overlapping rates: each whole country, and each
+ * region or range of postal codes in `only`.
  */
 function listAreas(rate: ShippingRate): string[] {
   const parts = (rate.only ?? []).map(({ country, region, postalCodes }) =>
@@ -148,7 +148,8 @@ function* checkTaxRates(rates: readonly TaxRate[]): Generator<FieldError> {
 
 /** Returns an IANA time zone's name in its usual capitalization, or null for anything else. */
 function findTimeZone(name: string): string | null {
-  // Temporal also accepts an offset, which has no daylight saving time, and reads a zone out of a timestamp.
+  // Accept only names such as `Europe/Berlin`. Temporal would also accept a fixed offset, which has no
+  // daylight saving time, or a whole timestamp.
   if (!/^[A-Za-z][\w+/-]*$/.test(name)) return null
   try {
     const { timeZoneId } = Temporal.Instant.fromEpochMilliseconds(0).toZonedDateTimeISO(name)
@@ -159,8 +160,8 @@ function findTimeZone(name: string): string | null {
 }
 
 /**
- * Returns the errors of normalized settings. The state machine does not call it, because time zones and
- * regions change.
+ * Returns the errors of normalized settings. The state machine must not call this, because the known time
+ * zones and regions differ between runtimes.
  */
 export function findSettingsErrors(settings: CheckoutSettings): FieldError[] {
   const { error } = checkoutSettingsSchema.safeParse(settings)
@@ -177,7 +178,10 @@ export function findSettingsErrors(settings: CheckoutSettings): FieldError[] {
   return [...errors, ...checkTaxRates(taxRates)]
 }
 
-/** Other shops' tables write the start of a postal code as `100*`. */
+/**
+ * Normalizes typed postal codes: in capitals, without spaces, and without a trailing `*`. Other shop systems
+ * write a prefix as `100*`.
+ */
 function normalizePostalCodes(typed: string | null): string | null {
   return typed?.replace(/\s|\*$/g, '').toUpperCase() || null
 }
@@ -190,7 +194,10 @@ function normalizePlace({ country, region, postalCodes }: Place): Place {
   }
 }
 
-/** Returns a tax rate in the spelling that orders are compared with. What it can't read stays. */
+/**
+ * Returns a tax rate in canonical spelling, such as with its country in capitals. Invalid values are left
+ * unchanged.
+ */
 export function normalizeTaxRate(rate: TaxRate): TaxRate {
   const { city, parts, exemption, deductsHomeTax, firstDay } = rate
   return {
@@ -217,8 +224,8 @@ function withStart(rate: TaxRate, timeZone: string | null): TaxRate {
 }
 
 /**
- * Returns settings in the spelling that orders are compared with. What it can't read stays, for
- * `findSettingsErrors`.
+ * Returns settings in canonical spelling, such as with countries in capitals. Invalid values are left
+ * unchanged, so that `findSettingsErrors` reports them.
  */
 export function normalizeSettings(settings: CheckoutSettings): CheckoutSettings {
   const country = settings.country?.toUpperCase() || null

@@ -21,8 +21,8 @@ const rowSchema = z.object({
 type Row = z.infer<typeof rowSchema>
 
 /**
- * Replicates to non-voters which variants are sold out or on backorder. A page holds every variant of the
- * largest order, update or import.
+ * Replicates to non-voters which variants are sold out or on backorder. A page is large enough for all
+ * variants that one log entry can change.
  */
 export const availabilityChanges = tableChanges({
   kind: 'availability',
@@ -52,7 +52,7 @@ export class AvailabilityTable {
   generation = 0
   /** Emitted before a variant sells out or becomes available again. The transaction may still roll back. */
   readonly flipped = new Emitter<[variant: VariantId]>()
-  /** Counts those changes. */
+  /** How often a variant has sold out or become available again. */
   flipCount = 0
 
   constructor(connection: Connection) {
@@ -81,7 +81,10 @@ export class AvailabilityTable {
     return this.newestIndex() > index && (this.#get(variant)?.soldOutIndex ?? 0) > index
   }
 
-  /** Returns the units beyond which a variant is on backorder, or null if it never is. */
+  /**
+   * Returns the units in stock of a variant that may be oversold. Any further units are on backorder. Returns
+   * null for other variants.
+   */
   getBackorderThreshold(variant: VariantId): number | null {
     return this.newestIndex() > 0 ? (this.#get(variant)?.backorderThreshold ?? null) : null
   }
@@ -94,7 +97,7 @@ export class AvailabilityTable {
     return this.#connection.one<{ json: string }>(sql, variantsJson)!.json
   }
 
-  /** Stores what the entry at `index` made of a variant's stock. */
+  /** Stores a variant's availability, given its stock `level` after the log entry at `index`. */
   set(variant: VariantId, level: StockLevel | null, index: LogIndex): void {
     const before = this.#get(variant)
     const isSoldOut = canSell(level) ? 0 : 1

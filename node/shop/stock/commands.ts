@@ -131,7 +131,8 @@ export const importProducts = command('stock.import', {
       products.map(({ change }) => change),
     ),
   author: ({ by }) => by,
-  // The stock of a batch is one entry, because a file may have all of it.
+  // Write one audit entry for the stock of the whole batch, and not one per variant, because an imported file
+  // may set the stock of the entire catalog.
   audit(rows) {
     const describeProducts = watchProducts(rows)
     return (result) => {

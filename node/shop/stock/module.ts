@@ -52,7 +52,7 @@ export const stockModule = defineModule({
       stock: stockItemSchema,
       /** For an event about a product: its variants that are sold out, if any. */
       soldOut: z.array(variantIdSchema),
-      /** Likewise, those that sell although none are in stock. */
+      /** For an event about a product: its variants that still sell although none are in stock, if any. */
       backordered: z.array(variantIdSchema),
     },
     load: ({ stock, availability, products }, { type, subject }) => {

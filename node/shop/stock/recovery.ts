@@ -6,9 +6,10 @@ const threshold = '(SELECT backorder_threshold FROM availability WHERE variant =
 const inCatalog = 'variant IN (SELECT id FROM variants)'
 
 /**
- * Makes the missing or outdated stock of a recovered non-voter agree with its `availability`. A sold-out
- * variant is tracked with 0, and one that oversells with its units in stock. One that has become available
- * again is not tracked, because its quantity is lost. It scans both tables, so the node must be stopped.
+ * Rebuilds the `stock` table of a recovered non-voter, which is missing or outdated, from its `availability`
+ * table. A sold-out variant gets the quantity 0, and a variant that may be oversold gets its units in stock.
+ * A variant that has become available again is no longer tracked, because its quantity is unknown. This scans
+ * both tables, so the node must be stopped.
  */
 export function recoverStock(connection: Connection): void {
   connection.run(`DELETE FROM stock

@@ -109,7 +109,7 @@ export class StockService {
   }
 
   /**
-   * Returns whether a variant has five units or fewer left, and then sells out. It reads the local replica.
+   * Returns whether a variant has one to five units left, and can't be oversold. It reads the local replica.
    */
   isLow(variant: VariantId): boolean {
     return this.#isLow(variant)
@@ -137,7 +137,7 @@ export class StockService {
   }
 
   /**
-   * Returns the stock of the variants, in the same order, by one linearizable read per 2,048.
+   * Returns the stock of the variants, in the same order. It makes one linearizable read per 2,048 variants.
    * @throws `no-primary`
    */
   async getLevels(variants: readonly VariantId[], options?: QueryOptions): Promise<VariantStock[]> {

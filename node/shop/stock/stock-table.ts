@@ -78,7 +78,8 @@ export class StockTable {
   }
 
   /**
-   * Adds the units that an order gives back or, if negative, takes. Ignores a variant that is not tracked.
+   * Changes a variant's quantity by `delta`, which is negative if an order takes units, and positive if it
+   * gives them back. Ignores a variant that is not tracked.
    */
   add(variant: VariantId, delta: number, index: LogIndex): void {
     const before = this.get(variant)
@@ -91,9 +92,9 @@ export class StockTable {
   }
 
   /**
-   * Stores the stock from a file, and returns whether that changed it. A retry of the same import within a
-   * day does nothing, or it would undo the orders since. Command ids don't suffice for that, because a retry
-   * may form other batches.
+   * Stores a variant's stock from an imported file, and returns whether it changed. A retry of the same
+   * import within a day does nothing, because it would overwrite the sales made since. Deduplication by
+   * command id is not enough, because a retry may split the file into other batches.
    */
   import(
     variant: VariantId,
@@ -126,9 +127,10 @@ export class StockTable {
   }
 
   /**
-   * Deletes the stock of deleted variants. Their availability stays, because one entry may delete more
-   * variants than a page of it holds. So an id that was sold out or allowed overselling when it was deleted
-   * is the same when a client uses it again.
+   * Updates the stock after a product's variants have changed, and deletes the stock of deleted variants.
+   * Their `availability` rows stay, because one log entry may delete more variants than a page of that
+   * table's replication holds. If a deleted id is used again, it gets its stock back from that row: still
+   * sold out, or still allowed to be oversold.
    */
   #followCatalog(before: Product | null, after: Product | null): void {
     if (this.#isUsed.get() === 0 && this.#availability.newestIndex() === 0) return
@@ -136,7 +138,7 @@ export class StockTable {
     const earlier = listIds(before)
     const later = listIds(after)
     for (const id of earlier.difference(later)) {
-      // The variant may have moved to another product.
+      // Keep the stock of a variant that has only moved to another product.
       if (this.#variants.findOwner(id) !== null) continue
       this.#connection.run('DELETE FROM stock WHERE variant = ?', id)
       this.#isUsed.invalidate()
@@ -158,7 +160,8 @@ export class StockTable {
     else this.#connection.run(sql, variant, after.quantity, Number(after.allowsOversell))
     const isAvailable = canSell(after)
     const hasFlipped = canSell(before) !== isAvailable
-    // A variant that has returned untracked may still have the mark from before it was deleted.
+    // For an untracked variant, read the old "low" flag from `availability`. A variant that was deleted and
+    // created again may still have that flag, which must be cleared.
     const wasLow = before === null ? this.#availability.isLow(variant) : isLow(before)
     if (
       hasFlipped ||

@@ -10,8 +10,8 @@ export const stockQuantityMax = 1_000_000_000
 /** The most variants in one stock update. */
 export const stockChangesMax = 500
 /**
- * Stock is low at this quantity and below, and only then are shoppers told the number. The index `stock_low`
- * has the same number.
+ * Stock is low at this quantity and below. Shoppers see the quantity only if it is low. The SQL index
+ * `stock_low` hard-codes the same number.
  */
 export const lowQuantityMax = 5
 
@@ -29,10 +29,13 @@ export type StockLevel = z.infer<typeof stockLevelSchema>
 
 export const stockChangeSchema = z.object({
   variant: variantIdSchema,
-  /** False stops tracking. Any other change starts it, with a quantity of 0 and without overselling. */
+  /**
+   * False stops tracking the variant's stock. Any other change starts tracking, by default with a quantity of
+   * 0 and without overselling.
+   */
   isTracked: z.boolean().optional(),
   quantity: stockQuantitySchema.optional(),
-  /** Is added to the quantity, so concurrent orders are not lost. */
+  /** A change to the quantity. Unlike setting `quantity`, it does not overwrite concurrent orders. */
   delta: stockQuantitySchema.optional(),
   allowsOversell: z.boolean().optional(),
   /** Precondition (compare-and-set): the current quantity, or null for a variant that is not tracked. */
@@ -51,7 +54,7 @@ export type VariantStock = z.infer<typeof variantStockSchema>
 /** A variant whose precondition failed, with its current quantity, which is null if it is not tracked. */
 export type StockConflict = { readonly variant: VariantId; readonly quantity: number | null }
 
-/** A variant with its stock and with what staff know it by. `title` includes the product's title. */
+/** A variant with its stock and its names. `title` includes the product's title. */
 export const stockItemSchema = variantStockSchema.extend({
   sku: skuSchema.nullable(),
   handle: handleSchema,
@@ -113,7 +116,8 @@ export function isSameLevel(one: StockLevel | null, other: StockLevel | null): b
 }
 
 /**
- * A variant of which an order wants more than the `available` units. They are null unless the stock is low.
+ * A variant of which an order wants more units than are left. `available` is null unless the stock is low, so
+ * that large stocks stay secret.
  */
 export const shortageSchema = z.object({
   ...variantReferenceShape,
@@ -133,7 +137,10 @@ export function isLow(level: StockLevel | null): boolean {
   return canSell(level) && !canSell(level, lowQuantityMax + 1)
 }
 
-/** Returns the units in stock of a variant that is sold beyond them, and null for any other variant. */
+/**
+ * Returns the units in stock, at least 0, of a variant that may be oversold. Returns null for any other
+ * variant.
+ */
 export function getBackorderThreshold(level: StockLevel | null): number | null {
   return level?.allowsOversell === true ? Math.max(0, level.quantity) : null
 }

@@ -7,7 +7,10 @@ const pageLengthMin = 2_000
 const headSql = `SELECT json ->> 'number' AS number, json ->> 'createdAt' AS createdAt
   FROM orders WHERE log_index = ?`
 
-/** Lists the orders behind the sums of `balanceReport`. A page may be empty and still have a `next`. */
+/**
+ * Lists the individual orders that make up the sums of `balanceReport`. A page may be empty and still have a
+ * `next`.
+ */
 export const balancePageReport: Report<BalancePageQuery, BalancePage> = {
   url: import.meta.url,
   *read(reader, { before, after }) {

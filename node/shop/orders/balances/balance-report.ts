@@ -11,7 +11,10 @@ const namedOrdersMax = 10
 const createdAt = `json_extract(json, '$.createdAt')`
 const stepEndSql = `SELECT ${createdAt} AS at FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} > ? AND ${createdAt} < ? ORDER BY ${createdAt} LIMIT 1 OFFSET ${ordersPerStep}`
-/** Only the orders in `uninvoiced_orders`, and those that are not indexed yet, are read. */
+/**
+ * Selects the paid or shipped orders of a period that have no valid invoice. To save time, it examines only
+ * the orders listed in `uninvoiced_orders`, and the newest orders, which that table doesn't cover yet.
+ */
 const uninvoicedSql = `SELECT id, json ->> 'number' AS number, json ->> 'total' AS total,
     iif(instr(json, '"credit":'), json -> '$.history', '[]') AS history
   FROM orders INDEXED BY orders_by_created

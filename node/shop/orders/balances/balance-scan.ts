@@ -7,7 +7,10 @@ import type { OrderRecord, OrderStatus } from '#node/shop/orders/order.ts'
 import type { LogIndex } from '#util/ids.ts'
 import type { BalanceKind } from './balances.ts'
 
-/** A step ends after this many rows, or after this many that may be open. */
+/**
+ * The limits of one step of the scan: `rowsPerStep` rows in all, or `candidatesPerStep` orders that may have
+ * an open balance.
+ */
 const rowsPerStep = 50_000
 const candidatesPerStep = 500
 
@@ -24,7 +27,8 @@ export type OpenBalance = { readonly index: LogIndex; readonly kind: BalanceKind
 function replayUntil(reader: Reader, index: LogIndex, before: string) {
   const { json } = reader.one<{ json: string }>('SELECT json FROM orders WHERE log_index = ?', index)!
   const order = JSON.parse(json) as OrderRecord
-  // The calendar can be set back, so times need not ascend. An entry implies those that precede it.
+  // Replay the history through the last entry dated before the cutoff. Entries' dates need not ascend,
+  // because the clock can be set back. So an earlier entry with a later date counts too.
   return getLedger(getOrderAtRevision(order, order.history.findLastIndex(({ at }) => at < before) + 1))
 }
 
@@ -35,9 +39,10 @@ function classify(status: OrderStatus, balance: number): BalanceKind {
 }
 
 /**
- * Yields the orders that had a balance just before an instant, oldest first, in batches that each fit a step
- * of a report. It goes by log index, so an order that changes meanwhile is neither missed nor repeated.
- * `after` is the log index from which a later scan can continue.
+ * Yields the orders that had an open balance just before the instant `before`, oldest first. Each batch is
+ * small enough for one step of a report. The scan goes by the log index that created each order, so an order
+ * that changes meanwhile is neither missed nor repeated. `after` is the log index from which a later scan can
+ * continue.
  */
 export function* scanBalances(
   reader: Reader,

@@ -31,7 +31,7 @@ export class BalanceService {
   }
 
   /**
-   * Returns the balances of all orders, and those of the period that lack an invoice.
+   * Returns the sums of the open balances of all orders, and the orders of the period that lack an invoice.
    * @throws `no-primary`, `overloaded`
    */
   async get(period: BalancePeriod): Promise<Balances> {

@@ -7,17 +7,20 @@ export const balancesSchema = z.object({
   /** What customers owe for orders that have not shipped, and for those that have. */
   unpaid: sumSchema,
   shippedUnpaid: sumSchema,
-  /** What they owe for orders that are canceled or refunded, as after a chargeback. */
+  /** What customers owe for orders that are canceled or refunded, such as after a chargeback. */
   cancelledUnpaid: sumSchema,
   refundsDue: sumSchema,
   /**
-   * The paid or shipped orders of the period that have no invoice, their totals, and the first of them. Free
-   * ones need none.
+   * The period's paid or shipped orders that have no invoice: their number, their sum, and the first ten.
+   * Free orders are left out, because they need no invoice.
    */
   uninvoiced: sumSchema.extend({ first: z.array(z.object({ id: orderIdSchema, number: text() })) }),
   /** The number of orders whose documents wait, because the servers' clocks have jumped. */
   awaitingTrustedDate: z.int(),
-  /** The number of orders whose documents were not issued, because the lost data may have had them. */
+  /**
+   * The number of orders whose documents were not issued after a restore, because they may already have been
+   * issued in the data that the restore lost.
+   */
   withheldAfterRestore: z.int(),
 })
 /** What was owed at an instant, in minor units, and the orders that lack documents. */
@@ -30,8 +33,9 @@ export type BalanceKind = z.infer<typeof kindSchema>
 /** The period whose orders are checked for invoices, and the instant of the balances. */
 export const periodSchema = z.object({ from: text().max(40), to: text().max(40), before: text().max(40) })
 /**
- * Instants (RFC 3339, UTC, milliseconds). `from` (inclusive) and `to` (exclusive) are bounds on `createdAt`.
- * The balances count what was recorded `before`.
+ * Three instants (RFC 3339, UTC, milliseconds). `from` (inclusive) and `to` (exclusive) select, by
+ * `createdAt`, the orders that are checked for invoices. The balances include everything that was recorded
+ * before `before`.
  */
 export type BalancePeriod = z.infer<typeof periodSchema>
 

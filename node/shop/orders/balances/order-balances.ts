@@ -1,6 +1,7 @@
 /**
  * Writes the table `order_balances`: each order's latest status and balance, and when it was placed and last
- * changed. For the balances at an instant, a report so replays only the orders whose history spans it.
+ * changed. To find the balances at a past instant, a report then needs to replay only the orders that were
+ * placed before that instant and changed after it.
  */
 
 import type { Connection } from '#node/core/sqlite/connection.ts'

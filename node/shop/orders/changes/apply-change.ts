@@ -53,7 +53,9 @@ import { checkCustomer, reopen, restartDeadline } from './reopening.ts'
 /** The result of a command that changes an order. */
 export type Changed = ApplyOutcome<OrderRecord>
 
-/** Why a shopper can't cancel an order in review. */
+/**
+ * The error message for a shopper who tries to cancel an order that staff must still review after a restore.
+ */
 export const inReviewProblem = 'the shop is checking whether this order has shipped; contact it to cancel'
 
 /** Returns the order, without personal data, as a command's result. */
@@ -67,7 +69,9 @@ export function reject(rejection: Rejection, { status }: OrderRecord): Changed {
 }
 
 /**
- * Gives back the stock and the code that a change releases, and ends what applies only to an unpaid order.
+ * Applies the side effects of an order's change. It restocks units, and releases the use of the discount code
+ * if the order ends unshipped. It also removes the payment deadline and the order's share of the limits on
+ * unpaid orders, once they no longer apply.
  */
 function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, index: LogIndex): void {
   const earlier = countRestocked(before)
@@ -77,7 +81,8 @@ function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, ind
   if (code !== null && isAborted(before.status, after.status) && !hasShipment(after))
     tables.discounts.release(code, after.id)
   const isShipping = isShipment(after.history.at(-1)!)
-  // A reopened order can go from canceled to paid.
+  // Once the order ships or gets any status but `placed`, it no longer counts as unpaid. The test is not for
+  // leaving `placed`, because a reopened order can go straight from `cancelled` to `paid`.
   if (isShipping || (before.status !== after.status && after.status !== 'placed')) {
     tables.unpaid.delete(after.id)
     if (code !== null) tables.discounts.confirm(after.id)
@@ -86,14 +91,21 @@ function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, ind
     tables.deadlines.delete(after.id)
 }
 
-/** Appends the events of an order's latest history entry. `before` is the status until then. */
+/**
+ * Publishes the event of an order's latest history entry, and a second event if that entry implies a new
+ * status. `before` is the order's status before the entry.
+ */
 export function publishEntry(tables: OrderRows, before: OrderRecord['status'], order: OrderRecord): void {
   tables.orders.appendEvent(order, order.history.at(-1)!.status)
   const implied = order.status === before ? null : findImpliedStatus(order)
   if (implied !== null) tables.orders.appendEvent(order, implied)
 }
 
-/** Returns the order with the marks and holds that its latest entry starts or ends. */
+/**
+ * Returns the order with `packedAt` and its holds updated for its latest history entry. A shipment clears
+ * `packedAt`. A shipment or the order's end settles a request to cancel. The hold `overshipped` starts when
+ * too many units ship, and ends when those shipments are canceled.
+ */
 function withMarks(order: OrderRecord): OrderRecord {
   const entry = order.history.at(-1)!
   const { packedAt: _packedAt, ...unpacked } = order
@@ -108,9 +120,10 @@ function withMarks(order: OrderRecord): OrderRecord {
 const isEdited = ({ history }: OrderRecord): boolean => history.at(-1)!.status === 'edited'
 
 /**
- * Stores a changed order with its events, its stock and its documents, and returns it. It appends no further
- * entry.
- * @param awaitsEdit The order's items are about to change, so they get no invoice.
+ * Stores a changed order, publishes its events, updates the stock, and issues the documents that are due.
+ * Returns the stored order. Unlike `storeChange`, it never appends a further history entry.
+ * @param awaitsEdit True if the order's items are about to change, so that becoming paid must not issue an
+ * invoice yet.
  */
 function recordChange(
   tables: OrderRows,
@@ -129,7 +142,8 @@ function recordChange(
     ((isShipment(changed.history.at(-1)!) || isRevived) && hasShipment(changed)) ||
     (isSettled && !awaitsEdit && (status !== before.status || followsOffset))
   const due = listDueDocuments(tables, changed, isBillable && seller !== null)
-  // A credit note needs the number of its invoice.
+  // Withhold the documents of an order that is in review after a restore. If its invoice is already withheld
+  // (listed as 0), withhold its credit notes too, because they must print the invoice's number.
   const isWithheld = due.length > 0 && (isInReview(changed) || withheld.includes(0))
   const after = isWithheld ? { ...changed, withheldDocuments: [...withheld, ...due] } : changed
   tables.orders.rewrite(after, index)
@@ -140,8 +154,8 @@ function recordChange(
 }
 
 /**
- * Stores a changed order, completes it if nothing is left to do, and erases what was pending if that closes
- * it.
+ * Stores a changed order like `recordChange`. Then it completes a pending erasure if the order is now closed,
+ * and marks the order as `shipped` if it needs no further parcel.
  */
 export function storeChange(
   tables: OrderRows,
@@ -155,8 +169,11 @@ export function storeChange(
 }
 
 /**
- * Brings the offsets between an order and those that share its balance up to date.
- * @param expected Versions of orders that are about to be stored, and count instead of the stored ones.
+ * Updates the offsets between an order and its exchanges. An offset is the money that moves from the original
+ * order to an exchange: returning a paid $30 shirt for a $40 shirt moves $30. Each correction adds one
+ * history entry to both orders.
+ * @param expected New versions of orders that the caller is about to store. They are used instead of the
+ * stored versions.
  */
 export function settleExchanges(
   tables: OrderRows,
@@ -183,14 +200,18 @@ export function settleExchanges(
   const readExpected = withVersions(read, expected)
   for (const { exchange, amount } of planOffsets(readExpected, readExpected(order.id))) {
     const first = tables.orders.get(exchange)?.exchangeFor!.order
-    // An exchange that is about to be created gets its offset with its return.
+    // Skip an exchange that is not stored yet. The command that creates it books its offset, together with
+    // the returned items.
     if (first === undefined) continue
     append(first, -amount, exchange)
     append(exchange, amount, first)
   }
 }
 
-/** Returns an order with its prices among the `repriced` ones, if it is there, and the entry that says so. */
+/**
+ * If `repriced` contains the order, returns the order with those new prices, and with an `edited` entry by
+ * `system` in its history. Otherwise returns the order unchanged.
+ */
 export function withRepricing(
   order: OrderRecord,
   repriced: readonly OrderRecord[],
@@ -204,9 +225,10 @@ export function withRepricing(
 }
 
 /**
- * Moves the offsets ahead of a change, and stores the other orders that it reprices. Every invoice and e-mail
- * then asks for the right amount.
- * @param expected The orders that the caller is about to store.
+ * Prepares the related orders for a change that the caller is about to store: updates their offsets, and
+ * stores the other orders that the change reprices. Doing this first lets the change's invoice and e-mail
+ * show the correct amount due.
+ * @param expected The new versions of the orders that the caller is about to store.
  */
 export function settleAhead(
   tables: OrderRows,
@@ -223,7 +245,8 @@ export function settleAhead(
 }
 
 /**
- * Stores a changed order with all that follows from the change, also for the orders that share its balance.
+ * Stores a changed order with its events, stock and documents, and updates the offsets between it and its
+ * exchanges. Returns the command's result.
  */
 export function update(
   tables: OrderRows,
@@ -244,7 +267,8 @@ export function completeIfReady(tables: OrderRows, order: OrderRecord, position:
 }
 
 /**
- * Appends an entry that the caller has planned to an order's history, and stores all that follows from it.
+ * Appends an entry to an order's history, and stores the order like `update`. The caller must have checked
+ * that the entry is allowed.
  */
 export function appendEntry(
   tables: OrderRows,
@@ -256,8 +280,8 @@ export function appendEntry(
 }
 
 /**
- * Records a cancellation that arrived before its order, so that a later `order.place` of that id is a
- * duplicate.
+ * Stores a canceled, empty order for a cancellation that reached the log before the order itself. A later
+ * `order.place` with that id then counts as a duplicate, and places nothing.
  */
 function cancelBeforePlacement(
   tables: OrderRows,
@@ -283,7 +307,10 @@ function cancelBeforePlacement(
   return toOutcome(order, order)
 }
 
-/** Returns a history entry without its money and goods. */
+/**
+ * Returns the common fields of a history entry: its status, its time, and who made it. The caller adds any
+ * amounts and items.
+ */
 export function createEntry(
   status: HistoryEntry['status'],
   { user, by }: Pick<TransitionBody, 'user' | 'by'>,
@@ -294,13 +321,15 @@ export function createEntry(
 }
 
 /**
- * Returns the result of a change that has been made before, or why it can't be made again. Null if it is new.
+ * Detects a repeated request. Returns the original result for a retry, a rejection if the reference was used
+ * for something else, or null if the change is new.
  */
 function findRepeat(change: TransitionBody, order: OrderRecord): Changed | null {
   const { to, user, revision } = change
   const { history, status } = order
   const { index, isUndone } = findByReference(order, change)
-  // Only a current revision tells a new request from a late retry of the one that was undone.
+  // The entry with this reference was undone, for example a voided payment. Record it again only if the
+  // request has the order's current revision. Otherwise the request could be a late retry of the original.
   if (isUndone && revision !== history.length)
     return reject(
       { problem: 'this reference was voided or recorded anew; send the revision', path: 'reference' },
@@ -321,7 +350,10 @@ function findRepeat(change: TransitionBody, order: OrderRecord): Changed | null 
   return isDone ? toOutcome(order, null) : null
 }
 
-/** Holds an order that its shopper wants to cancel. Staff then cancel it or ship it. */
+/**
+ * Puts an order on hold because its shopper wants to cancel it. Staff then decide whether to cancel or ship
+ * it.
+ */
 function requestCancellation(tables: OrderRows, before: OrderRecord, index: LogIndex): Changed {
   const after = withHold(before, 'cancellation-requested', true)
   if (after !== before) tables.orders.update(after, index, 'cancellation-requested')
@@ -329,8 +361,9 @@ function requestCancellation(tables: OrderRows, before: OrderRecord, index: LogI
 }
 
 /**
- * Returns why money can't leave the orders that share a balance, or null. An offset may not have been paid
- * yet.
+ * Rejects a refund or a voided payment that exceeds the money which the shop actually holds for an order and
+ * its exchanges together. One order's own ledger is not enough, because an offset can make an exchange look
+ * paid before the original order is.
  */
 function checkHeld(
   tables: OrderRows,
@@ -351,14 +384,20 @@ function checkHeld(
   }
 }
 
-/** Returns whether a change records a parcel that has left for a canceled order, which it reopens. */
+/**
+ * Returns whether a change records that a parcel has left for a canceled order, and the order can be reopened
+ * for that.
+ */
 function reopensToShip(tables: OrderRows, { to, hasLeft }: TransitionBody, order: OrderRecord): boolean {
   if (to !== 'shipped' || hasLeft !== true || !canReopen(order)) return false
   const plan = planTransition({ to: 'reopened', hasLeft }, order)
   return !('problem' in plan) && checkCustomer(tables, order) === null
 }
 
-/** Settles the related orders ahead of an entry. Returns its order `before` and `after` it. */
+/**
+ * Prepares to append `entry` to an order: first updates the offsets and prices of its related orders. Returns
+ * the order `before` and `after` the entry. The caller stores `after`.
+ */
 function prepareEntry(
   tables: OrderRows,
   id: OrderId,
@@ -374,7 +413,10 @@ function prepareEntry(
   return { before: tables.orders.read(id), after: append() }
 }
 
-/** Reopens an order whose parcel has left. That is never refused, so an invoice that must stay does. */
+/**
+ * Reopens a canceled order because its parcel has left. Recording such a parcel must never be refused, so a
+ * related order whose invoice can't be reissued keeps its price.
+ */
 function reopenToShip(tables: OrderRows, reopened: OrderRecord, position: EntryPosition): OrderRecord {
   const repriced = repriceRestored(tables.orders.read, [reopened]).filter(
     (order) => order.id === reopened.id || findReissueProblem(tables, order) === null,
@@ -384,7 +426,10 @@ function reopenToShip(tables: OrderRows, reopened: OrderRecord, position: EntryP
   return recordChange(tables, before, reopen(tables, before, listed), position)
 }
 
-/** Appends the entry of a planned transition, and stores what belongs to its kind. */
+/**
+ * Appends the history entry of a planned transition, applies the effects that are specific to it, such as
+ * tracking or a new deadline, and stores the order.
+ */
 function commitTransition(
   tables: OrderRows,
   order: OrderRecord,
@@ -394,7 +439,7 @@ function commitTransition(
   position: EntryPosition,
 ): OrderRecord {
   const { to, reference, restock } = change
-  // A change that is named otherwise than its entry has that name in its plan.
+  // The entry's status is normally the requested target, `to`. Where the two differ, the plan has the status.
   const status = plan.status ?? (to as HistoryEntry['status'])
   const entry = {
     ...createEntry(status, change, position.atMs),
@@ -405,8 +450,8 @@ function commitTransition(
     to === 'reopened' || plan.voids !== undefined
       ? prepareEntry(tables, order.id, entry, repriced, position)
       : { before: order, after: withHistory(order, [...order.history, entry]) }
-  // No tracking is stored for an erased account, nor for a closed order that an erasure left without a
-  // contact.
+  // Tracking is personal data, so don't store it if the customer was erased. That is the case for an erased
+  // account, and for an ended order that has no contact.
   const isGone = isErased(tables, before.user) || (!isSale(before.status) && before.contact === undefined)
   if (to === 'shipped' && !isGone) {
     after = withTracking(after, entry, change.shipment)
@@ -448,7 +493,8 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
     const voiding = { order: follows.order.id, to: 'voided', by: change.by } as const
     commitTransition(tables, follows.order, voiding, follows.plan, repriced, position)
   }
-  // Not earlier, or the money of an undone exchange would pay for another one for a moment.
+  // Update the offsets only after both transitions are stored. In between, the money freed by an undone
+  // exchange would briefly count as payment for another exchange.
   settleExchanges(tables, stored, position)
   const { exchange } = before.history[plan.voids ?? -1] ?? {}
   if (exchange !== undefined) billExchange(tables, exchange.order, position)

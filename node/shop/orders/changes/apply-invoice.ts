@@ -14,8 +14,8 @@ import type { OrderId } from '#util/ids.ts'
 import { completeErasure } from './pending-erasure.ts'
 
 /**
- * Issues an order's invoice unless it has one. `shopName` stands in for a missing seller. Returns the numbers
- * of it and its credit notes.
+ * Issues an order's invoice unless it has one. If the shop has no seller details, `shopName` is printed as
+ * the seller. Returns the numbers of the invoice and its credit notes.
  */
 export function applyInvoice(
   tables: OrderRows,
@@ -45,8 +45,8 @@ export function applyInvoice(
 }
 
 /**
- * Issues the documents that were held while the calendar was doubted. Returns false if they are not held, or
- * must still wait.
+ * Issues an order's documents that were held back because the servers' clocks had jumped. Returns false if
+ * none are held, or if the date still can't be trusted.
  */
 export function applyHeldInvoice(
   tables: OrderRows,

@@ -13,7 +13,10 @@ import { nested, withValues } from '#util/message.ts'
 import { createEntry, reject, toOutcome, update, type Changed } from './apply-change.ts'
 import type { CorrectionBody, Rejection } from './order-change.ts'
 
-/** Returns why an order that was priced by its destination can't go to another address, or null. */
+/**
+ * Rejects a new address that is in another country or has another tax, because the order keeps the prices
+ * that were computed for its old address. Returns null otherwise.
+ */
 function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: Contact): Rejection | null {
   const { quote, lines, contact: before = {} } = order
   const path = (['country', 'region', 'postalCode', 'city'] as const).find(
@@ -36,18 +39,23 @@ function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: C
       }
 }
 
-/** Returns why the shipping method of a parcel that has yet to ship does not fit another address, or null. */
+/**
+ * Rejects a new address for an unshipped order if its shipping method is not offered there, or has another
+ * price there. Returns null otherwise.
+ */
 function checkShipping({ pricing }: OrderRows, order: OrderRecord, contact: Contact): Rejection | null {
   const { quote, lines, contact: before = {} } = order
   if (!quote?.shippingMethod || !isOpenStatus(order.status) || !needsDelivery(order)) return null
   const { name, code } = quote.shippingMethod
   if (code !== undefined) {
     if (before.postalCode === contact.postalCode && before.region === contact.region) return null
-    // A refusal is stored for retries, so it must not name a pickup point.
+    // Leave the method's name out of this message. The name may be a pickup point, which is personal data,
+    // and rejections are stored so that retries get the same result.
     const problem = 'an extension has offered the shipping method only for the previous address'
     return { problem, path: 'ignoreShippingRates' }
   }
-  // The rates may have changed since the order, so the old address is priced again too.
+  // Price both the old and the new address at today's rates. The rates may have changed since the order, and
+  // that alone must not reject the correction.
   const [was, price] = [before, contact].map((place) => pricing.findShippingPrice(lines, quote, place))
   if (price === was || price === quote.shippingMethod.price) return null
   const difference = price === null ? 'is not offered' : 'has another price'

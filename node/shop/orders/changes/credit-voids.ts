@@ -1,4 +1,7 @@
-/** What the void of a credit needs of the shop, and what it does to the documents. */
+/**
+ * Checks and applies the voiding of a credit. Voiding undoes a credit that staff recorded, so the order gets
+ * its items back. That may need stock and the discount code, and changes the order's invoice.
+ */
 
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
@@ -15,15 +18,18 @@ import type { Plan, TransitionBody } from './order-change.ts'
 import { findReissueProblem, reissueInvoice, checkRepricing } from './reissue.ts'
 import { checkCustomer, checkLimits, reopen, restartDeadline, checkReopening } from './reopening.ts'
 
-/** The planned void of a credit of an order. */
+/** An order, and the plan that voids one of its credits. */
 type CreditVoid = { readonly order: OrderRecord; readonly plan: Plan }
 
-/** Returns an order as a void will leave it. */
+/** Returns the order as it will be after the planned void. */
 function toVoided({ order, plan }: CreditVoid): OrderRecord {
   return withHistory(order, [...order.history, { status: 'voided', at: '', by: 'admin', ...plan }])
 }
 
-/** Returns why an order's customer, documents, stock or code don't allow voiding a credit, or null. */
+/**
+ * Returns why a credit can't be voided, or null. The invoice must be reissuable. If the order is open
+ * afterward, it also needs a customer, enough stock, and its discount code.
+ */
 function checkCreditVoid(tables: OrderRows, planned: CreditVoid, ignoreLimits = false): Rejection | null {
   const before = planned.order
   const after = toVoided(planned)
@@ -34,7 +40,10 @@ function checkCreditVoid(tables: OrderRows, planned: CreditVoid, ignoreLimits = 
   return rejection ?? (ignoreLimits ? null : checkLimits(tables, before, after))
 }
 
-/** Plans the void of the return for which an exchange was made, unless that is voided already. */
+/**
+ * Plans to void the credit that the original order got for the items returned in an `exchange`. Returns null
+ * if that credit is already voided.
+ */
 function planReturnVoid({ orders }: OrderRows, exchange: OrderRecord): CreditVoid | Rejection | null {
   const order = orders.read(exchange.exchangeFor!.order)
   const { entry, isVoided } = listExchanges(order).find((one) => one.order === exchange.id)!
@@ -49,8 +58,9 @@ export function voidsCredit({ history }: OrderRecord, { voids }: Plan): boolean 
 }
 
 /**
- * Checks a change that may give an order items back: a `reopened` order, or the void of a credit. Returns the
- * orders that it reprices, and the void that `follows` the cancellation of an exchange.
+ * Checks a change that may give an order its items back: reopening the order, or voiding a credit. Returns a
+ * rejection, or the orders whose prices change as a result. If an exchange is canceled together with its
+ * return, `follows` is the void to apply to the original order.
  */
 export function planRestoring(
   tables: OrderRows,
@@ -77,7 +87,10 @@ export function planRestoring(
   return rejection ?? checkRepricing(tables, repriced) ?? { repriced, follows: plan.voidsReturn && voiding! }
 }
 
-/** Returns an order whose credit was just voided, with documents that no longer count it. */
+/**
+ * Updates an order whose credit was just voided, and returns it. If the credit had ended the order, the order
+ * is reopened. Otherwise any invoice is reissued without the credit.
+ */
 export function restoreCredited(
   tables: OrderRows,
   before: OrderRecord,
@@ -90,7 +103,11 @@ export function restoreCredited(
   return { ...after, ...omitUndefined({ withheldDocuments }) }
 }
 
-/** Asks for the money of an exchange whose return was just voided, and for that of its own exchanges. */
+/**
+ * Asks the customer to pay for an exchange, because the return that paid for it was just voided. It reissues
+ * an outdated invoice, and requests the payment by e-mail. The same is done for any exchanges of this
+ * exchange.
+ */
 export function billExchange(tables: OrderRows, id: OrderId, position: EntryPosition): void {
   const order = tables.orders.get(id)!
   for (const next of listExchanges(order)) if (!next.isVoided) billExchange(tables, next.order, position)
@@ -98,7 +115,8 @@ export function billExchange(tables: OrderRows, id: OrderId, position: EntryPosi
   const [invoice] = listDocuments(tables, order)
   const isOutdated = invoice !== undefined && tables.invoices.get(invoice)!.amountDue !== getAmountDue(order)
   if (isOutdated && findReissueProblem(tables, order) === null) reissueInvoice(tables, order, position)
-  // The e-mail about a repricing asks for the money too.
+  // Send no request if the order is on hold, or was just repriced. The e-mail about a repricing already asks
+  // for the amount due.
   if (order.holds === undefined && !isRepricing(order.history.at(-1)!))
     tables.orders.appendEvent(order, 'payment-requested')
 }

@@ -1,7 +1,10 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { OrderId } from '#util/ids.ts'
 
-/** The `payment_deadlines` table: the unpaid orders that will expire. Times are by the calendar. */
+/**
+ * The `payment_deadlines` table: the unpaid orders that will expire. Its times are calendar times (cluster
+ * time plus downtime).
+ */
 export class DeadlineTable {
   readonly #connection: Connection
 
@@ -15,7 +18,7 @@ export class DeadlineTable {
     this.#connection.run(sql, order, dueMs)
   }
 
-  /** Puts off an order's deadline until it is `put` again. */
+  /** Suspends an order's deadline indefinitely, until `put` sets a new one. */
   suspend(order: OrderId): void {
     const sql = 'UPDATE payment_deadlines SET due_ms = ? WHERE "order" = ?'
     this.#connection.run(sql, Number.MAX_SAFE_INTEGER, order)
@@ -25,7 +28,10 @@ export class DeadlineTable {
     this.#connection.run('DELETE FROM payment_deadlines WHERE "order" = ?', order)
   }
 
-  /** Keeps an order from expiring while a provider may still take its payment, or ends that. */
+  /**
+   * Sets or clears the flag that keeps an order from expiring while a payment provider may still take its
+   * payment.
+   */
   hold(order: OrderId, isHeld: boolean): void {
     this.#connection.run('UPDATE payment_deadlines SET is_held = ? WHERE "order" = ?', Number(isHeld), order)
   }
@@ -41,7 +47,7 @@ export class DeadlineTable {
     return this.#connection.one(sql, order, nowMs) !== undefined
   }
 
-  /** Returns the orders that are due, oldest first. */
+  /** Returns the orders whose deadline has passed and is not held, earliest deadline first. */
   listDue(nowMs: number, limit: number): OrderId[] {
     const sql =
       'SELECT "order" FROM payment_deadlines WHERE due_ms <= ? AND is_held = 0 ORDER BY due_ms LIMIT ?'

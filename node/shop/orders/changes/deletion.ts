@@ -1,4 +1,7 @@
-/** Deletes spam. The order's row stays, because it holds a number and makes its idempotency key final. */
+/**
+ * Deletes spam orders. The order's row stays, marked as deleted, so that order numbers have no gap and a
+ * retry with its idempotency key can't place it again.
+ */
 
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
@@ -13,8 +16,8 @@ import { appendEntry } from './apply-change.ts'
 import type { DeletionBody } from './order-change.ts'
 
 /**
- * Cancels an order if it is open, and takes it off the lists. Its contact is erased in the same entry, so
- * nobody is mailed.
+ * Marks an order as deleted, which hides it from all lists, and cancels it if it is open. Its contact is
+ * erased in the same log entry, so no cancellation e-mail is sent.
  */
 export function applyDeletion(
   tables: OrderRows,
@@ -33,7 +36,8 @@ export function applyDeletion(
     )
   if (before.isDeleted === true && status !== 'placed') return succeeded(null)
   const { index, atMs } = position
-  // The review does not list a deleted order, so it must not wait for one.
+  // Release the order from any review after a restore. A deleted order is not listed, so staff could never
+  // release it, and the review could never end.
   const { publishedRevision: _revision, ...released } = withHold(before, 'restored', false)
   const deleted = { ...omitPersonalData(released), isDeleted: true } as const
   tables.orders.erasePersonalData(id)

@@ -1,4 +1,7 @@
-/** Changes what staff know about an order besides its history: holds, packing and confirmation. */
+/**
+ * Changes the parts of an order that are not in its history: its holds, whether it is being packed, and
+ * whether staff have confirmed it.
+ */
 
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
@@ -22,8 +25,8 @@ function setHold(tables: OrderRows, before: OrderRecord, hold: Hold, isHeld: boo
 }
 
 /**
- * Holds an order while it `hasReason`, or the order that it replaces has the hold. The same goes for its
- * exchanges.
+ * Sets or clears a hold on an order, and then on its exchanges. An order has the hold if `hasReason` is true
+ * for it, or if it is an exchange whose original order has the hold.
  */
 export function updateHold(
   tables: OrderRows,
@@ -39,7 +42,8 @@ export function updateHold(
 }
 
 /**
- * Ends a hold because staff have dealt with its reason. News of a dispute or a withdrawal can start it again.
+ * Ends a hold, because staff have dealt with its cause. A later update to a dispute or a withdrawal can start
+ * the hold again.
  */
 export function applyHoldRelease(
   tables: OrderRows,
@@ -53,9 +57,9 @@ export function applyHoldRelease(
 }
 
 /**
- * Marks the open orders without a hold as being packed, which restarts their deadlines once. It leaves their
- * revisions, so that the page which printed them can still ship them. Returns the revision of each that is
- * marked now, and null for the others.
+ * Marks orders as being packed, and skips those that are not open or are on hold. An order's deadline
+ * restarts when it is first marked. Its revision does not change, so the admin page that printed the pick
+ * list can still ship the order. Returns each order's revision, or null for a skipped order.
  */
 export function applyPacking(
   tables: OrderRows,
@@ -75,7 +79,10 @@ export function applyPacking(
   return succeeded(revisions)
 }
 
-/** Ends the deadline of an order that is paid on delivery, and its part in the limits on unpaid orders. */
+/**
+ * Confirms an order that is paid on delivery. The order then no longer expires, and no longer counts toward
+ * its shopper's limits on unpaid orders.
+ */
 export function applyConfirmation(
   tables: OrderRows,
   { order: id }: { readonly order: OrderId },

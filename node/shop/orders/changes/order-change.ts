@@ -39,24 +39,30 @@ export const transitionBody = z.object({
   /** The name of the administrator or API key. */
   by: text().max(staffNameLengthMax).optional(),
   /**
-   * The provider's id of the money that moved, required for `paid`, `refunded` and `charged-back`. Repeating
-   * an id has no effect. For `payment-voided` and `refund-voided`, it names the entry to void.
+   * The payment provider's or bank's id of the transaction. It is required for `paid`, `refunded` and
+   * `charged-back`, and repeating an id has no effect. For `payment-voided` and `refund-voided`, it
+   * identifies the payment or refund to void.
    */
   reference: text().max(referenceLengthMax).optional(),
   /** Precondition: the order's current revision (optimistic concurrency). */
   revision: z.int().min(0).optional(),
   /**
-   * Only with `shipped`. With `shipmentNumber`, or for a shipped order with `revision`, it corrects a
-   * shipment.
+   * The tracking details, only for `shipped`. They correct an existing shipment if `shipmentNumber` is given,
+   * or if the order has already shipped and `revision` is given.
    */
   shipment: trackingSchema.optional(),
-  /** The shipment to correct or cancel. Null asks for a new one, whatever the order's status. */
+  /**
+   * The number of the shipment to correct or cancel. Null always records a new shipment, whatever the order's
+   * status.
+   */
   shipmentNumber: z.int().min(1).nullable().optional(),
   /**
-   * For `paid`, the default is what is owed, or else the total. For `refunded`, it is what is due after
-   * crediting `lines` and `shipping`; if nothing is named, it is one payment that is due, or else everything.
-   * A refund beyond what is due credits the rest. For `credited`, it is money to take off besides `lines` and
-   * `shipping`.
+   * The amount of money.
+   * - For `paid`, it defaults to the amount due. If nothing is due, it defaults to the order's total.
+   * - For `refunded`, it defaults to what the shop owes after crediting `lines` and `shipping`. Without
+   *   those, the default is one surplus payment if a refund is due, and otherwise everything. Any amount
+   *   beyond what the shop owes is also credited, as goodwill.
+   * - For `credited`, it is an amount to take off in addition to `lines` and `shipping`.
    */
   amount: z.int().min(1).optional(),
   /**
@@ -69,22 +75,23 @@ export const transitionBody = z.object({
     .max(orderLinesMax)
     .optional(),
   /**
-   * For `refunded` and `credited`: whether to credit all that is left of the shipping, or else how much of
-   * it.
+   * For `refunded` and `credited`: `shipping` credits all remaining shipping costs, and `shippingAmount`
+   * credits a part of them.
    */
   shipping: z.boolean().optional(),
   shippingAmount: z.int().min(1).optional(),
   /**
-   * Whether earlier amounts that named nothing were for `lines` and the shipping. Only the rest of their
-   * value is credited.
+   * Declares that earlier credits of a plain amount were really for these `lines` and this shipping. Only the
+   * rest of their value is then credited. For example, after a plain $5 refund, crediting a $30 shirt with
+   * this flag credits $25.
    */
   alreadyCredited: z.boolean().optional(),
   /**
-   * For a shipped order: the part of `lines` and `shipping` that is not credited. It includes tax only if
-   * prices do.
+   * For a shipped order: a restocking fee, which is deducted from the credit for `lines` and `shipping`. It
+   * includes tax only if prices do.
    */
   fee: z.int().min(1).optional(),
-  /** Whether credited or canceled units go back into stock. By default those do that have not shipped. */
+  /** Whether credited or canceled units go back into stock. By default, only unshipped units do. */
   restock: z.boolean().optional(),
   /**
    * Whether `lines` come back from a shipment. Otherwise the units that have yet to ship are credited first.
@@ -93,20 +100,26 @@ export const transitionBody = z.object({
   /** For `shipped`: records the shipment although the order has a hold. */
   ignoreHolds: z.boolean().optional(),
   /**
-   * For `shipped`: the parcel has left, so it is recorded in any state. A canceled order is reopened, and
-   * units that are not to ship are overshipped.
+   * For `shipped`: the parcel has already left, so it is recorded whatever the order's state. A canceled
+   * order is reopened. Units that should not have shipped are recorded as overshipped.
    */
   hasLeft: z.boolean().optional(),
   /**
-   * For `reopened` and the void of a credit: takes the stock and the code although too little of them is
-   * left.
+   * For `reopened` and for voiding a credit: proceed even if there is too little stock, or the discount code
+   * is used up.
    */
   ignoreLimits: z.boolean().optional(),
   /** For `shipment-cancelled`: only the overshipped units are back, and the rest of the shipment stands. */
   onlyOvershipped: z.boolean().optional(),
-  /** For `cancelled`, of an exchange: the customer keeps the items that were to come back. */
+  /**
+   * For `cancelled`, on an exchange: also void the credit for the returned items, because the customer keeps
+   * them.
+   */
   voidsReturn: z.boolean().optional(),
-  /** For `refund-voided`: the customer is still owed the money. */
+  /**
+   * For `refund-voided`: void only the transfer of money, and keep the refund's credit. The shop then still
+   * owes the money.
+   */
   keepsCredit: z.boolean().optional(),
   /** For `voided`: the index of the history entry with the credit or the write-off. */
   entry: z.int().min(0).optional(),
@@ -115,7 +128,10 @@ export const transitionBody = z.object({
 export type TransitionBody = z.infer<typeof transitionBody>
 /** A transition that an administrator or an integration requests. */
 export type OrderChange = Omit<TransitionBody, 'order' | 'user'>
-/** The money and the goods of a history entry, and its name if that is not the change's target. */
+/**
+ * What a transition adds to its history entry: the amounts and units. It has a `status` only if the entry's
+ * status differs from the change's `to`.
+ */
 export type Plan = Partial<
   Pick<
     HistoryEntry,
@@ -138,7 +154,7 @@ export type Plan = Partial<
  */
 export type Rejection = { readonly problem: Message; readonly path?: string; readonly max?: number }
 
-/** Returns the message that an order with a status can't make the change `to`. */
+/** Returns the error message for an order that can't go from `status` to `to`. */
 export function describeImpossibleChange(status: string, to: string): Message {
   return withValues("an order that is {status} can't become {to}", { status: nested(status), to: nested(to) })
 }
@@ -168,7 +184,10 @@ export const releaseBody = transitionBody.pick({ order: true }).extend({
   /** Whether to publish the events that were held back, which sends their e-mails and webhooks. */
   notify: z.boolean(),
 })
-/** What the shop catches up on when it releases an order from review. */
+/**
+ * What to do with the withheld documents and events of an order when staff release it from the review after a
+ * restore.
+ */
 export type Release = Omit<z.infer<typeof releaseBody>, 'order'>
 
 /** The most orders in one `order.pack`. */

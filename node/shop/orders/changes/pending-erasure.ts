@@ -1,4 +1,7 @@
-/** An erased customer's order keeps its personal data for as long as the shop needs it. */
+/**
+ * When a customer is erased, an order that the shop still has to work on keeps its personal data. Its erasure
+ * is then pending, and is completed when the order closes.
+ */
 
 import { omitOfferedTexts } from '#node/shop/orders/offered-texts.ts'
 import { isClosed, omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
@@ -6,8 +9,8 @@ import type { OrderHead, OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { LogIndex } from '#util/ids.ts'
 
 /**
- * Returns whether the shop is done with an order's personal data. An invoice that is still to come must name
- * the buyer.
+ * Returns whether an order's personal data can be erased now: the order is closed, and awaits no invoice,
+ * which would need the buyer's name.
  */
 export function isErasable(order: OrderHead): boolean {
   return isClosed(order) && order.awaitsInvoice === 0

@@ -1,4 +1,7 @@
-/** Withdraws a wrong invoice by a credit note, and issues it anew. No money and no stock move. */
+/**
+ * Replaces a wrong invoice: a credit note withdraws it, and a new invoice is issued. Payments and stock are
+ * not affected.
+ */
 
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
@@ -18,7 +21,10 @@ import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { OrderId } from '#util/ids.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 
-/** An order with this many documents gets no new invoice. It is enough for two with every change. */
+/**
+ * An order with this many documents gets no new invoice. The limit allows two documents for each change that
+ * an order may have.
+ */
 const documentsMax = 250
 
 /** Returns why an order's invoice, if it has one, can't be issued anew now, or null. */
@@ -40,15 +46,16 @@ export function findReissueProblem(
     : null
 }
 
-/** Returns why one of these orders can't have new prices now, or null. */
+/** Rejects a change if any order that it reprices can't get a new invoice now. Returns null otherwise. */
 export function checkRepricing(tables: OrderRows, repriced: readonly OrderRecord[]): Rejection | null {
   const problem = repriced.map((order) => findReissueProblem(tables, order)).find(Boolean)
   return problem ? { problem } : null
 }
 
 /**
- * Credits what is left of an order's invoice, and issues one new invoice, from the order and the settings
- * as they are now. Stores and returns the order. Without an invoice, it does nothing.
+ * Replaces an order's invoice. It issues a credit note for what is left of the old invoice, and then a new
+ * invoice from the current order and settings. Stores and returns the order. If the order has no invoice, it
+ * does nothing.
  */
 export function reissueInvoice(
   tables: OrderRows,
@@ -88,7 +95,8 @@ export function reissueInvoice(
 }
 
 /**
- * Issues an order's invoice anew if it counts a payment that the latest entry has voided. Returns the order.
+ * Called after a payment was voided. Reissues the order's invoice if that invoice shows the payment as
+ * received. Returns the order.
  */
 export function reissueIfPaid(tables: OrderRows, order: OrderRecord, position: EntryPosition): OrderRecord {
   const [number] = listDocuments(tables, order)
@@ -100,8 +108,8 @@ export function reissueIfPaid(tables: OrderRows, order: OrderRecord, position: E
 }
 
 /**
- * Replaces an order's invoice with this number, unless that has happened. Returns the number of its current
- * invoice.
+ * Replaces the order's invoice that has the given number, unless it was already replaced. Returns the number
+ * of the order's current invoice.
  */
 export function applyReissue(
   tables: OrderRows,

@@ -1,4 +1,7 @@
-/** Gives an order whose end is undone its stock, its code and a time to pay again. */
+/**
+ * Reopens an order that was canceled or had otherwise ended. The order takes its stock and its discount code
+ * again, and gets a new payment deadline.
+ */
 
 import { sumByVariant } from '#crdt/lines.ts'
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
@@ -22,8 +25,8 @@ import { omitUndefined } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 
 /**
- * Returns an order's discount, unless it was deleted. The order keeps its price then, as it does after the
- * code's end.
+ * Returns the stored discount that an order used, or null if there is none or it was deleted. The order keeps
+ * its discounted price either way.
  */
 function findDiscount({ discounts }: OrderRows, { quote }: OrderRecord) {
   const used = quote?.discountCode ?? null
@@ -31,17 +34,17 @@ function findDiscount({ discounts }: OrderRows, { quote }: OrderRecord) {
   return discount?.id === used?.id ? discount : null
 }
 
-/** Returns why an order can't be open again for lack of a customer, or null. */
+/** Rejects reopening an order whose customer was erased, or that has no contact. Returns null otherwise. */
 export function checkCustomer(tables: OrderRows, order: OrderRecord): Rejection | null {
   if (isErased(tables, order.user) || order.erasure !== undefined)
     return { problem: 'the customer was erased' }
-  // Nothing else is left of the erasure of a guest.
+  // Also reject an order without a contact. Erasing a guest's data only deletes the contact, so this check is
+  // the only way to notice that erasure.
   return order.contact === undefined ? { problem: 'the order has no contact, or it was erased' } : null
 }
 
 /**
- * Returns why an order can't take back what its cancellation gave away, or null. `after` is the reopened
- * order.
+ * Returns why a canceled order can't be reopened, or null. `after` is the order as it would be when reopened.
  */
 export function checkReopening(
   tables: OrderRows,
@@ -51,15 +54,20 @@ export function checkReopening(
 ): Rejection | null {
   const rejection = checkCustomer(tables, before)
   if (rejection !== null) return rejection
-  // Its customer would be asked for the full price.
+  // Don't reopen an exchange whose return was voided with its cancellation. No returned items would pay for
+  // it, so the customer would be asked for the full price.
   if (before.history.findLast(({ status }) => status === 'cancelled')?.voidsReturn)
     return { problem: 'the exchange was undone; exchange the items of the first order again' }
-  // The order would count as paid, and ship, while its money is on the way back.
+  // Don't reopen while a refund is in progress. The order would count as paid and could ship, although its
+  // money is on the way back to the customer.
   if (getLedger(before).refunding > 0) return { problem: 'a refund of the order is still in progress' }
   return ignoreLimits ? null : checkLimits(tables, before, after)
 }
 
-/** Returns why too little stock, or of its code, is left for what an order takes back, or null. */
+/**
+ * Rejects restoring an order's items if there is too little stock for them, or if other orders have used up
+ * its discount code. Returns null otherwise.
+ */
 export function checkLimits(tables: OrderRows, before: OrderRecord, after: OrderRecord): Rejection | null {
   const path = 'ignoreLimits'
   const earlier = countRestocked(before)
@@ -89,8 +97,8 @@ export function checkLimits(tables: OrderRows, before: OrderRecord, after: Order
 }
 
 /**
- * Gives an order that awaits its first payment a whole new time to pay or be confirmed, unless it is in
- * review.
+ * Gives an order that awaits its first payment a full new period in which to be paid or confirmed, and
+ * returns the order. While the order is in review after a restore, its deadline stays suspended.
  */
 export function restartDeadline(
   tables: OrderRows,
@@ -98,9 +106,11 @@ export function restartDeadline(
   atMs: number,
 ): OrderRecord {
   const { id, paymentMethod, total, isPaymentProcessing } = order
-  // Only staff can end an exchange, because they know whether its items have come back.
+  // An exchange never expires. Only staff may cancel it, because only they know whether the returned items
+  // have arrived.
   if (!canExpire(order) || order.exchangeFor !== undefined) return order
-  // A link to pay that arrives by e-mail needs as much time as a transfer.
+  // If the customer gets the payment link by e-mail, allow as much time as for a bank transfer. That is the
+  // case if staff created the order or changed its payment method.
   const isMailed = isByStaff(order) || order.history.some((entry) => entry.paymentMethod !== undefined)
   const method = paymentMethod === 'online' && isMailed ? 'bank-transfer' : paymentMethod
   const deadline =
@@ -114,7 +124,8 @@ export function restartDeadline(
 }
 
 /**
- * Returns a reopened order whose documents start anew, unless the credit note for its end was never issued.
+ * Returns a reopened order with its earlier documents marked as voided, so that it gets a new invoice. But if
+ * the credit note for its cancellation was never issued, the old invoice simply stays valid.
  */
 function restartDocuments(
   tables: OrderRows,
@@ -129,9 +140,9 @@ function restartDocuments(
 }
 
 /**
- * Counts the code of an order whose end is undone again, and returns the order without a deadline. Its stock
- * follows from its history. Staff decided this, so it does not count toward its client's limits on unpaid
- * orders.
+ * Reopens an order: counts its discount code as used again, updates its backordered units, and returns it
+ * without a deadline. The stock is adjusted when the order is stored. The order does not count toward its
+ * shopper's limits on unpaid orders, because staff chose to reopen it.
  */
 export function reopen(
   tables: OrderRows,
@@ -139,7 +150,8 @@ export function reopen(
   { payBy: _payBy, confirmBy: _confirmBy, ...after }: OrderRecord,
 ): OrderRecord {
   const order = restartDocuments(tables, before, after)
-  // An order that has shipped keeps its code when it ends.
+  // Don't count the code again for an order with a shipment. Such an order did not release its use of the
+  // code when it ended.
   if (!isOpenStatus(order.status) || hasShipment(order)) return order
   const discount = findDiscount(tables, order)
   if (discount !== null)

@@ -1,6 +1,8 @@
 /**
- * An order as it is now. Its stored `lines` and `total` are all that was ever charged, because shipments and
- * credits refer to them. Whatever shows an order to somebody reads this projection instead.
+ * Computes an order's current items and totals, after all credits. The stored `lines` and `total` include
+ * everything that was ever charged, because shipments and credits refer to lines by index. For example, after
+ * one of three $10 mugs is returned, the stored total is still $30, and the current total is $20. Pages,
+ * e-mails and invoices must use the current values.
  */
 
 import { withMetadata } from '#crdt/lines.ts'
@@ -21,7 +23,10 @@ type CurrentLine = OrderRecord['lines'][number] & { readonly line: number; reado
 /** The items that an order has, and what they cost. `quote.lines` has the amounts of `lines`. */
 export type CurrentItems = { readonly lines: CurrentLine[]; readonly quote: Quote; readonly total: number }
 
-/** Returns what staff have taken off the units that are left of each line, apart from the code. */
+/**
+ * Returns, for each line, the price reductions by staff on its remaining units. The discount code's share is
+ * not included.
+ */
 function sumReductions({ lines }: Totals, credits: readonly Credit[]): number[] {
   const left = lines.map(({ quantity, reduction = 0 }) => ({ units: quantity, reduction }))
   for (const credit of credits)
@@ -67,14 +72,17 @@ export function deductCredits(order: Items, credits: readonly Credit[]): Current
 }
 
 /**
- * Returns an order's items after its edits, returns and other credits. A canceled order has those that were
- * canceled.
+ * Returns an order's items after its edits, returns and other credits. For a canceled order, these are the
+ * items that it had when it was canceled.
  */
 export function getCurrent(order: Items & Pick<OrderRecord, 'history'>): CurrentItems {
   return deductCredits(order, listStoredCredits(order))
 }
 
-/** Returns an order with a credit that is only planned, to compute what it would leave. */
+/**
+ * Returns the order with a hypothetical credit appended, to compute what the credit would leave. Never store
+ * the result.
+ */
 export function withCredit(order: OrderRecord, credit: Credit | undefined): OrderRecord {
   return { ...order, history: [...order.history, { status: 'credited', at: '', by: 'admin', credit }] }
 }

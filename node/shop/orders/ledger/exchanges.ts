@@ -1,7 +1,7 @@
 /**
- * An order and its exchanges share one balance. Exchange a paid $30 shirt for a $40 one: $30 moves to the new
- * order, and $10 is due. That $30 is the **offset**. It is computed from the orders' present sums, so the
- * sequence of events can't matter.
+ * An order and its exchanges share one balance. For example, if a paid $30 shirt is exchanged for a $40
+ * shirt, $30 moves to the new order, and $10 is due. That $30 is the **offset**. It is always recomputed from
+ * the orders' current sums, so it does not depend on the sequence of events.
  */
 
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -13,15 +13,15 @@ import { getOrdered } from './state-machine.ts'
 /** The most orders that share a balance. */
 export const relatedOrdersMax = 50
 
-/** Reads an order that exists. */
+/** Returns the order with this id, which must exist. */
 export type ReadOrder = (id: OrderId) => OrderRecord
 
-/** By how much the offset of an exchange must grow. Below 0, it must shrink. */
+/** A correction of an exchange's offset: `amount` is added to the offset, and may be negative. */
 export type OffsetChange = { readonly exchange: OrderId; readonly amount: number }
 
 /**
- * Returns the exchanges for an order's items, oldest first. Each has the index of the history `entry` with
- * its return, and the `value` of that, which is 0 once it is voided.
+ * Returns the exchanges that were made for an order's items, oldest first. `entry` is the index of the
+ * history entry that credits the returned items. `value` is the amount of that credit, or 0 if it was voided.
  */
 export function listExchanges({ history }: OrderRecord) {
   return history.flatMap(({ exchange, credit }, entry) => {
@@ -31,17 +31,17 @@ export function listExchanges({ history }: OrderRecord) {
   })
 }
 
-/** Returns a reader that has these versions of some orders. */
+/** Returns a reader that returns the given `versions` of some orders, and uses `read` for all others. */
 export function withVersions(read: ReadOrder, versions: readonly OrderRecord[]): ReadOrder {
   return (id) => versions.findLast((order) => order.id === id) ?? read(id)
 }
 
-/** Returns the order with which a chain of exchanges began. */
+/** Returns the original order at the start of a chain of exchanges. */
 export function findFirst(read: ReadOrder, order: OrderRecord): OrderRecord {
   return order.exchangeFor === undefined ? order : findFirst(read, read(order.exchangeFor.order))
 }
 
-/** Returns an order with its exchanges, and theirs. */
+/** Returns an order and, recursively, all its exchanges. */
 export function listWithExchanges(read: ReadOrder, order: OrderRecord): OrderRecord[] {
   return [order, ...listExchanges(order).flatMap((one) => listWithExchanges(read, read(one.order)))]
 }
@@ -55,33 +55,41 @@ function getExpectedCash(order: OrderRecord) {
   return getCashLedger(order, getExpectedLedger(order))
 }
 
-/** Returns the money that has arrived for these orders, and has not left. */
+/**
+ * Returns the money that the shop holds for these orders: their payments minus their refunds, including
+ * refunds in progress. Offsets don't count.
+ */
 export function sumHeld(orders: readonly OrderRecord[]): number {
   return sumBy(orders.map(getExpectedCash), ({ paid, refunded }) => paid - refunded)
 }
 
 /**
- * Returns the offsets that differ from what the related orders' sums demand.
+ * Recomputes the offsets of all orders related to `changed`, and returns the corrections to book.
  *
- * A return pays for its exchange even if its own payment has yet to arrive, which stays due. It does not if
- * that money has left again. Beyond that, what the shop owes for one order pays what is due for the other.
+ * Returned items pay for their exchange even if the original order's payment has not arrived yet. That
+ * payment then stays due on the original order. They don't pay for it if the payment arrived and was then
+ * refunded or charged back. Beyond that, whatever the shop owes on one order pays for what is due on the
+ * other.
  */
 export function planOffsets(read: ReadOrder, changed: OrderRecord): OffsetChange[] {
   const changes: OffsetChange[] = []
   /**
-   * Returns an order's balance after the offsets of its exchanges, but without its own. `returned` is the
-   * value of what came back for it, and `offered` is the most that its own offset can be.
+   * Returns an order's balance, including the offsets of its exchanges but not its own offset. If the order
+   * is itself an exchange, `returned` is the value of the items returned for it, and `offered` is the upper
+   * limit of its own offset.
    */
   const settle = (order: OrderRecord, returned = 0, offered = 0): number => {
     const { paid, refunded, credited } = getExpectedCash(order)
-    // What a repricing adds was never asked for here, so it is due with the exchange that caused it.
+    // Ignore any amount that a repricing has added to this order's total. The customer was never asked to pay
+    // that amount here, so it is due on the exchange that caused the repricing.
     const asked = Math.min(getEditedTotal(order), getEditedTotal(getOrdered(order)))
     const awaited = Math.max(0, asked - returned - paid)
     let balance = order.total - credited - paid + refunded
     for (const { order: id, value, isVoided } of listExchanges(order)) {
       const exchange = read(id)
       const available = Math.max(0, offered - balance, Math.min(value, awaited + offered - balance))
-      // After a voided return, the debt goes to the order that has the items.
+      // If the return was voided, treat none of the exchange's own payment as still awaited (`Infinity`). It
+      // then advances no money to its own exchanges, so the debt ends up on the order that has the items.
       const due = settle(exchange, isVoided ? Infinity : value, available)
       const offset = due >= 0 ? Math.min(due, available) : -Math.min(-due, Math.max(0, balance))
       balance += offset
@@ -93,7 +101,10 @@ export function planOffsets(read: ReadOrder, changed: OrderRecord): OffsetChange
   return changes
 }
 
-/** Returns whether an order counts as refunded, although its money only went to an exchange's other order. */
+/**
+ * Returns whether an order's payment state says that it was refunded, although all its "refunds" are offsets
+ * to a related order, and no money went to the customer.
+ */
 export function isOnlyOffset(order: OrderRecord): boolean {
   const { payment, history } = order
   const refunds = history.filter(({ status }) => status === 'refunded')
@@ -104,12 +115,18 @@ export function isOnlyOffset(order: OrderRecord): boolean {
   )
 }
 
-/** Returns whether an order is a canceled exchange, which is `refunded` once its offset has gone back. */
+/**
+ * Returns whether an order is a canceled exchange. Its status may be `refunded`, because moving its offset
+ * back to the original order counts as a refund.
+ */
 export function isCancelledExchange(order: OrderRecord): boolean {
   return order.exchangeFor !== undefined && canReopen(order)
 }
 
-/** Returns whether an exchange has lost its offset and is due in full, as after the void of its return. */
+/**
+ * Returns whether an exchange was paid by an offset, but has lost all of that offset and is now unpaid. That
+ * happens when its return is voided.
+ */
 export function hasLostOffset(order: OrderRecord): boolean {
   const { exchangeFor, history } = order
   const hadOffset = history.some(

@@ -15,14 +15,17 @@ export function withHold(order: OrderRecord, hold: Hold, isHeld: boolean): Order
   return holds.length === 0 ? rest : { ...rest, holds }
 }
 
-/** Returns whether an order is from before a restore or recovery, and staff have not released it. */
+/**
+ * Returns whether an order is in review: it is from before a restore or recovery, and staff have not yet
+ * checked and released it.
+ */
 export function isInReview(order: Pick<OrderRecord, 'holds'>): boolean {
   return hasHold(order, 'restored')
 }
 
 /**
- * Puts an order in review, without its deadline. The events after its first `revision` history entries are
- * held back.
+ * Returns the order put in review, and without its payment deadline. The events of the history entries after
+ * the first `revision` are held back until staff release the order.
  */
 export function putInReview(
   { payBy: _payBy, ...order }: OrderRecord,

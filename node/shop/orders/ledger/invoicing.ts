@@ -29,11 +29,12 @@ type Amounts = Pick<
   'pricesIncludeTax' | 'lines' | 'discountCode' | 'shipping' | 'fee' | 'adjustment' | 'taxes' | 'total'
 >
 
-/** Describes what an invoice bills. */
+/** Returns the lines and amounts of an invoice for these items. */
 function toInvoiceAmounts({ lines, quote, total }: CurrentItems): Amounts {
   const { pricesIncludeTax, shippingMethod, shipping: shares, taxes } = quote
   const price = sumBy(shares, ({ amount }) => amount)
-  // An invoice has one row for all that is off its lines, which must not pass for the value of the code.
+  // If staff have reduced any line, don't print the discount code. An invoice shows all discounts in one row,
+  // and the code's name on that row would overstate what the code gave.
   const isReduced = quote.lines.some(({ reduction = 0 }) => reduction > 0)
   return {
     pricesIncludeTax,
@@ -49,7 +50,7 @@ function toInvoiceAmounts({ lines, quote, total }: CurrentItems): Amounts {
   }
 }
 
-/** Describes what a credit note gives back. */
+/** Returns the lines and amounts of the credit note for one credit. */
 function toCreditAmounts(order: OrderRecord, part: Credit): Amounts {
   const {
     pricesIncludeTax,
@@ -78,7 +79,10 @@ function toCreditAmounts(order: OrderRecord, part: Credit): Amounts {
   }
 }
 
-/** Returns the buyer of a new invoice, or of a credit note for `invoice`, which names that of its invoice. */
+/**
+ * Returns the buyer to print on a document. A new invoice (`invoice` is null) takes the buyer from the
+ * order's contact. A credit note copies the buyer of its `invoice`.
+ */
 export function toBuyer(
   order: OrderRecord,
   invoice: Invoice | null,
@@ -98,7 +102,8 @@ function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDra
   const { paymentMethod: method } = order
   if (method === undefined) return {}
   const { name, schema, initial } = paymentSetting
-  // `records.write` stores any text, which must not stop the state machine.
+  // Fall back to the default if the stored setting is invalid. `records.write` stores any text there, which
+  // must not make the state machine throw.
   const current = schema.safeParse(tryParseJson(settings.get(name)?.json ?? '{}')).data ?? initial
   return {
     payment: { method, ...(isUnpaid(order) ? getInstructions(current, method) : { instructions: '' }) },
@@ -106,7 +111,8 @@ function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDra
 }
 
 /**
- * Returns when an unpaid invoice is due: at its order's payment deadline, or else after the seller's term.
+ * Returns when an unpaid invoice is due: at its order's payment deadline, or else after the seller's payment
+ * term.
  */
 function toDueDate(order: OrderRecord, seller: Seller, issuedAt: string): Pick<InvoiceDraft, 'due'> {
   if (!isUnpaid(order)) return {}
@@ -115,13 +121,17 @@ function toDueDate(order: OrderRecord, seller: Seller, issuedAt: string): Pick<I
   return { due: { from: issuedAt, days: seller.paymentTermDays ?? paymentTermDaysDefault } }
 }
 
-/** Returns where an order went and how it was taxed. A credit note is booked like its invoice. */
+/**
+ * Returns a document's destination country, tax country and tax exemption. A credit note gets the same
+ * destination as its `invoice`.
+ */
 function toTaxFacts(
   { quote, contact }: OrderRecord,
   invoice: Invoice | null,
   home: string | null,
 ): Pick<InvoiceDraft, 'destinationCountry' | 'taxCountry' | 'exemption'> {
-  // An erased order has lost the note, which its invoice retains.
+  // If the buyer is exempt from tax, copy the exemption from the invoice. Erasing the customer deletes the
+  // exemption's note from the order, but the invoice retains it.
   const exemption = (quote?.isBuyerExempt && invoice?.exemption) || quote?.exemption
   const delivered = quote?.shippingMethod?.pickup === undefined ? contact?.country : undefined
   const destinationCountry = invoice?.destinationCountry ?? delivered ?? quote?.taxCountry ?? home
@@ -141,7 +151,8 @@ function toOffered({ quote }: OrderRecord): Pick<InvoiceDraft, 'offered'> {
 
 function findPaidAt(order: OrderRecord): string | null {
   if (getLedger(order).balance > 0) return null
-  // Money that comes back from an exchange was paid earlier.
+  // Use the date of the last real payment. An offset from a related order only moves money that was paid
+  // earlier, so its date is used only if there is no real payment.
   const payments = order.history.filter(({ status }) => status === 'paid')
   return (payments.findLast(({ exchange }) => exchange === undefined) ?? payments.at(-1))?.at ?? null
 }
@@ -152,7 +163,10 @@ function toAmountPaid(order: OrderRecord, total: number): Pick<InvoiceDraft, 'am
   return amountPaid > 0 && amountPaid !== total && total === order.total - credited ? { amountPaid } : {}
 }
 
-/** Returns what each document of an order is about: first its invoice, and then each later credit. */
+/**
+ * Returns the lines and amounts of each document that an order needs: first its invoice, and then a credit
+ * note for each later credit.
+ */
 function listParts(order: OrderRecord): Amounts[] {
   const credits = listCredits(order)
   const deducted = credits.splice(0, listStoredCredits(order, order.invoicedRevision ?? 0).length)
@@ -164,8 +178,9 @@ function listParts(order: OrderRecord): Amounts[] {
 }
 
 /**
- * Returns an order whose invoice, if it has none yet, will bill it as it is now. The credit that leaves
- * nothing of an order always gets a credit note, so that no invoice is empty.
+ * If an order has no invoice yet, returns it with `invoicedRevision` set, so that its future invoice deducts
+ * all credits so far. A credit that leaves nothing of the order is not deducted. It gets a credit note
+ * instead, so that no invoice is empty.
  */
 export function withInvoicedRevision(tables: OrderRows, order: OrderRecord): OrderRecord {
   if (listStoredCredits(order).length === 0 || !isSale(order.status)) return order
@@ -186,9 +201,10 @@ export function listDocuments({ invoices }: OrderRows, order: OrderRecord): stri
 }
 
 /**
- * Returns the documents that a placed order lacks and that were not withheld: 0 for its invoice, and N for
+ * Returns the documents that a placed order still needs, except withheld ones: 0 for its invoice, and N for
  * its Nth credit note.
- * @param needsInvoice Without it, an order that has no invoice lacks nothing.
+ * @param needsInvoice Whether the order is due for an invoice. If false, an order without an invoice needs no
+ * documents.
  */
 export function listDueDocuments(tables: OrderRows, order: OrderRecord, needsInvoice: boolean): number[] {
   const count = listDocuments(tables, order).length + (order.withheldDocuments?.length ?? 0)
@@ -196,10 +212,10 @@ export function listDueDocuments(tables: OrderRows, order: OrderRecord, needsInv
 }
 
 /**
- * Issues the documents that `listDueDocuments` has named. A document keeps its date forever, so they are held
- * while the calendar is doubted.
- * @param seller Issues the invoice. With null, an order that has no invoice gets no documents.
- * @param replaces The number of the withdrawn invoice that the invoice replaces.
+ * Issues the documents that `listDueDocuments` returned. If the servers' clocks have jumped, the documents
+ * are held back instead, because a wrong date on a document can never be corrected.
+ * @param seller The seller to print on the invoice. If null, an order that has no invoice gets no documents.
+ * @param replaces The number of the withdrawn invoice that the new invoice replaces.
  */
 export function issueDocuments(
   tables: OrderRows,
@@ -218,7 +234,8 @@ export function issueDocuments(
   if (issuer === null) return
   if (tables.calendar().isDoubted) return invoices.hold(order.id)
   const { locale, texts } = invoices.letterhead()
-  // A step may have been dated by a jump of the clocks that was then taken back.
+  // Print no date later than the date of issue. A history entry may have a future date, if it was recorded
+  // during a clock jump that was corrected later.
   const cap = <At extends string | null>(at: At) => (at !== null && at > issuedAt ? issuedAt : at)
   for (const part of listParts(order).filter((_part, position) => due.includes(position))) {
     const corrects = numbers[0] ?? null

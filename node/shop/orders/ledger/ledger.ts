@@ -1,4 +1,8 @@
-/** Derives an order's status, money and returned units from its history. */
+/**
+ * Derives an order's status, balance and returned units by replaying its history. A **credit** lowers what
+ * the customer owes, and a **refund** pays money back. For example, crediting a returned $30 shirt of a paid
+ * order makes the balance −$30, and the refund brings it back to 0.
+ */
 
 import {
   orderStatusSchema,
@@ -27,30 +31,36 @@ import { computeTotals } from '#node/shop/quotes/totals.ts'
 import { sumBy } from '#util/lists.ts'
 import { isInReview } from './holds.ts'
 
-/** The fields of an order from which its ledger follows. */
+/** The fields of an order from which its ledger is computed. */
 export type LedgerOrder = Pick<OrderRecord, 'total' | 'lines' | 'quote' | 'history'>
 
 /** An order's money, in minor units. */
 export type Ledger = {
   readonly status: OrderStatus
-  /** Without voided payments. Like `refunded`, it includes the offsets of exchanges; see `getCashLedger`. */
+  /**
+   * The sum of the payments that were not voided. Like `refunded`, it includes offsets, which only move money
+   * between an order and its exchanges. `getCashLedger` leaves those out.
+   */
   readonly paid: number
   readonly refunded: number
   /**
-   * Refunds that were requested and have no outcome yet. They can't be refunded again, but are not in
-   * `balance`.
+   * Refunds that were requested at a gateway and have no outcome yet. This money can't be refunded again, but
+   * `balance` does not include it yet.
    */
   readonly refunding: number
   readonly credited: number
-  /** What the shop has given up, as far as it is still owed. Money that arrives later takes its place. */
+  /**
+   * The debt that the shop has written off. A later payment reduces it: after a $30 write-off and a late $10
+   * payment, it is $20.
+   */
   readonly writtenOff: number
   /**
    * total − credited − paid + refunded − writtenOff. Above 0 the shopper owes money, and below 0 the shop.
    */
   readonly balance: number
   /**
-   * The payments of 0 that are not refunded. Only a free order has them, and they are counted because no sum
-   * shows them.
+   * The number of payments of 0 that were not refunded. Only a free order has such payments. They are
+   * counted, because they don't show in any sum.
    */
   readonly zeroPayments: number
 }
@@ -64,8 +74,8 @@ type Step = Ledger & {
 }
 
 /**
- * Returns whether money has arrived or goods have left. Until then, anybody may have placed the order in any
- * name, for free.
+ * Returns whether an order was paid at least in part, or has shipped. Until then its contact can't be
+ * trusted, because anybody can place an unpaid order in any name.
  */
 export function isPaidOrShipped(order: LedgerOrder): boolean {
   return (
@@ -74,7 +84,7 @@ export function isPaidOrShipped(order: LedgerOrder): boolean {
   )
 }
 
-/** Returns whether staff have created an order, and so vouch for its contact. */
+/** Returns whether staff created an order. Its contact is then trusted. */
 export function isByStaff({ history }: Pick<OrderRecord, 'history'>): boolean {
   return history[0]?.by === 'admin'
 }
@@ -90,17 +100,23 @@ export function omitVoided(history: HistoryEntry[]): HistoryEntry[] {
   })
 }
 
-/** Returns the entries that refer to an order's current lines, without what was voided. */
+/**
+ * Returns the history entries since the last edit that replaced the order's lines, without voided credits and
+ * write-offs. Only these entries' line indexes refer to the current `lines`.
+ */
 export function listCurrentEntries({ history }: Pick<OrderRecord, 'history'>): HistoryEntry[] {
   return omitVoided(history).slice(findFirstCurrent(history))
 }
 
-/** Returns whether an entry is an edit by which a related order has changed the prices (`repricing.ts`). */
+/**
+ * Returns whether an entry is a repricing: an automatic edit of the order's prices, caused by a change of a
+ * related order (`repricing.ts`).
+ */
 export function isRepricing({ status, by }: HistoryEntry): boolean {
   return status === 'edited' && by === 'system'
 }
 
-/** Returns whether an entry is an edit that is no repricing. */
+/** Returns whether an entry is an edit by staff, as opposed to an automatic repricing. */
 export function isStaffEdit({ status, by }: HistoryEntry): boolean {
   return status === 'edited' && by !== 'system'
 }
@@ -127,8 +143,8 @@ export function isSale(status: OrderStatus): boolean {
 }
 
 /**
- * Returns whether a change of status ends an order that has not fully shipped. The units that have not left
- * are then given back.
+ * Returns whether a change of status cancels or refunds an order that has not fully shipped. Its unshipped
+ * units are then released.
  */
 export function isAborted(before: OrderStatus, after: OrderStatus): boolean {
   return isOpenStatus(before) && (after === 'cancelled' || after === 'refunded')
@@ -140,7 +156,10 @@ function countUnits(lines: readonly { readonly quantity: number }[]): number {
 
 const statuses = new Set<string>(orderStatusSchema.options)
 
-/** Returns whether a history entry is named after a status of the order. */
+/**
+ * Returns whether a history entry's `status` is also an order status, such as `paid`, and not just a kind of
+ * entry, such as `edited`.
+ */
 function isStatus(name: HistoryEntry['status']): name is OrderStatus {
   return statuses.has(name)
 }
@@ -150,12 +169,17 @@ function isCrediting({ status }: HistoryEntry): boolean {
   return ['credited', 'refunded', 'refund-requested', 'edited'].includes(status)
 }
 
-/** Returns the status after a step. An open order's status follows from its balance alone. */
+/**
+ * Returns the order's status after a history entry. Whether an open order is `placed` or `paid` depends only
+ * on its balance.
+ */
 function deriveStatus(order: LedgerOrder, step: Omit<Step, 'status'>, creditedUnits: number): OrderStatus {
   const { entry, index, items, before, paid, refunded, credited, balance, zeroPayments } = step
   const { status: name } = entry
   const isAllCredited = credited === items.total
-  // An offset may pass through an order whose remaining items a code has made free.
+  // An offset to an exchange is stored as a refund, but must not end a shipped order whose customer still has
+  // some of its items. That could happen if a discount code has made those items free, so that the order's
+  // whole total is credited.
   const isPassing =
     entry.exchange !== undefined && before === 'shipped' && creditedUnits < countUnits(items.lines)
   const isAllRefunded = name === 'refunded' && paid === refunded && zeroPayments === 0
@@ -180,7 +204,8 @@ function replay(order: LedgerOrder): Step[] {
   let creditedUnits = 0
   let status: OrderStatus = 'pending'
   return history.map((stored, index) => {
-    // A cancellation that was undone has no effect, so the money after it counts like any other.
+    // Replay a cancellation that was later undone by `reopened` as a neutral entry. Payments and refunds
+    // after it then count like those of any open order.
     const entry: HistoryEntry =
       stored.status === 'cancelled' && index < reopened ? { ...stored, status: 'changed' } : stored
     const { status: name, amount = 0, credit } = entry
@@ -204,20 +229,21 @@ function replay(order: LedgerOrder): Step[] {
     const sums = { paid, refunded, refunding, credited, writtenOff: 0, balance, zeroPayments }
     const step = { entry, index, items, before: status, ...sums }
     status = deriveStatus(order, step, creditedUnits)
-    // What a payment or a credit has replaced of a write-off is used up, so a new debt needs a new one.
+    // Shrink the write-off to what is still owed. The part that a later payment or credit has covered does
+    // not come back, so a new debt needs a new write-off.
     writtenOff = isOpenStatus(status) ? 0 : Math.min(writtenOff, Math.max(0, balance))
     return { ...step, status, writtenOff, balance: balance - writtenOff }
   })
 }
 
-/** Returns the steps that refer to an order's current lines. */
+/** Replays the history, and returns the steps since the last edit that replaced the order's lines. */
 function replayCurrent(order: LedgerOrder): Step[] {
   return replay(order).slice(findFirstCurrent(order.history))
 }
 
 /**
- * Returns the status that the latest entry led to by canceling or settling the order, if it is not named
- * after it.
+ * Returns `cancelled` or `paid` if the latest entry gave the order that status as a side effect, and null
+ * otherwise. For example, a credit for the unpaid rest makes an order `paid`.
  */
 export function findImpliedStatus(order: LedgerOrder): 'cancelled' | 'paid' | null {
   const { entry, before, status } = replay(order).at(-1)!
@@ -227,8 +253,9 @@ export function findImpliedStatus(order: LedgerOrder): 'cancelled' | 'paid' | nu
 }
 
 /**
- * Returns the credits that an order's history stores, which a cancellation's is not.
- * @param revision Limits them to those in this many entries.
+ * Returns the credits stored in an order's history, without voided ones. A cancellation stores no credit, so
+ * use `listCredits` to include it.
+ * @param revision If given, only the first `revision` history entries are read.
  */
 export function listStoredCredits({ history }: Pick<OrderRecord, 'history'>, revision?: number): Credit[] {
   const entries = omitVoided(history).slice(findFirstCurrent(history), revision)
@@ -262,8 +289,9 @@ export function getExpectedLedger(order: LedgerOrder): Ledger {
 }
 
 /**
- * Returns a ledger as a bank statement has it. What is offset between the orders of an exchange is
- * not in `paid` and `refunded`, but in `offset`, which is negative if the order gave more than it received.
+ * Returns the ledger with only the money that really moved, as on a bank statement. Offsets between an order
+ * and its exchanges are taken out of `paid` and `refunded`, and are returned in `offset`. That is negative if
+ * the order gave more than it received.
  */
 export function getCashLedger(order: LedgerOrder, ledger = getLedger(order)): Ledger & { offset: number } {
   const sumOffsets = (name: HistoryEntry['status']): number =>
@@ -290,7 +318,7 @@ export function toPaymentState(ledger: Ledger): OrderPayment | undefined {
   return refunded > 0 && credited > 0 ? 'partially-refunded' : 'paid'
 }
 
-/** Returns how much of an exchange the order that it replaces pays for, in minor units. */
+/** Returns an exchange's offset: how much of it is paid by the original order, in minor units. */
 export function sumOffset({ exchangeFor, history }: OrderRecord): number {
   const entries = history.filter(
     ({ exchange }) => exchange !== undefined && exchange.order === exchangeFor?.order,
@@ -320,14 +348,15 @@ export function isExpired({ status, history }: Pick<OrderRecord, 'status' | 'his
   return status === 'cancelled' && history.findLast((entry) => entry.status === status)?.by === 'system'
 }
 
-/** Returns whether an order that was placed has a cancellation or an expiry that can be undone. */
+/** Returns whether an order can be reopened: it was placed, and is now canceled or expired. */
 export function canReopen({ number, history }: OrderRecord): boolean {
   const last = history.findLast(({ status }) => status === 'cancelled' || status === 'reopened')
   return number !== null && last?.status === 'cancelled'
 }
 
 /**
- * Returns whether an open order has nothing left to ship, or will end once the money that is due is refunded.
+ * Returns whether an open order should no longer ship: either all its items are credited, or its whole total
+ * is credited and a refund is due.
  */
 export function isFullyCredited(order: LedgerOrder): boolean {
   if (order.history.every(({ credit }) => credit === undefined)) return false
@@ -339,8 +368,8 @@ export function isFullyCredited(order: LedgerOrder): boolean {
 }
 
 /**
- * Returns whether an order can expire. A shipment ends that even if it is canceled, and a payment unless it
- * is voided.
+ * Returns whether an order can expire. It can't once it has had a shipment, even a canceled one, or while it
+ * has a payment that was not voided.
  */
 export function canExpire({ status, history }: OrderRecord): boolean {
   const count = (name: HistoryEntry['status']): number => history.filter((one) => one.status === name).length
@@ -357,7 +386,10 @@ export function getConfirmationDeadline(order: OrderRecord): string | null {
   return canExpire(order) && !isInReview(order) ? (order.confirmBy ?? null) : null
 }
 
-/** Returns a placed order's quote. For an order without rates and code, that is the sum of its lines. */
+/**
+ * Returns a placed order's quote. An order without tax, shipping and discount code stores none, so its quote
+ * is computed from its lines.
+ */
 export function getQuote({ quote, lines }: Pick<OrderRecord, 'quote' | 'lines'>): Quote {
   if (quote !== undefined) return quote
   const untaxed = lines.map(({ unitPrice, quantity }) => ({ unitPrice, quantity, rate: '0' }))
@@ -369,8 +401,8 @@ export function getQuote({ quote, lines }: Pick<OrderRecord, 'quote' | 'lines'>)
 }
 
 /**
- * Returns an order's credits, oldest first. The entry that ends an order before it ships also credits all
- * that remains.
+ * Returns an order's credits, oldest first. If the order was canceled or refunded before it fully shipped,
+ * they include a computed credit for everything that remained.
  */
 export function listCredits(order: LedgerOrder): Credit[] {
   const quote = getQuote(order)
@@ -391,8 +423,8 @@ export function getRemainder(order: LedgerOrder): Remainder {
 }
 
 /**
- * Counts each line's units that were credited, those of them that were `removed` from an order that went on,
- * and those restocked.
+ * Counts, for each line, the units that were `credited`, the credited units that were `removed` before
+ * shipping while the order stayed open, and the units that were `restocked`.
  */
 function countCredited(order: LedgerOrder) {
   const counts = order.lines.map(({ quantity }) => ({ quantity, credited: 0, removed: 0, restocked: 0 }))
@@ -435,14 +467,17 @@ export function countReturnable(order: LedgerOrder): number[] {
 }
 
 /**
- * Returns how many units of each line go or went to the customer: those that were not credited before they
- * shipped.
+ * Returns how many units of each line have shipped or are still to ship. Units that were credited before they
+ * shipped don't count.
  */
 export function countFulfillable(order: LedgerOrder): number[] {
   return countCredited(order).map(({ quantity, removed }) => quantity - removed)
 }
 
-/** Returns the lines of which units go or went to the customer, with those units. */
+/**
+ * Returns the lines with the quantities that have shipped or are still to ship. Lines without any such units
+ * are left out.
+ */
 export function listShippedLines(order: LedgerOrder): OrderRecord['lines'] {
   return countFulfillable(order).flatMap((quantity, line) =>
     quantity > 0 ? { ...order.lines[line]!, quantity } : [],

@@ -1,18 +1,24 @@
-/** Finds history entries by their reference, which makes a change idempotent and names what to void. */
+/**
+ * Finds history entries by their reference, such as a bank's transaction id. The reference makes a repeated
+ * change idempotent, and identifies the payment or refund to void.
+ */
 
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 
 type Target = OrderChange['to']
 
-/** The change that voids each kind of money. */
+/** Maps each kind of money transfer to the change that voids it. */
 const voids: Partial<Record<Target, Target>> = {
   paid: 'payment-voided',
   refunded: 'refund-voided',
   'charged-back': 'refund-voided',
 }
 
-/** Returns the change that adds an entry. Another attempt of a refund may have requested it at a gateway. */
+/**
+ * Returns the `to` of the change that would create this history entry. A refund that staff requested at a
+ * gateway counts as `refunded`, so that a retry finds it however the first attempt made the refund.
+ */
 function toTarget({ status, by, isChargeback, wasPending }: HistoryEntry): string {
   if (status === 'partially-shipped' || status === 'overshipped' || status === 'changed') return 'shipped'
   if (status === 'refunded' && isChargeback === true) return 'charged-back'
@@ -21,8 +27,9 @@ function toTarget({ status, by, isChargeback, wasPending }: HistoryEntry): strin
 }
 
 /**
- * Returns the index of the latest entry that a change with this target and reference has added, or -1.
- * `isUndone` says that it was voided since, or for a void, that the reference was recorded anew.
+ * Returns the index of the latest history entry that was added by a change with this `to` and `reference`, or
+ * -1. `isUndone` is true if that entry was later voided. If the entry is itself a void, `isUndone` is true if
+ * the reference was later recorded again.
  */
 export function findByReference(
   { history }: Pick<OrderRecord, 'history'>,
@@ -47,8 +54,8 @@ export function isVoided({ history }: Pick<OrderRecord, 'history'>, index: numbe
 }
 
 /**
- * Returns the payments, refunds and chargebacks that staff have recorded and not voided. A provider's are
- * facts.
+ * Returns the payments, refunds and chargebacks that staff recorded and have not voided. Entries that a
+ * payment provider reported can't be voided.
  */
 export function listVoidable(order: Pick<OrderRecord, 'history'>): HistoryEntry[] {
   return order.history.filter(

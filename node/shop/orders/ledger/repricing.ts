@@ -1,6 +1,7 @@
 /**
- * An order and its exchanges cost what one order with all their items would. A change of one can therefore
- * reprice the others: their shares of a code's amount, and with net prices the rounding of their tax.
+ * An order and its exchanges together cost what a single order with all their items would. So a change to one
+ * of these orders can change the prices of the others, which is called repricing. It moves shares of a
+ * discount code between the orders, and with net prices also cents of tax rounding.
  */
 
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -24,7 +25,10 @@ import {
   roundingMax,
 } from './shared-code.ts'
 
-/** Returns an order whose lines have the shares of the code that `held` gives them. */
+/**
+ * Returns the order with each line's share of the discount code changed to the `given` of that line in
+ * `held`.
+ */
 export function withShares(order: OrderRecord, held: readonly HeldLine[]): OrderRecord {
   const lines = listHeld(order).flatMap(({ line, rate, given }) => {
     const share = held.find((one) => one.order === order.id && one.line === line)?.given ?? given
@@ -36,7 +40,8 @@ export function withShares(order: OrderRecord, held: readonly HeldLine[]): Order
     ...before,
     ...addCharge(before, listStoredCredits(order), { lines, shipping: [], taxes: [] }),
   }
-  // As in an edit, an order can't become free if a refund or its credits would then end it.
+  // Keep the old prices if the new ones would make the order's remaining items free. The ledger would then
+  // treat the order as fully credited, and end it with its next refund or credit. Edits have the same rule.
   const couldEnd = getCashLedger(order).paid > 0 || (quote.total > 0 && order.status !== 'shipped')
   const isEmptied = couldEnd && quote.total === sumCredits(order)
   return isEmptied ? order : { ...order, quote, total: quote.total }
@@ -47,7 +52,10 @@ export function sumTotals(orders: readonly OrderRecord[]): number {
   return sumBy(orders, (order) => order.total - sumCredits(order))
 }
 
-/** Returns what the items and the shipping of orders with net prices would cost in one order. */
+/**
+ * Returns what the items and the shipping of several orders with net prices would cost as a single order,
+ * whose tax is rounded only once.
+ */
 function priceAsOne(orders: readonly OrderRecord[], agreed: readonly HeldLine[]): number {
   const quotes = orders.map((order) => getCurrent(order).quote)
   const taxable = quotes.flatMap(({ lines, shipping }) => [
@@ -64,7 +72,10 @@ function priceAsOne(orders: readonly OrderRecord[], agreed: readonly HeldLine[])
   return sumGross(computeTaxes(taxable, false, names))
 }
 
-/** Returns an order with `amount` more tax, or null if it has too little tax to round. */
+/**
+ * Returns the order with `amount` added to its tax and total, as a rounding correction. Returns null if no
+ * tax rate of the order has at least that much tax.
+ */
 function withRounding(order: OrderRecord, amount: number): OrderRecord | null {
   const { taxRounding: earlier, ...quote } = getQuote(order)
   const taxed = computeRemainder(quote, listStoredCredits(order)).taxes.filter(
@@ -84,9 +95,11 @@ function withRounding(order: OrderRecord, amount: number): OrderRecord | null {
 }
 
 /**
- * Returns the orders `after` a change, with the tax of the first that has any rounded so that the change
- * costs what it would in one order. Each order rounds its own tax, which would otherwise leave a cent.
- * @param priced The orders whose items decide that cost, if those of `after` have a further deduction.
+ * Corrects the tax rounding of related orders with net prices, so that a change costs exactly what it would
+ * in a single order. Each order rounds its own tax, so their sum can be off by a cent. Returns the orders
+ * `after` the change, with that difference added to the first order that has enough tax.
+ * @param priced The orders from which the change's cost is computed. They differ from `after` only if `after`
+ * has a further deduction.
  */
 export function alignTax(
   read: ReadOrder,
@@ -104,9 +117,11 @@ export function alignTax(
 }
 
 /**
- * Returns the orders whose prices change when one gets items back, by a reopening or the void of a credit.
- * Their share of the code may have gone to other items since, and the code must not give it twice.
- * @param versions That order as it will be, and then the exchange that is canceled with it, if any.
+ * Returns the orders whose prices change when an order gets items back, because it is reopened or a credit is
+ * voided. Those items' share of the discount code may have moved to other items meanwhile, and the code must
+ * not be given twice.
+ * @param versions The restored order as it will be, followed by the exchange that is canceled with it, if
+ * any.
  */
 export function repriceRestored(read: ReadOrder, versions: readonly OrderRecord[]): OrderRecord[] {
   const restored = versions[0]!
@@ -115,7 +130,8 @@ export function repriceRestored(read: ReadOrder, versions: readonly OrderRecord[
   const readAfter = withVersions((id) => related.find((order) => order.id === id)!, versions)
   const { voids } = restored.history.at(-1)!
   const exchange = listExchanges(restored).find(({ entry }) => entry === voids)?.order
-  // An exchange that was canceled first counts until now, so that both steps together undo it exactly.
+  // Include the exchange of the voided return in the "before" state, even if it was canceled earlier.
+  // Canceling the exchange and then voiding its return thus restores the original prices exactly.
   const before = related.filter(({ id, status }) => isSale(status) || id === exchange || id === restored.id)
   const others = before.map(({ id }) => readAfter(id)).filter((one) => one !== restored && isSale(one.status))
   const shares = divideRestored(read, readAfter, restored, exchange)
@@ -124,7 +140,10 @@ export function repriceRestored(read: ReadOrder, versions: readonly OrderRecord[
   return after.filter((order) => order !== readAfter(order.id))
 }
 
-/** Divides a code anew. An `exchange` whose return is voided is the first to give up its share. */
+/**
+ * Divides a discount code again among all lines that share it, and returns those lines with their new shares.
+ * If the return for an `exchange` is being voided, that exchange's lines are adjusted first.
+ */
 function divideRestored(read: ReadOrder, readAfter: ReadOrder, order: OrderRecord, exchange?: OrderId) {
   const owner = findCodeOwner(read, order)
   const value = owner.quote?.discountCode?.value
@@ -142,7 +161,8 @@ function divideRestored(read: ReadOrder, readAfter: ReadOrder, order: OrderRecor
     max,
     exchange === undefined ? max : computeCodeValue(readAfter, order, value, before, held),
   )
-  // Of a percentage, only the rounding changes. It stays in the order that gets a new invoice anyway.
+  // With a percentage code, dividing again changes only the rounding. Put that difference on the restored
+  // order, which gets a new invoice anyway.
   const isPercent = value.type === 'percent'
   const first = exchange === undefined || isPercent ? [order] : exchanges
   const own = held.filter((line) => first.some(({ id }) => id === line.order))

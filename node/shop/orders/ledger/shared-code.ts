@@ -1,4 +1,7 @@
-/** An order shares its code with those of its exchanges that have none of their own. */
+/**
+ * Divides a discount code among an order and its exchanges. An exchange without a code of its own shares the
+ * code of the original order, so a $10 code takes $10 off all these orders together.
+ */
 
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { scale, allocate } from '#node/shop/quotes/rounding.ts'
@@ -10,22 +13,33 @@ import { listExchanges, listRelated, type ReadOrder, findFirst } from './exchang
 import { isSale, omitVoided } from './ledger.ts'
 import { getOrderAtRevision } from './state-machine.ts'
 
-/** The most minor units that count as rounding. A larger difference has another cause, and stays. */
+/**
+ * The largest difference, in minor units, that is treated as a rounding error. A larger difference has
+ * another cause, and is not corrected.
+ */
 export const roundingMax = 5
 
-/** Returns the order whose code, if it has one, applies to this order. */
+/**
+ * Returns the order whose discount code applies to `order`. That is `order` itself, unless it is an exchange
+ * without a code of its own. Then the search continues with the order that it replaces.
+ */
 export function findCodeOwner(read: ReadOrder, order: OrderRecord): OrderRecord {
   const { quote, exchangeFor } = order
   return quote?.discountCode || !exchangeFor ? order : findCodeOwner(read, read(exchangeFor.order))
 }
 
-/** Returns the orders that share a code with this one, and have not ended. */
+/**
+ * Returns the related orders that share this order's discount code, and are neither canceled nor refunded.
+ */
 export function listSharing(read: ReadOrder, order: OrderRecord): OrderRecord[] {
   const { id } = findCodeOwner(read, order)
   return listRelated(read, order).filter((one) => isSale(one.status) && findCodeOwner(read, one).id === id)
 }
 
-/** Units that a code covers, with their `amount` before it, and what it has `given` and can give at `max`. */
+/**
+ * Units that a discount code covers. `amount` is their price before the discount, `given` is the discount
+ * that they get, and `max` is the most discount that they could get.
+ */
 export type Covered = {
   readonly quantity: number
   readonly rate: string
@@ -33,10 +47,10 @@ export type Covered = {
   readonly given: number
   readonly max: number
 }
-/** A covered line of an order. */
+/** An order's line that the discount code covers. */
 export type HeldLine = Covered & { readonly order: OrderId; readonly line: number }
 
-/** Returns what a code has given on these lines. */
+/** Returns the total discount that a code gives on these lines. */
 export const sumGiven = (lines: readonly Covered[]): number => sumBy(lines, ({ given }) => given)
 const sumAmounts = (lines: readonly Covered[]): number => sumBy(lines, ({ amount }) => amount)
 const sumUnits = (lines: readonly Covered[]): number => sumBy(lines, ({ quantity }) => quantity)
@@ -48,7 +62,9 @@ export function listHeld(order: OrderRecord): HeldLine[] {
   const values = sumByRate(
     quote.lines.map(({ rate, amount, discount }) => ({ rate, amount: amount - discount })),
   )
-  // After a credit that names nothing, less may be owed at a rate than its lines are worth.
+  // Limit the further discount that a line can take. After a credit of a plain amount, such as goodwill, the
+  // customer owes less at a tax rate than its lines are worth. Scale the limit down accordingly, so that the
+  // amount owed can't become negative.
   const limit = (value: number, rate: string): number => {
     const { net = 0, tax = 0 } = quote.taxes.find((one) => one.rate === rate) ?? {}
     const owed = net + (quote.pricesIncludeTax ? tax : 0)
@@ -59,13 +75,17 @@ export function listHeld(order: OrderRecord): HeldLine[] {
     const { amount, discount, reduction = 0, rate } = quote.lines[index]!
     const given = discount - reduction
     const max = given + limit(amount - discount, rate)
-    // An exchange of 1.0.0-rc.2 has its part of the discount, but does not name the code.
+    // If the order names no code, treat its discounted lines as covered. An exchange created by release
+    // 1.0.0-rc.2 has its share of the discount, but does not store the code.
     const isCovered = code === undefined ? given > 0 : code.excluded?.includes(variant) !== true
     return isCovered ? { order: order.id, line, quantity, rate, amount, given, max } : []
   })
 }
 
-/** Returns the covered lines that an order had at an instant, or had when it was canceled before that. */
+/**
+ * Returns the lines of an order that the code covered at an instant. If the order was canceled before then,
+ * returns the lines that it had when it was canceled.
+ */
 function listHeldAt(order: OrderRecord, instant: string): HeldLine[] {
   const revision = order.history.findIndex(({ at }) => at > instant)
   if (revision === 0) return []
@@ -79,7 +99,10 @@ function listRefunds({ history }: OrderRecord): number[] {
   )
 }
 
-/** Returns an order around each of its refunds. The end of an exchange whose return stands is one too. */
+/**
+ * Returns each occasion on which an order lost units, with the order `before` and `after` it. These are its
+ * credits of units. The cancellation of an exchange counts too, if its return was not voided (`hasReturn`).
+ */
 function listLosses(one: OrderRecord, hasReturn: boolean) {
   const { history, status } = one
   const refunds = listRefunds(one).map((index) => {
@@ -92,8 +115,9 @@ function listLosses(one: OrderRecord, hasReturn: boolean) {
 }
 
 /**
- * Returns the part of a code's amount that has gone with refunded units, if the customer ends up with `units`
- * covered ones. Refund one of two shirts with $30 off: $15 is gone, until there are two items again.
+ * Returns how much of a fixed-amount code the customer has forfeited by returning items, if they end up with
+ * `units` covered units. For example, two shirts were bought with a $30 code, and one was refunded at its
+ * discounted price. Its $15 share is forfeited, until the customer has two covered items again.
  */
 function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): number {
   const owner = findCodeOwner(read, order)
@@ -104,7 +128,7 @@ function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): numbe
     .flatMap((one) => listLosses(one, standing.includes(one.id)))
     .sort(ascending(({ at }) => at))
   const gone = { quantity: 0, given: 0 }
-  /** The number of units with which nothing is gone. */
+  /** How many units the customer must have for nothing to be forfeited. */
   let wholeUnits = 0
   const count = (version: OrderRecord, sign: number): void => {
     const held = listHeld(version)
@@ -119,7 +143,8 @@ function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): numbe
   for (const { one, at, before, after } of losses) {
     if (before.quote?.discountCode?.id !== one.quote?.discountCode?.id) continue
     const others = counted.filter((other) => other !== one).flatMap((other) => listHeldAt(other, at))
-    // Units that were added before a refund take the place only of those that earlier refunds took.
+    // First offset the units lost in earlier refunds against any units added since. Units added before this
+    // refund can't make up for the units that this refund takes.
     const heldUnits = sumUnits([...listHeld(before), ...others])
     replace(heldUnits)
     wholeUnits = heldUnits + gone.quantity
@@ -132,8 +157,9 @@ function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): numbe
 }
 
 /**
- * Returns what a code gives once its customer has the lines `after` instead of those `before`.
- * @param holder An order that has the code already, if there is one.
+ * Returns the total discount that a code gives once the customer has the covered lines `after` instead of
+ * `before`.
+ * @param holder An order that already has the code, if there is one.
  */
 export function computeCodeValue(
   read: ReadOrder,
@@ -142,27 +168,33 @@ export function computeCodeValue(
   before: readonly Covered[],
   after: readonly Covered[],
 ): number {
-  // A mere change of size keeps the rounding of earlier credits.
+  // If the covered amount is unchanged, as after a change of size, keep the discount exactly. Computing it
+  // again could differ by the cents that earlier credits rounded.
   if (sumAmounts(after) === sumAmounts(before)) return sumGiven(before)
   const whole = computeDiscount(sumAmounts(after), value)
   if (holder === undefined || whole === 0) return whole
   if ('percent' in value) {
-    // Any other change keeps it too, or undoing that would cost a cent.
+    // Carry the existing rounding difference over to the new discount. Otherwise a change and its reversal
+    // could together cost a cent.
     const rounding = sumGiven(before) - computeDiscount(sumAmounts(before), value)
     return Math.abs(rounding) > roundingMax ? whole : Math.max(0, whole + rounding)
   }
   return Math.max(0, Math.min(whole, value.amount - sumForfeited(read, holder, sumUnits(after))))
 }
 
-/** Returns the covered lines of the first related order, as placed or as its last refund left them. */
+/**
+ * Returns the lines that the code covers in the original order of a chain of exchanges: as that order was
+ * placed, or as it was right after its last credit of units.
+ */
 export function listAgreed(read: ReadOrder, order: OrderRecord): HeldLine[] {
   const first = findFirst(read, order)
   return listHeld(getOrderAtRevision(first, (listRefunds(first).at(-1) ?? 0) + 1))
 }
 
 /**
- * Divides a discount among the tax rates of some lines, whatever their sequence and their orders. If one of
- * the `precedents` has the same amounts, its rounding applies, so that an undone change costs no cent.
+ * Divides the discount `whole` among the tax rates of some lines. The result does not depend on the sequence
+ * of the lines, or on which order each is in. If one of the `precedents` (earlier sets of lines) has the same
+ * amounts, its rounding is reused, so that undoing a change restores the price to the cent.
  */
 export function divideByRate(
   whole: number,
@@ -177,7 +209,8 @@ export function divideByRate(
       sumAmounts(lines) === sumAmounts(all) &&
       rates.every((rate) => sumAmounts(pick(lines, rate)) === sumAmounts(pick(all, rate))),
   )
-  // A checkout rounds the share of each line. Here, units with the same price count as one line.
+  // Round one share for each group of units with the same rate and price. That imitates the checkout, which
+  // rounds per line, however edits have split the units into lines since.
   const sorted = rates.flatMap((rate) => pick(all, rate))
   const groups = [...Map.groupBy(sorted, (line) => `${line.rate} ${line.amount / line.quantity}`).values()]
   const shares = allocate(whole, groups.map(sumAmounts))
@@ -196,10 +229,11 @@ export function divideByRate(
 }
 
 /**
- * Returns each line's share of a discount. The lines `beside` keep theirs if the `own` ones can take the
- * rest, because a change means a new invoice.
- * @param precedents With net prices, what a discount saves depends on its tax rate, so each rate then gets
- * its exact part; see `divideByRate`. Null ignores the rates.
+ * Divides the discount `whole` among lines, and returns each line's share. The lines `beside` keep their
+ * shares if the `own` lines can absorb the difference, because changing another order's share means reissuing
+ * its invoice.
+ * @param precedents If not null, the discount is first divided among the tax rates (see `divideByRate`). Net
+ * prices need that, because the tax that a discount saves depends on the rate.
  */
 export function divideCode(
   whole: number,

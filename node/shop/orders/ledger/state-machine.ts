@@ -53,10 +53,14 @@ export type { Rejection }
 
 /** The most changes per order, which stops an API client that is stuck in a loop. */
 export const changesMax = 100
-/** The limit for a change that undoes another, so that the last ones can be undone too. */
+/**
+ * The higher limit for a change that undoes another change, so that an order at `changesMax` can still be
+ * corrected.
+ */
 const undoneChangesMax = changesMax + 20
 /**
- * The limit for what has happened anyway, and for what ends an order. A refund of a whole payment has none.
+ * The highest limit, for changes that record something that has already happened, such as a payment, and for
+ * those that end an order. Refunding a whole payment has no limit.
  */
 const factsMax = 2 * changesMax
 /**
@@ -97,12 +101,15 @@ export function getOrderAtRevision(order: OrderRecord, revision: number): OrderR
   return withHistory(omitPersonalData(items), order.history.slice(0, revision))
 }
 
-/** Returns the order as it was placed or last edited by staff, and so with the items credited since. */
+/**
+ * Returns the order as it was right after it was placed or last edited by staff. It therefore still has the
+ * items that were credited since.
+ */
 export function getOrdered(order: OrderRecord): OrderRecord {
   return getOrderAtRevision(order, Math.max(0, order.history.findLastIndex(isStaffEdit)) + 1)
 }
 
-/** Returns whether a change names lines or shipping. */
+/** Returns whether a change specifies lines or shipping, as opposed to only an amount. */
 export function namesGoods({
   lines = [],
   shipping = false,
@@ -111,7 +118,9 @@ export function namesGoods({
   return lines.length > 0 || shipping || shippingAmount !== undefined
 }
 
-/** Returns the units and the amount to credit of each line. */
+/**
+ * Validates a change's `lines`, and returns the units and the amount to credit for each line of the order.
+ */
 function readLines(change: OrderChange, order: OrderRecord, remainder: Remainder) {
   const { lines = [] } = change
   const quantities = order.lines.map(() => 0)
@@ -150,14 +159,14 @@ function readLines(change: OrderChange, order: OrderRecord, remainder: Remainder
 }
 
 /**
- * Returns whether a change takes back shipped units although the order is open. Later, every credit of units
- * does.
+ * Returns whether a change credits shipped units of an order that is still open. A fully shipped order needs
+ * no such flag, because each of its credited units is a return.
  */
 function isReturn(change: OrderChange, { status }: OrderRecord): boolean {
   return change.isReturn === true && isOpenStatus(status) && (change.lines ?? []).length > 0
 }
 
-/** Returns the request for the lines and the shipping that a change names. */
+/** Validates the lines and the shipping that a change credits, and converts them to a `CreditRequest`. */
 function readGoods(change: OrderChange, order: OrderRecord, remainder: Remainder): CreditRequest | Rejection {
   const { shipping = false, shippingAmount, alreadyCredited = false, fee = 0 } = change
   const lines = readLines(change, order, remainder)
@@ -180,7 +189,10 @@ function readGoods(change: OrderChange, order: OrderRecord, remainder: Remainder
   return { ...lines, shipping: shipping ? max : (shippingAmount ?? null), amount: 0, fee, alreadyCredited }
 }
 
-/** Returns a function that computes the credit for the change's goods and a further amount. */
+/**
+ * Validates a change's lines, shipping and fee. Returns a rejection, or a function that computes the credit
+ * for them plus an additional `amount`.
+ */
 export function prepareCredit(
   change: OrderChange,
   order: OrderRecord,
@@ -191,7 +203,8 @@ export function prepareCredit(
   const { fee = 0 } = change
   const createCredit = (amount: number): Credit =>
     computeCredit(getQuote(order), remainder, { ...request, amount })
-  // An order that has not shipped would stay open for its fee, with nothing left to ship.
+  // Allow a restocking fee only for units that have shipped. Otherwise the fee could keep an unshipped order
+  // open, with nothing left to ship.
   if (fee > 0 && isOpenStatus(order.status) && !isReturn(change, order))
     return { problem: 'a fee can be kept only after the order has shipped', path: 'fee' }
   const max = fee === 0 ? 0 : (createCredit(0).fee ?? 0)
@@ -218,7 +231,10 @@ function planCredit(change: OrderChange, order: OrderRecord): Plan | Rejection {
   }
 }
 
-/** Plans a refund that names nothing. It returns one payment that is due, or else everything. */
+/**
+ * Plans a refund for which no amount, lines or shipping were given. If a refund is due, it pays that back,
+ * but at most one payment's worth. Otherwise it refunds and credits the whole order.
+ */
 function planWholeRefund(order: OrderRecord, ledger: Ledger): Plan {
   const { paid, refunded, balance } = ledger
   const payments = order.history.map(({ status, amount }) => (status === 'paid' ? amount! : 0))
@@ -245,7 +261,8 @@ export function planRefund(change: OrderChange, order: OrderRecord): Plan | Reje
   const createCredit = prepareCredit(change, order)
   if ('problem' in createCredit) return createCredit
   if (isWhole) return planWholeRefund(order, ledger)
-  // A credit lowers a debt that was written off before anything is paid out.
+  // Compute what the shop owes after the credit, counting a written-off debt as still open. For example, a
+  // $30 credit on an order with $20 written off leaves only $10 to refund.
   const due = createCredit(0).total - balance - writtenOff
   const amount = change.amount ?? due
   if (amount <= 0)
@@ -254,12 +271,16 @@ export function planRefund(change: OrderChange, order: OrderRecord): Plan | Reje
   return goodwill === 0 && !namesGoods(change) ? { amount } : { amount, credit: createCredit(goodwill) }
 }
 
-/** A refund must not leave a paid order unpaid. Returning a short payment, however, forgives nothing. */
+/**
+ * Returns the part of a refund that is goodwill, and so must also be credited. For example, refunding $5 of a
+ * fully paid order credits $5, or the order would become unpaid. If the customer still owes money (`due` is
+ * negative), the refund only returns a partial payment, and credits nothing.
+ */
 function computeGoodwill(refund: number, due: number): number {
   return due < 0 ? 0 : Math.max(0, refund - due)
 }
 
-/** Returns what banks have taken back, less what the customer has paid since. */
+/** Returns the amount of an order's chargebacks that the customer has not paid again since. */
 function sumUnpaidChargebacks({ history }: OrderRecord): number {
   return history.reduce((owed, { status, amount = 0, isChargeback, exchange }) => {
     if (isChargeback && status === 'refunded') return owed + amount
@@ -267,10 +288,14 @@ function sumUnpaidChargebacks({ history }: OrderRecord): number {
   }, 0)
 }
 
-/** Plans a refund that a provider has made. It counts in full, even if that is more than the order holds. */
+/**
+ * Plans the entry for a refund that a payment provider has already made. It is recorded in full, even if it
+ * exceeds what was paid for the order.
+ */
 export function planReportedRefund(amount: number, order: OrderRecord): Plan {
   const { balance, writtenOff } = getExpectedLedger(order)
-  // The credit must not depend on whether the shop has learned of a chargeback first.
+  // Compute the goodwill as if there were no unpaid chargebacks. The credit is then the same whether the shop
+  // learns of a chargeback before or after this refund.
   const goodwill = computeGoodwill(amount, sumUnpaidChargebacks(order) - balance - writtenOff)
   const request = { quantities: [], shipping: null, amount: goodwill }
   const credit = computeCredit(getQuote(order), getRemainder(order), request)
@@ -278,8 +303,8 @@ export function planReportedRefund(amount: number, order: OrderRecord): Plan {
 }
 
 /**
- * Plans money that a bank has taken back, by default all. Refunds don't limit it, because the bank ignores
- * them.
+ * Plans a chargeback: money that the customer's bank has taken back, by default all that was paid. Earlier
+ * refunds don't lower the limit, because the bank ignores them.
  */
 function planChargeback({ amount }: OrderChange, order: OrderRecord): Plan | Rejection {
   const max = Math.max(0, getCashLedger(order).paid - sumChargedBack(order))
@@ -292,7 +317,10 @@ function planChargeback({ amount }: OrderChange, order: OrderRecord): Plan | Rej
   }
 }
 
-/** Gives up what is owed for an order that is no longer open. Its documents and its tax stay. */
+/**
+ * Plans to write off what the customer still owes for an order that is no longer open. Its documents and its
+ * tax don't change.
+ */
 function planWriteOff(order: OrderRecord): Plan | Rejection {
   const { balance } = getLedger(order)
   return balance > 0 ? { amount: balance } : { problem: 'nothing is due for the order' }
@@ -355,7 +383,8 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
     shipped: number !== null,
     'shipment-cancelled': number !== null,
     cancelled: isOpenStatus(status),
-    // The units of an order that was refunded as an amount may still come back.
+    // Allow crediting items of a `refunded` order. If it was refunded as a plain amount, the customer may
+    // still send the items back.
     credited: isSale(status) || (status === 'refunded' && namesGoods(change)),
     reopened: canReopen(order),
   }[to]
@@ -385,7 +414,10 @@ export function toErrorData({ problem, path, max }: Rejection, status: OrderStat
   return { status, ...omitUndefined({ errors, max }) }
 }
 
-/** Returns whether a change asks for the money and goods that the history entry at `index` recorded. */
+/**
+ * Returns whether a change is a retry of the history entry at `index`: it asks for the same amounts and
+ * units.
+ */
 export function isRetryOf(change: OrderChange, order: OrderRecord, index: number): boolean {
   const entry = order.history[index]!
   if (change.to !== 'credited' && !namesGoods(change))

@@ -1,4 +1,7 @@
-/** The rules for voiding what staff have recorded by mistake: money, a credit or a write-off. */
+/**
+ * The rules for voiding (undoing) what staff recorded by mistake: a payment, a refund, a chargeback, a credit
+ * or a write-off.
+ */
 
 import type { OrderChange, Plan, Rejection } from '#node/shop/orders/changes/order-change.ts'
 import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
@@ -20,12 +23,18 @@ import {
 } from './ledger.ts'
 import { listVoidable } from './references.ts'
 
-/** Returns whether an entry has credited less because of earlier credits. */
+/**
+ * Returns whether an entry's credit was reduced, because earlier credits had already covered part of its
+ * value.
+ */
 function isShortened({ credit }: HistoryEntry): boolean {
   return credit?.unassigned?.some(({ net, tax }) => net + tax < 0) ?? false
 }
 
-/** Returns whether a later entry would have been another one without this credit. */
+/**
+ * Returns whether a later history entry depends on a credit, so that the credit can't be voided. An edit by
+ * staff does, and so does a credit for the same line or for the shipping.
+ */
 function dependsOn(entry: HistoryEntry, { lines, shipping }: Credit): boolean {
   const { credit } = entry
   if (isStaffEdit(entry)) return true
@@ -34,7 +43,10 @@ function dependsOn(entry: HistoryEntry, { lines, shipping }: Credit): boolean {
   return sharesLine || (credit.shipping !== null && shipping !== null)
 }
 
-/** Plans that the credit or the write-off of the history entry at `index` no longer counts. */
+/**
+ * Plans to void the credit or the write-off in the history entry at `index`, or returns why that is not
+ * allowed.
+ */
 export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejection {
   const [entry, ...later] = omitVoided(order.history).slice(index)
   const { writtenOff, refunding } = getLedger(order)
@@ -54,7 +66,9 @@ export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejecti
   )
   const plan: Plan = { voids: index, ...(isUnshipping && { isUnshipping }) }
   const voided = apply(plan)
-  // Items that never came back are worth what they were, unless a later credit was cut in their absence.
+  // Check whether a later entry depends on this credit. For the return of an exchange, the check is looser:
+  // the customer kept the items, so their value is unchanged. Only a later credit whose total was reduced by
+  // earlier credits then prevents the void.
   const isNeeded = later.some((one) =>
     exchange ? sumGross(one.credit?.unassigned ?? []) < 0 : isShortened(one) || dependsOn(one, credit),
   )
@@ -71,7 +85,8 @@ export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejecti
 }
 
 /**
- * Returns whether a refund's credit must stay: another refund has taken its place, or all is credited anyway.
+ * Returns whether a refund's credit must stay when the refund is voided. It must if another refund has paid
+ * out the same credit, or if the order is canceled, which credits everything anyway.
  */
 function isCreditNeeded(order: OrderRecord, amount: number): boolean {
   const { balance, writtenOff } = getExpectedLedger(order)
@@ -85,8 +100,9 @@ export function sumChargedBack({ history }: OrderRecord): number {
 }
 
 /**
- * Returns the index of the credit that goes with the refund at `index`. That is its own, unless a provider
- * has reported the same amount since, and only a part of that was left to credit.
+ * Returns the index of the entry whose credit is voided together with the refund at `index`. That is normally
+ * the refund's own entry. But a provider may since have reported the same refund again, with a smaller credit
+ * because little was left to credit. Then that smaller credit is voided instead.
  */
 function findSurplusCredit(order: OrderRecord, index: number, amount: number): number {
   const { balance, writtenOff } = getExpectedLedger(order)

@@ -29,10 +29,15 @@ import { orderTotalMax } from '#util/money.ts'
 import { computeSubtotal, getShownTotal, pickPaymentMethod, getOffer } from './intent.ts'
 import { checkUnpaidShares, checkUnpaidUnits, listUnpaidItems } from './unpaid-limits.ts'
 
-/** What every voter needs to know of a changed order, so that it need not read the row. */
+/**
+ * A summary of an order's change, which lets each voter react to the change without reading the order's row.
+ */
 type OrderChangeReport = Pick<OrderRecord, 'id' | 'user' | 'reason'> & {
   readonly revision: number
-  /** The status of the last entry of its history, and `cancelled` if that entry implies it. */
+  /**
+   * The status of the order's latest history entry, followed by `cancelled` if that entry canceled the order
+   * as a side effect.
+   */
   readonly steps: readonly string[]
 }
 
@@ -96,9 +101,11 @@ function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | null {
 }
 
 /**
- * Returns the variants of which less is left than their lines want together. A variant also counts if it has
- * sold out since `availabilityIndex`, even if it is available again: a retry of this order may have been
- * refused meanwhile without a log entry.
+ * Returns the variants that have less stock than all their lines together need.
+ *
+ * A variant also counts if it has sold out at any time since `availabilityIndex`, even if it is back in
+ * stock. In that time, a retry of this order may have been refused without a log entry, and a shopper who was
+ * refused must not get the order after all.
  */
 export function findShortages(
   tables: OrderRows,
@@ -124,14 +131,15 @@ function checkCart(tables: OrderRows, intent: OrderIntent): Refusal | null {
   const refusal = checkAlreadySold(tables, intent) ?? checkPrices(tables, intent)
   if (refusal !== null) return refusal
   if (computeSubtotal(intent) > orderTotalMax) return { reason: 'too-large' }
-  // This comes first, so that nobody can measure a large stock by ordering too much.
+  // Check the limit on unpaid units before the stock. Otherwise anybody could measure a large stock by
+  // ordering huge quantities, and seeing which of them are refused as out of stock.
   const unpaidLimit = checkUnpaidUnits(tables, intent)
   if (unpaidLimit !== null) return { reason: 'unpaid-limit', unpaidLimit }
   const shortages = findShortages(tables, intent.lines, intent.terms.availabilityIndex)
   return shortages.length === 0 ? null : { reason: 'out-of-stock', shortages }
 }
 
-/** Returns who uses the code of an order. */
+/** Returns the customer against whom an order's use of a once-per-customer code is counted. */
 export function toCustomer(
   tables: OrderRows,
   { user, contact }: Pick<OrderRecord, 'user' | 'contact'>,
@@ -196,7 +204,8 @@ function checkIntent(tables: OrderRows, intent: OrderIntent, at: string): Priced
   const { discount } = priced
   const unpaidLimit = checkUnpaidShares(tables, intent, discount)
   if (unpaidLimit !== null) return { reason: 'unpaid-limit', unpaidLimit }
-  // This comes last, so that asking whether an e-mail address has used a code takes a real order in its name.
+  // Check last whether the e-mail address has already used the code. Anybody who probes a stranger's address
+  // this way must then submit a valid order, which is really placed if the address has not used the code.
   if (
     discount?.isOncePerCustomer === true &&
     tables.discounts.hasEmailUsed(discount, toCustomer(tables, intent))
@@ -232,8 +241,8 @@ function withPersonal(
   const personal = pickPersonalData(intent)
   if (!isErased(tables, intent.user)) return { ...order, ...personal }
   if (Object.keys(personal).length === 0 && !hasOffer(order)) return order
-  // The Raft log entry of this order contains the erased user's data. Recording an erasure makes the voters
-  // compact it away.
+  // Record an erasure, which makes the voters compact their Raft log. This order's log entry contains
+  // personal data of the erased user, and must not stay on disk.
   tables.erasures.append({ index, guests: [], orders: [] })
   return isClosed(order) ? order : { ...order, ...personal, erasure: 'pending' }
 }
@@ -318,8 +327,9 @@ export function applyOrderRefuse(
 }
 
 /**
- * Marks a refused order as refused late, once, which publishes `order.changed`. `contact` is for an order
- * that was refused by its evidence alone.
+ * Marks a refused order as refused after its request had ended, and publishes `order.changed`, so that the
+ * shopper is notified. Repeating it has no effect. `contact` is given if the order was refused by
+ * `order.refuse`, which stores no contact.
  */
 export function applyLateRefusal(
   tables: OrderRows,
@@ -328,7 +338,8 @@ export function applyLateRefusal(
 ): ApplyOutcome<null> {
   const before = tables.orders.get(id)
   if (before?.status !== 'refused') return succeeded(null)
-  // This comes first, because a duplicate's log entry may also hold an erased user's contact.
+  // Call `withPersonal` before the check for a duplicate. A duplicate's log entry may contain an erased
+  // user's contact too, and `withPersonal` has that entry compacted away.
   const after = withPersonal(
     tables,
     { ...before, isRefusedLate: true },
@@ -348,8 +359,8 @@ function putDeadline(tables: OrderRows, id: OrderId, withinMs: number, atMs: num
 }
 
 /**
- * Starts the time within which an order must be paid, unless it is paid on delivery or the shop has none for
- * its method. Returns the order's `payBy`.
+ * Starts an order's payment deadline, and returns its `payBy`. There is no deadline if the order is free or
+ * paid on delivery, or if the shop sets no time limit for its payment method.
  */
 export function startDeadline(
   tables: OrderRows,
@@ -362,8 +373,8 @@ export function startDeadline(
 }
 
 /**
- * Starts the time within which staff must confirm or ship an order that is paid on delivery: that of a
- * transfer.
+ * Starts the deadline by which staff must confirm or ship an order that is paid on delivery. It is as long as
+ * the deadline for a bank transfer.
  */
 export function startConfirmation(
   tables: OrderRows,
@@ -382,7 +393,8 @@ export function startConfirmation(
 export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position: EntryPosition): Created {
   const { atMs, index } = position
   const at = formatInstant(atMs)
-  // A discount's dates go by the calendar, as in the quote. `at` may differ from it by a minute.
+  // Check the discount's start and end against the shop's calendar time, as the shopper's quote did. The log
+  // entry's own time, `at`, may differ from that by a minute.
   const priced = checkIntent(tables, intent, formatInstant(tables.calendarMs()))
   if ('reason' in priced) {
     const order = toRefusedOrder(tables, intent, priced, atMs)
@@ -394,7 +406,8 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   const { client, paymentMethod } = intent.terms
   const isOnDelivery = paymentMethod === 'on-delivery'
   const unpaidItems = isOnDelivery || client !== undefined ? listUnpaidItems(tables, intent, discount) : []
-  // It costs its shopper nothing to keep such an order, and what it takes from everybody else.
+  // Anybody can reserve limited stock or a limited code for free by choosing payment on delivery. So an order
+  // that does expires unless staff confirm or ship it in time.
   const needsConfirmation = isOnDelivery && priced.total > 0 && unpaidItems.length > 0
   const placed: OrderRecord = {
     ...base,

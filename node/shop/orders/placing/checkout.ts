@@ -60,7 +60,8 @@ const hashedFields = ['hash', ...orderDetailFields, ...contactFields, ...Object.
  */
 function requestHash(request: OrderRequest): string {
   const parts = ['order-request', JSON.stringify(request, hashedFields)]
-  // The list of fields also filters the keys of the metadata.
+  // Hash the metadata separately. `JSON.stringify` applies the list of fields to nested objects too, so it
+  // has dropped the metadata's keys.
   return hashParts(request.metadata === undefined ? parts : [...parts, request.metadata])
 }
 
@@ -183,7 +184,7 @@ export function createIntent(document: CartDocument, input: CheckoutInput): Prop
       withValues('the total of an order is at most {max} minor units', { max: orderTotalMax }),
     )
   const metadataSizeBytes = sumMetadataSizeBytes(lines)
-  // Merged carts can exceed what one accepts.
+  // Check the size of the metadata again. Each cart enforces this limit, but merging two carts can exceed it.
   if (metadataSizeBytes > cartMetadataSizeBytesMax)
     throw new SoukError(
       'too-large',
@@ -197,7 +198,7 @@ export function createIntent(document: CartDocument, input: CheckoutInput): Prop
     bodyHash: requestHash(request),
     cartHash: seenHash,
     currency,
-    // The schema strips the metadata from the lines.
+    // Parsing strips each line's `metadata`, so it is passed separately as `lineMetadata`.
     lines,
     ...(metadataSizeBytes > 0 && { lineMetadata: lines.map(({ metadata }) => metadata ?? null) }),
     tags,
@@ -250,8 +251,9 @@ export function withContact(order: OrderRecord, known: PersonalData): OrderRecor
 }
 
 /**
- * Returns a committed order with its intent's personal data. `tags` are the cart entries that it bought. If
- * another home server's intent won, this one's line metadata may belong to other lines, and is left out.
+ * Returns a committed order with the personal data of `intent`. `tags` are the cart entries that the order
+ * bought. If the order was placed from another home server's intent with other lines, this intent's line
+ * metadata would not match, and is left out.
  */
 export function withIntentData(order: OrderRecord, tags: readonly Tag[], intent: OrderIntent): OrderRecord {
   if (intent.lineMetadata === undefined) return withContact(order, intent)

@@ -50,8 +50,8 @@ export class HomeCheckout {
   }
 
   /**
-   * Turns the cart into an order. Returns it as `pending` if it does not commit within `--order-wait`.
-   * `isRefreshed` says that the cart was read from a quorum for this request.
+   * Turns the cart into an order. Returns the order as `pending` if it does not commit within `--order-wait`.
+   * `isRefreshed` is true if the cart was already read from a quorum of its replicas for this request.
    */
   async checkOut(user: UserId, request: RoutedOrderRequest, isRefreshed = false): Promise<OrderRecord> {
     const { clock, homes, nodeConfig } = this.#context
@@ -71,7 +71,8 @@ export class HomeCheckout {
 
     // 2. Compare the cart with what the shopper agreed to.
     const proposal = createIntent(document, this.#toCheckoutInput(user, id, request))
-    // A failover causes retries, so a read must wait for the next primary as long as an order does.
+    // Let a read wait for a new primary as long as an order would. The reads below mostly serve retries, and
+    // retries are most common during a failover.
     const readTimeoutMs = Math.max(nodeConfig.orderWaitMs, refusalTimeoutMs)
     const isRetry = document.getOutcome(id) !== null || document.hasSoldTo(id)
     if (proposal === null || proposal.isRefusal || isRetry) {
@@ -82,7 +83,8 @@ export class HomeCheckout {
       if (committed !== null) return committed
       if (proposal === null)
         throw noHome('not all of the cart is known at this node yet; nothing was ordered')
-      // A refusal is final, and another member may have taken over the cart without reaching this node.
+      // Before refusing the order, read the cart from a quorum and start over. A refusal is final, and this
+      // node's copy may be outdated if another member has served the cart meanwhile.
       if (proposal.isRefusal && !isRefreshed) {
         await this.#carts.refresh(user)
         if (!homes.isHome(user)) throw notHome(homes.assignment(user))
@@ -96,8 +98,8 @@ export class HomeCheckout {
       return await checkSoldOut(this.#context, intent, readTimeoutMs)
     }
 
-    // 3. Propose the order under the cart's lock. If it does not commit in time, store it in the outbox for
-    //    retries.
+    // 3. Propose the order while holding the cart's lock. If it does not commit in time, store it in the
+    //    outbox, which retries it.
     const timeoutMs = Math.min(lockedProposeTimeoutMs, nodeConfig.orderWaitMs)
     let result: OrderResult
     try {
@@ -109,7 +111,8 @@ export class HomeCheckout {
       return await this.#awaitOutbox([intent], request, deadlineMs)
     }
 
-    // 4. Record the outcome. A placed order writes no cart, because its entries are looked up.
+    // 4. Record the outcome. A placed order does not modify the cart's document: readers of the cart look up
+    //    which of its entries are sold.
     const change = await this.#recordResult(intent, result)
     lock.release()
     if (change !== null) await this.#carts.replicate(user, change)

@@ -62,7 +62,7 @@ export const orderIntentSchema = z.object({
   }),
 })
 
-/** Returns the offer of a valid intent. */
+/** Returns what extensions have added to a valid intent's quote, such as shipping methods. */
 export function getOffer({ terms: { offer } }: OrderIntent): Offer | undefined {
   return offer === undefined ? undefined : offerSchema.parse(JSON.parse(offer))
 }

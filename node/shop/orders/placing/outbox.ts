@@ -18,8 +18,8 @@ const attemptTimeoutMs = 5_000
 const trackedOrdersMax = 10_000
 
 /**
- * The cluster status reports the outbox as behind once an order is pending this long. It outlasts an
- * election.
+ * The cluster status reports the outbox as behind once an order has been pending this long. That is longer
+ * than an election takes.
  */
 const overdueAfterMs = 5_000
 
@@ -33,8 +33,8 @@ type Task = OutboxEntry & {
   failures: number
   result: OrderResult | null
   /**
-   * What the first request that waited here was told. Null if none was, as after a restart or on another
-   * replica.
+   * What the first request that waited for this order got: a `pending` order, or the final result. Null if no
+   * request has waited here, as after a restart or on another replica.
    */
   response: 'pending' | 'result' | null
   readonly waiters: Set<Waiter>
@@ -221,7 +221,8 @@ export class Outbox {
       // way.
       for (const wake of task.waiters) wake(result.order)
     }
-    // The outbox row stays until this commits, so that no crash leaves the shopper untold.
+    // If no request has returned this refusal to the shopper, record it as late, which notifies them. The
+    // outbox row is deleted only after that commits, so a crash can't lose the notification.
     if (result.order.status === 'refused' && task.response !== 'result')
       await proposeLateRefusal(this.#context, result.order, attemptTimeoutMs)
     const { outbox } = this.#context.stores.local

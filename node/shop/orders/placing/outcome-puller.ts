@@ -20,8 +20,8 @@ const outcomesPerPageMax = 500
  */
 const pageSizeBytesMax = frameSizeBytesMax / 4
 /**
- * How often a non-voter asks for outcomes while shoppers listen for events there. Otherwise it awaits the
- * announcement.
+ * How often a non-voter polls for order outcomes while shoppers have event streams open to it. Without
+ * listeners, it waits for the primary's periodic announcement.
  */
 const pollIntervalMs = 200
 
@@ -40,13 +40,14 @@ export function followOrderOutcomes(
   const { orders } = stores.shop
   carts.sold.findApplied = (tag) => orders.soldTo(tag)
   log.handleQuery(salesQuery, ({ tags }) => findSales(tags, (tag) => orders.soldTo(tag)))
-  // A voter looks up sales in its own rows, so its watermark needs no disk. If it becomes a non-voter, it
-  // pulls the sales after the stored one.
+  // The log index through which outcomes have been processed (the watermark). A voter keeps it only in
+  // memory, because it looks up sold cart entries in its own rows. If it becomes a non-voter, it pulls the
+  // outcomes after its older, stored watermark.
   let processedIndex = orders.newestIndex()
   /**
-   * Returns the watermark after a page. A node that is far behind skips the rest, because asking the voters
-   * about each cart at its next use is less work. It never skips an outcome that a listening shopper has yet
-   * to get.
+   * Returns the new watermark after a page of outcomes. A node that is far behind skips ahead, because asking
+   * the voters about each cart at its next use is less work than reading all outcomes. It never skips an
+   * outcome that a shopper with an open event stream may be waiting for.
    */
   const skipFrom = (pageIndex: LogIndex): LogIndex => {
     if (puller.target - pageIndex <= limits.logEntriesMax) return pageIndex
@@ -68,7 +69,8 @@ export function followOrderOutcomes(
       onApplied(items)
       const watermark = skipFrom(throughIndex)
       // Save the watermark only with or after this page's sales, so that a crash can't lose an outcome. A
-      // voter saves it only while it is ahead of its rows, which tells `souk recover` what this node lacks.
+      // voter saves it only if it is ahead of the voter's own order rows. `souk recover` then sees that this
+      // node lacks orders.
       if (!carts.sold.appliesLog() || watermark > orders.newestIndex())
         await homes.commit.writeLater(() => stores.local.sales.setWatermark(watermark))
       processedIndex = Math.max(processedIndex, watermark)
@@ -80,8 +82,9 @@ export function followOrderOutcomes(
 }
 
 /**
- * Passes a refused intent to the outbox if its request has ended by now. The outcome removes the intent from
- * the cart, and the home server that should mark the refusal as late may be gone for good.
+ * Passes a refused intent to this node's outbox if the shopper's request must have ended by now. The outbox
+ * then records the refusal as late, which notifies the shopper. That is normally the home server's job, but
+ * it may be gone for good, and applying the outcome removes the intent from the cart.
  */
 function reportLateRefusal(
   { clusterTime, nodeConfig }: OrderContext,

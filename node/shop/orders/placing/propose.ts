@@ -24,14 +24,16 @@ export async function proposeOrder(
   timeoutMs: number,
   evidence: OrderIntent | null = null,
 ): Promise<OrderResult> {
-  // An earlier attempt may have committed although its response was lost.
+  // If this node already has the order, return it. An earlier attempt may have committed although its
+  // response was lost.
   const own = shop.replicationMode() === 'log' ? shop.orders.get(intent.id) : null
   if (own !== null) return { order: own, tags: shop.orders.getSoldTags(own.id) }
   const deadlineMs = clock.monotonicMs() + timeoutMs
   const refusalId = `order-refuse:${intent.id}` as CommandId
   const refusal = evidence && (await log.propose(refuseOrder, refusalId, { intent: evidence }, { timeoutMs }))
   const options = { timeoutMs: deadlineMs - clock.monotonicMs() }
-  // The command places or refuses. If it fails instead, the shopper must still get an outcome.
+  // `order.place` normally ends with a placed or a refused order. If its rule throws instead, or the command
+  // is too large, store a refusal, so that the order does not stay pending forever.
   const refuseFailed = async (error: unknown) => {
     if (!isRuleFailure(error) && !hasErrorCode(error, 'too-large')) throw error
     const id = `order-failed:${intent.id}` as CommandId
@@ -57,7 +59,8 @@ export async function proposeLateRefusal(
   timeoutMs: number,
 ): Promise<void> {
   if (order.isRefusedLate === true) return
-  // An order with lines got its contact with them. Sending it again could undo an erasure.
+  // Send the contact only for an order that was refused without its lines. An order with lines was stored
+  // with its contact, and sending the contact again could undo an erasure.
   const contact = order.lines.length === 0 && order.contact !== undefined ? { contact: order.contact } : {}
   await log.submit(markLateRefusal, { order: order.id, ...contact }, { timeoutMs })
 }

@@ -1,6 +1,6 @@
 /**
- * Refuses orders for sold-out variants by a linearizable read, so that a flash sale's losers cost the log
- * nothing.
+ * Refuses orders for sold-out variants after a linearizable read, without a log entry. In a flash sale, the
+ * many orders that come too late then put no load on the log.
  */
 
 import { z } from 'zod'
@@ -48,9 +48,10 @@ export function mayBeSoldOut(
 }
 
 /**
- * Returns the committed order with the intent's id, which may have bought the last unit itself.
- * @throws `out-of-stock` if there is none and a variant is sold out; `no-primary`; otherwise an error for
- * which `readAvailabilityIndex` returns the index with which to send the request again
+ * Asks the voters whether an intent's variants are sold out. Returns the order if it is already committed,
+ * because it may have bought the last unit itself.
+ * @throws `out-of-stock` if a variant is sold out; `no-primary`; or, if nothing is sold out, an error from
+ * which `readAvailabilityIndex` reads the index to retry the request with
  */
 export async function checkSoldOut(
   { log }: OrderContext,
@@ -63,7 +64,8 @@ export async function checkSoldOut(
     { timeoutMs },
   )
   if (order !== null) return order
-  // This refusal costs the client nothing, so it must not tell whether a larger stock covers a quantity.
+  // Report only the variants with a low stock. This refusal places no order, so anybody could otherwise use
+  // it to measure a large stock for free.
   const few = shortages.filter(({ available }) => available !== null)
   if (few.some(({ available }) => available === 0))
     throw new SoukError('out-of-stock', 'some items are sold out', { shortages: few })

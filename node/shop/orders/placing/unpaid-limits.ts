@@ -1,6 +1,6 @@
 /**
- * Limits what one client's orders can take before they are paid or shipped, against denial of inventory
- * (OWASP OAT-021).
+ * Limits the stock and the discount codes that one client can tie up in unpaid, unshipped orders. A client is
+ * an IPv4 address or an IPv6 network. This protects against denial of inventory (OWASP OAT-021).
  */
 
 import { sumByVariant } from '#crdt/lines.ts'
@@ -14,8 +14,8 @@ import { sumBy } from '#util/lists.ts'
 import type { UnpaidItem } from './unpaid-table.ts'
 
 /**
- * Returns what an order takes that can run out: tracked units that are not oversold, and a use of a limited
- * code.
+ * Returns the limited resources that an order takes: the units of variants that can sell out, and one use of
+ * a discount code with limited uses.
  */
 export function listUnpaidItems(
   tables: OrderRows,
@@ -30,7 +30,8 @@ export function listUnpaidItems(
 }
 
 /**
- * Returns the limit on units if the order would exceed it. The result does not depend on what is in stock.
+ * Returns the limit on a client's unpaid units if this order would exceed it, or null. The result does not
+ * depend on the quantities in stock, so it reveals nothing about them.
  */
 export function checkUnpaidUnits(tables: OrderRows, intent: OrderIntent): UnpaidLimit | null {
   const { client } = intent.terms
@@ -43,7 +44,8 @@ export function checkUnpaidUnits(tables: OrderRows, intent: OrderIntent): Unpaid
 }
 
 /**
- * Returns the limit on scarce variants or on uses of the code, if an order that is in stock would exceed it.
+ * Returns the limit on scarce variants or on uses of a code if this order would exceed it, or null. The
+ * caller has checked that the order is in stock.
  */
 export function checkUnpaidShares(
   tables: OrderRows,
@@ -58,13 +60,15 @@ export function checkUnpaidShares(
   if (code !== undefined && tables.unpaid.getTotal(client, 'discount', code.item) >= unpaidCodeUsesMax)
     return { limit: 'code-uses', max: unpaidCodeUsesMax }
   const wanted = new Map(items.filter((one) => one !== code).map(({ item, count }) => [item, count]))
-  // A variant is scarce if the client would have more of it than is left for everybody else.
+  // A variant is scarce if, after this order, the client would hold more of it than remains in stock. For
+  // example, ordering 3 of 5 units leaves 2, so that variant is scarce.
   const isScarce = (variant: string): boolean =>
     !canSell(
       tables.stock.get(variant as VariantId),
       tables.unpaid.getTotal(client, 'variant', variant) + 2 * (wanted.get(variant) ?? 0),
     )
-  // The purchases of others can make more variants scarce, which must not stop an order for plentiful ones.
+  // Apply the limit only if this order itself has a scarce variant. Other shoppers' purchases can make the
+  // client's earlier variants scarce, and that must not block an order of plentiful ones.
   if (![...wanted.keys()].some(isScarce)) return null
   const taken = tables.unpaid.getTotals(client, 'variant')
   const scarce = [...new Set([...taken.keys(), ...wanted.keys()])].filter(isScarce)

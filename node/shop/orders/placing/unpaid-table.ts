@@ -9,9 +9,9 @@ export type UnpaidItem = {
 }
 
 /**
- * Tables `unpaid_orders`, with what each order takes while it is neither paid nor shipped, and
- * `unpaid_totals`, with the sums for each client. No other table names an order's client. The key is the
- * order's log index, so that new rows share a page.
+ * Two tables for the limits on unpaid orders. `unpaid_orders` has the limited stock and codes that each order
+ * holds while it is neither paid nor shipped. `unpaid_totals` has the sums for each client. No other table
+ * records an order's client. Rows are keyed by the order's log index, so that new rows share a database page.
  */
 export class UnpaidTable {
   readonly #connection: Connection
@@ -28,7 +28,10 @@ export class UnpaidTable {
     )
   }
 
-  /** Returns one entry of `getTotals`, or 0. A marketplace or a proxy can have thousands. */
+  /**
+   * Returns one entry of `getTotals`, or 0. It avoids reading all entries, because a marketplace or a proxy
+   * can have thousands.
+   */
   getTotal(client: string, kind: UnpaidItem['kind'], item: string): number {
     const sql = 'SELECT count FROM unpaid_totals WHERE client = ? AND kind = ? AND item = ?'
     return this.#connection.numbers(sql, client, kind, item)[0] ?? 0
@@ -46,20 +49,26 @@ export class UnpaidTable {
     return this.#connection.oneValue<string>(sql, order)
   }
 
-  /** Returns whether the order with a log index takes anything. */
+  /** Returns whether the order with this log index holds any limited stock or code. */
   hasItems(index: LogIndex): boolean {
     const sql = `SELECT 1 FROM unpaid_orders WHERE log_index = ? AND json != '[]'`
     return this.#connection.one(sql, index) !== undefined
   }
 
-  /** Records what the order with a log index takes. */
+  /**
+   * Records the limited stock and codes that the order with this log index holds, and adds them to its
+   * client's sums.
+   */
   put(index: LogIndex, client: string, items: readonly UnpaidItem[]): void {
     const sql = 'INSERT INTO unpaid_orders (log_index, client, json) VALUES (?, ?, ?)'
     this.#connection.run(sql, index, client, JSON.stringify(items))
     this.#add(client, items, 1)
   }
 
-  /** Forgets an order, and its client unless that has other unpaid orders. */
+  /**
+   * Removes an order, and subtracts it from its client's sums. Nothing about the client remains once it has
+   * no other unpaid orders.
+   */
   delete(order: OrderId): void {
     const sql = `SELECT log_index AS "index", client, unpaid_orders.json
       FROM unpaid_orders JOIN orders USING (log_index) WHERE id = ?`

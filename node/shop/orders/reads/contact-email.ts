@@ -1,3 +1,6 @@
-/** Matches the contacts with the e-mail address that follows it, by the index `order_contacts_by_email`. */
+/**
+ * A SQL fragment for a contact's lowercase e-mail address, to be followed by `= ?`. It repeats the conditions
+ * of the partial index `order_contacts_by_email`, so that SQLite can use that index.
+ */
 export const contactEmail = `is_erasure_pending IS NULL AND lower(contact ->> '$.email') > ''
   AND lower(contact ->> '$.email')`

@@ -4,7 +4,7 @@ import type { Connection } from '#node/core/sqlite/connection.ts'
 import { isSale, sumCredits } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 
-/** The length of the hour in an instant, such as `2026-12-24T08`. */
+/** The length of the prefix of a timestamp that identifies its hour, such as `2026-12-24T08`. */
 const hourLength = 13
 
 const upsert = `INSERT INTO order_hours (hour, placed, total, refused, withheld) VALUES (?, ?, ?, ?, ?)

@@ -21,7 +21,7 @@ import { contactEmail } from './contact-email.ts'
  * The orders examined by a page's first slice, which fills most pages, and by each later one (about 20 ms).
  */
 export const sliceLengths = { first: 1_000, later: 10_000 }
-/** Marks a cursor that is within the pass `customer`. */
+/** The prefix of a cursor that points into the first pass of a search, `customer` (see `Pass`). */
 const customerPrefix = 'c_'
 /**
  * A page of orders ends at this size. It leaves space in one RPC response for the order that crosses the
@@ -33,20 +33,24 @@ const pageSizeBytesMax = 2_000_000
 const createdAt = `json_extract(json, '$.createdAt')`
 const isOpen = `status IN ('placed', 'paid')`
 /**
- * `held` for an open order with a hold, or else how it has yet to be paid: `no-parcel`, its method, `none`
- * without one, or `paid` if nothing is due.
+ * A SQL expression that classifies an open order. It is `held` if the order has a hold, and `paid` if nothing
+ * is due. For an unpaid order, it is `no-parcel` if nothing needs shipping, and otherwise the payment method
+ * or `none`.
  */
 const dueMethod = `iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(status = 'placed'
   AND json_extract(json, '$.total') > 0, iif(json_type(json, '$.requiresShipping') IS NOT NULL, 'no-parcel',
   ifnull(json_extract(json, '$.paymentMethod'), 'none')), 'paid'))`
 /**
- * A deleted order is listed only if the shop owes something for it after all. The status spares most orders
- * the parsing.
+ * A SQL condition that hides orders that were deleted as spam, unless money has arrived for them since. It
+ * checks the status first, so that most orders' JSON need not be parsed.
  */
 const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'isDeleted' IS NULL
   OR json ->> 'payment' IS NOT NULL)`
 
-/** The account to which an order's guest has logged in, or else its user. */
+/**
+ * A SQL expression for an order's owner: the account to which its guest has since logged in, or else its
+ * user.
+ */
 export const owner = 'ifnull((SELECT account FROM linked_guests WHERE guest = user), user)'
 /** Matches the orders of guests, and of accounts that a password reset has replaced. */
 export const hasNoAccount = `NOT EXISTS (SELECT 1 FROM accounts WHERE accounts.id = ${owner})`
@@ -79,8 +83,8 @@ type Filter = {
 }
 type Query = OrderPageQuery & { readonly timeline: Timeline | null }
 /**
- * A search first lists the orders whose contact or note matches, and then the rest. Other lists have only the
- * rest.
+ * A search lists orders in two passes: first those whose contact or note matches (`customer`), and then all
+ * other matches (`rest`). A list without a search has only the pass `rest`.
  */
 type Pass = 'customer' | 'rest'
 type Position = { pass: Pass; cursor: string | undefined }
@@ -135,7 +139,10 @@ function toOpenFilter(
 
 const isShippedUnpaid = `status = 'shipped'
   AND ifnull(json_extract(json, '$.payment'), 'partially-paid') = 'partially-paid'`
-/** The index also has the unpaid orders that were free, or credited in full. */
+/**
+ * Matches shipped orders that are not fully paid. The index also has orders that were free or credited in
+ * full, which `check` filters out.
+ */
 const shippedUnpaidFilter: Filter = {
   index: 'shipped_unpaid_orders',
   expression: `${isShippedUnpaid} AND status`,
@@ -152,7 +159,10 @@ const isUnresolved = `status IN ('shipped', 'cancelled', 'refunded')
   AND (json_extract(json, '$.payment') = 'repayment-due'
   OR instr(json_extract(json, '$.holds'), 'disputed') OR instr(json_extract(json, '$.holds'), 'overshipped')
   OR instr(json_extract(json, '$.holds'), 'possible-duplicate'))`
-/** All orders in the index have a number, so it lists them in log order. */
+/**
+ * Matches orders that are no longer open, but need attention. They all have a number, so they share the index
+ * key `text`, and the index lists them in log order.
+ */
 const unresolvedFilter: Filter = {
   index: 'unresolved_orders',
   expression: `${isUnresolved} AND json_type(json, '$.number')`,
@@ -175,7 +185,7 @@ function toEmailFilter(email: string): Filter {
   }
 }
 
-/** Matches the orders that `findAccess` opens to a user. */
+/** Returns the filter for the orders that a user may see, by the same rules as `findAccess`. */
 function toUserFilter(reader: Reader, user: string, { includesMatchedByEmail }: FilterQuery): Filter {
   const guests = reader.all<{ guest: string }>('SELECT guest FROM linked_guests WHERE account = ?', user)
   const keys = [user, ...guests.map(({ guest }) => guest)]
@@ -195,7 +205,8 @@ function toUserFilter(reader: Reader, user: string, { includesMatchedByEmail }: 
 }
 
 function toListFilter(keys: readonly LogIndex[]): Filter {
-  // The plus keeps SQLite from walking this list, instead of the candidates in their order.
+  // The unary plus keeps SQLite from using this list as an index. It would otherwise return the orders in
+  // this list's sequence, instead of that of the candidates.
   const check = '+orders.log_index IN (SELECT value FROM json_each(?))'
   return { index: null, expression: 'log_index', keys, check, values: [JSON.stringify(keys)] }
 }
@@ -392,7 +403,8 @@ function findStart({ q, cursor }: Query): Position {
 function* readMatches(reader: Reader, query: Query, search: OrderSearch | null): Steps<CommittedPage> {
   const filters = toFilters(reader, query)
   if (search?.named) filters.unshift(toListFilter(search.named))
-  // The order with that number comes first, because thousands of others may contain the same digits.
+  // If the search text is an order's number, list that order first. Thousands of other orders may contain the
+  // same digits somewhere.
   const numbered = findNumbered(reader, filters, query)
   const items = numbered === null || query.cursor !== undefined ? [] : [toOrder(readRow(reader, numbered))]
   let { pass, cursor } = findStart(query)

@@ -46,7 +46,8 @@ function listKept(row: LinesRow) {
 function* findBestSellers(reader: Reader, from: string): Steps<Ranking> {
   const latestSql = `SELECT log_index FROM orders INDEXED BY orders_by_created
     WHERE json_extract(json, '$.createdAt') >= ? ORDER BY json_extract(json, '$.createdAt') DESC LIMIT ?`
-  // Few orders have credits, and parsing every history would double the cost.
+  // Read an order's history only if its JSON contains a credit. Few orders have credits, and parsing every
+  // history would double the cost.
   const linesSql = `SELECT json_extract(json, '$.lines', '$.quote.lines') AS lines,
     iif(instr(json, '"credit":'), json -> '$.history', NULL) AS history FROM orders NOT INDEXED
     WHERE log_index IN (SELECT value FROM json_each(?)) AND status IN ('placed', 'paid', 'shipped')`

@@ -38,7 +38,10 @@ const staleTimeoutMs = 1_000
  * list.
  */
 const pendingTimeoutMs = 700
-/** For this long, any voter's copy of an order is good enough for its confirmation. */
+/**
+ * For this long after an order was created, its confirmation page may be served from any voter's copy,
+ * without a quorum.
+ */
 const newOrderMs = 10_000
 /** How long to wait for the nearest voter's copy, before a quorum is asked. */
 const newOrderTimeoutMs = 300
@@ -114,7 +117,8 @@ export class OrderReads {
     const options = { isLinearizable: false, timeoutMs: newOrderTimeoutMs }
     const read = (prefersPrimary: boolean) =>
       log.query(orderQuery, { order: id }, { ...options, prefersPrimary })
-    // A secondary learns of the commit a moment after the primary.
+    // If the nearest voter doesn't have the order yet, ask the primary. A secondary learns of a commit a
+    // moment later than the primary.
     const order = await read(false)
       .then((found) => found ?? read(true))
       .catch(ignoreExpected)
@@ -169,7 +173,10 @@ export class OrderReads {
     return await this.#context.log.query(summaryQuery, request, options)
   }
 
-  /** Reads a page from this node's rows. Only a lookup, which shoppers make, begins on the event loop. */
+  /**
+   * Reads a page from this node's rows. A lookup by user or number, as shoppers make, is first tried on the
+   * event loop. Every other query runs as a report on a worker thread.
+   */
   async listLocal(query: OrderPageQuery): Promise<CommittedPage> {
     const { stores, reports } = this.#context
     const first = isLookup(query) ? stores.shop.orders.page(query) : null
@@ -229,8 +236,8 @@ export class OrderReads {
   }
 
   /**
-   * Returns the live members that may know a user's pending orders. Those that are slow or farther than a
-   * read quorum are left out, except for the home server.
+   * Returns the live members to ask for a user's pending orders: the nearest members of the user's server set
+   * that form a read quorum, and the home server.
    */
   #listHolders(user: UserId): MemberId[] {
     const { failureDetector, homes, nodeConfig, roundTrips } = this.#context

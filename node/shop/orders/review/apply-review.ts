@@ -1,6 +1,7 @@
 /**
- * The review after a restore or recovery: the shop does nothing by itself for an older order until staff
- * release it.
+ * The review of orders after a restore or recovery. The lost data may have contained later changes to an
+ * older order, such as its payment or shipment. So the shop sends no e-mail, issues no document and expires
+ * nothing for that order, until staff have checked and released it.
  */
 
 import type { EntryPosition } from '#node/core/log/commands.ts'
@@ -21,8 +22,9 @@ import type { OrderId } from '#util/ids.ts'
 export const orderReleased = effect<{ id: OrderId }>('order.released')
 
 /**
- * Puts all orders in review, and lists the unfinished ones. `intents` are the orders that are pending in
- * carts. Its work grows with the open orders, so the node must be stopped. Idempotent.
+ * Puts all existing orders in review, and adds the unfinished ones to the review's list. `intents` are the
+ * orders that are still pending in carts. The work grows with the number of open orders, so call this only
+ * while the node is stopped. Idempotent.
  */
 export function beginReview(tables: OrderRows, intents: Iterable<OrderId>): void {
   const { orders, deadlines, invoices } = tables
@@ -32,7 +34,8 @@ export function beginReview(tables: OrderRows, intents: Iterable<OrderId>): void
     orders.rewrite(orders.get(id)!, null)
     deadlines.suspend(id)
   }
-  // The documents that waited for a trusted date may have been issued since.
+  // Turn documents that were held back after a clock jump into withheld documents. They may have been issued
+  // in the data that the restore lost, so they must not be issued automatically.
   for (const id of invoices.listHeld(Number.MAX_SAFE_INTEGER)) {
     invoices.release(id)
     const order = orders.get(id)!
@@ -48,7 +51,10 @@ function publishSince(tables: OrderRows, order: OrderRecord, revision: number): 
   if (order.isRefusedLate === true) tables.orders.appendEvent(order, 'changed')
 }
 
-/** Ends an order's review. Its withheld documents can also be issued later, by releasing it again. */
+/**
+ * Releases an order from the review. If its withheld documents are not issued now, a later release can still
+ * issue them.
+ */
 export function applyRelease(
   tables: OrderRows,
   { order: id, ...release }: Release & { readonly order: OrderId },
@@ -75,8 +81,8 @@ export function applyRelease(
 }
 
 /**
- * Ends the review for the orders that are not listed, unless one still is. Returns whether the review is
- * over.
+ * Ends the review if its list is empty, which releases all remaining older orders. Returns whether the review
+ * is over.
  */
 export function applyReviewEnd({ orders: { review } }: OrderRows): ApplyOutcome<boolean> {
   if (review.count(1) > 0) return succeeded(false)

@@ -46,7 +46,10 @@ export class ReviewTable {
     return this.#connection.column<OrderId>(sql)
   }
 
-  /** Notes an order that was pending in a restored cart. The lost data may have had its outcome. */
+  /**
+   * Records an order that was pending in a restored cart, so that it goes into review when it is placed. It
+   * may already have been placed and handled in the data that the restore lost.
+   */
   addIntent(order: OrderId): void {
     this.#connection.run('INSERT OR IGNORE INTO restored_intents ("order") VALUES (?)', order)
   }

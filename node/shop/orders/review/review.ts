@@ -7,7 +7,10 @@ import { orderIdSchema } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { reviewCountMax, reviewSchema, type Review } from './review-state.ts'
 
-/** The orders that are proposed together, so that they share a commit without crowding out shoppers. */
+/**
+ * How many orders are proposed at once. They share one commit, and are few enough not to delay shoppers'
+ * orders.
+ */
 const batchMax = 20
 /** The most orders that one call of `finish` releases, which takes a few seconds. */
 const finishedOrdersMax = 2_000
@@ -20,8 +23,8 @@ const listQuery = query('review-orders', {
 })
 
 /**
- * Lets staff end the review that follows a restore or recovery. All methods throw `no-primary`, and changes
- * `outcome-unknown`.
+ * Lets staff end the review that follows a restore or recovery. All methods can throw `no-primary`, and those
+ * that change something also `outcome-unknown`.
  */
 export class ReviewService {
   readonly #context: OrderContext

@@ -7,9 +7,11 @@ import type { OrderContext, OrderRows } from '#node/shop/orders/orders-table.ts'
 export const indexOrders = command('orders.index', {
   level: 1,
   body: z.object({}),
-  // A restored shop indexes what its backup lacks.
+  // Indexing is housekeeping, so losing this entry in a restore does not count as losing data. The restored
+  // shop simply indexes those orders again.
   isHousekeeping: () => true,
-  // A repeat only indexes the next batch, so no result is stored.
+  // Store no result for deduplication. A repeated command is harmless, because it only indexes the next
+  // batch.
   derive: () => null,
   apply: ({ orders }: OrderRows) => {
     orders.index.addBatch()

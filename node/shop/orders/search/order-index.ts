@@ -1,14 +1,23 @@
-/** Writes the tables that are derived from the orders. See README.md. */
+/**
+ * Writes the search tables that are derived from the orders. New orders are indexed later, in batches. The
+ * orders that are not indexed yet are called the **tail**. See README.md.
+ */
 
 import type { Trigger } from '#node/core/sqlite/changesets.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import { computeEntry, listTail, type IndexEntry } from './order-texts.ts'
 
-/** A shorter tail is not worth a log entry, because a search reads it in about a millisecond. */
+/**
+ * Indexing waits until the tail has this many orders. Fewer are not worth a log entry, because a search reads
+ * them in about a millisecond.
+ */
 export const batchLengthMin = 32
 const batchLengthMax = 200
-/** A batch ends at this many characters, because the next order would wait for a larger entry to commit. */
+/**
+ * A batch ends once its texts have this many characters. A larger log entry would take longer to commit, and
+ * delay the next shopper's order.
+ */
 const batchTextLengthMax = 24_000
 
 /** Matches the paid or shipped orders that have no documents but voided ones. */
@@ -31,12 +40,12 @@ export class OrderIndex {
     this.#connection = connection
   }
 
-  /** Returns whether the tail is long enough for a batch. */
+  /** Returns whether enough orders are waiting to be indexed to fill a batch. */
   isDue(): boolean {
     return listTail(this.#connection, batchLengthMin).length === batchLengthMin
   }
 
-  /** Indexes the oldest orders of the tail. */
+  /** Indexes a batch of the oldest orders that are not indexed yet. */
   addBatch(): void {
     const sql = 'INSERT INTO order_texts (log_index, contact, details, goods) VALUES (?, ?, ?, ?)'
     const added: LogIndex[] = []
@@ -60,7 +69,8 @@ export class OrderIndex {
     if (index === undefined) return
     const { contact, details, goods, keys } = computeEntry(connection, index)
 
-    // Each statement skips the rows that are as they should be, so that the log does not carry them.
+    // Each statement below touches only the rows that really change, because every written row is copied into
+    // the log entry.
     const textsSql = `UPDATE order_texts SET contact = ?, details = ?, goods = ?
       WHERE log_index = ? AND (contact, details, goods) != (?, ?, ?)`
     connection.run(textsSql, contact, details, goods, index, contact, details, goods)

@@ -17,15 +17,24 @@ import {
   toOrderNumber,
 } from './order-texts.ts'
 
-/** The orders that one scan examines: in the index, and in the tail. Either takes at most about 30 ms. */
+/**
+ * How many orders one scan examines: of the indexed orders, and of the tail (the newest orders, which are not
+ * indexed yet). Either takes at most about 30 ms.
+ */
 export const scanLengths = { indexed: 10_000, tail: 1_000 }
 /** A scan ends at this many matches, because they fill a page. */
 const scanMatchesMax = 250
-/** With a longer tail, the index counts as being built. */
+/** If more orders than this are not indexed yet, a search reports that the index is still being built. */
 export const tailLengthMax = 2_000
-/** A key with this many orders is left to the scan, which reads no more of them than a page needs. */
+/**
+ * If a key, such as an e-mail address, belongs to this many orders, the search scans instead of looking them
+ * all up. A scan stops as soon as the page is full.
+ */
 const namedOrdersMax = 1_000
-/** SQLite looks for this many of the longest words, which spares most rows the call to JavaScript. */
+/**
+ * How many of the longest search words SQLite checks itself, with GLOB. Most rows fail that check, and so
+ * need no call into JavaScript.
+ */
 const patternsMax = 2
 
 const columnsByScope = {
@@ -59,7 +68,10 @@ function parseWord(reader: Reader, typed: string): Word {
   return { text: toEmailKey(typed), owned: new Set(reader.numbers(sql, key, key)) }
 }
 
-/** Returns the orders that have or mention a key, or null if it is no order's own. */
+/**
+ * If the search text is a key (the whole e-mail address, order number or tracking number of some order),
+ * returns the orders that have that key or mention it. Otherwise returns null.
+ */
 function findNamed(reader: Reader, words: readonly Word[], tail: readonly LogIndex[]): LogIndex[] | null {
   const joined = words.map(({ text }) => text).join('')
   const number = toOrderNumber(joined)
@@ -100,9 +112,9 @@ export class OrderSearch {
    */
   readonly named: readonly LogIndex[] | null
   readonly #reader: Reader
-  /** The longest first. */
+  /** The words of the search text, longest first. */
   readonly #words: readonly Word[]
-  /** The slices of the scope `any`, by the log index after which they begin. */
+  /** Caches the slices of the scope `any`, by the log index after which they begin. */
   readonly #slices = new Map<LogIndex, Slice>()
 
   constructor(reader: Reader, q: string) {
@@ -146,7 +158,8 @@ export class OrderSearch {
    */
   scan(scope: Scope, after: LogIndex, oldest: boolean): Slice {
     if (scope === 'contact') return this.#readSlice(scope, after, oldest)
-    // A list asks for `customer` and then for `rest`. Unless matches are many, one scan serves both.
+    // Scan with the scope `any`, cache the result, and narrow it to `scope`. A list asks first for `customer`
+    // and then for `rest`, so one scan serves both, unless it has too many matches.
     const { found, end } = this.#slices.getOrInsertComputed(after, () =>
       this.#readSlice('any', after, oldest),
     )
@@ -174,7 +187,10 @@ export class OrderSearch {
     return { found, end: found[scanMatchesMax - 1] ?? (last === 0 ? null : last) }
   }
 
-  /** Each step of a report reads it anew, because the index may have grown. */
+  /**
+   * Returns the log index of the newest indexed order. It is not cached, because the index may grow between
+   * the steps of a report.
+   */
   #readThrough(): LogIndex {
     return this.#reader.numbers(`SELECT ${indexedThrough}`)[0]!
   }

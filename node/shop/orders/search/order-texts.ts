@@ -1,4 +1,8 @@
-/** Derives what a search compares from an order's stored rows. */
+/**
+ * Derives an order's search entry from its stored rows. Its texts are **folded**: lowercase, and without
+ * accents. Its **keys** are whole e-mail addresses, order numbers and tracking numbers, which a search can
+ * look up directly.
+ */
 
 import type { Contact } from '#crdt/order-details.ts'
 import type { Reader } from '#node/core/state/reports/report.ts'
@@ -10,19 +14,28 @@ import type { LogIndex } from '#util/ids.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { plainSpellings } from '#util/unicode.ts'
 
-/** Shoppers write notes and metadata, so these may add only a few keys to an order. */
+/**
+ * The maximum number of keys that an order gets by merely mentioning them. Shoppers write the notes and
+ * metadata, so they could otherwise flood the index.
+ */
 const mentionsMax = 20
 const keyLengths = { min: 8, max: 254 }
-/** With fewer digits, a "tracking number" is rather a remark, such as "Pickup 2026". */
+/**
+ * The minimum number of digits in a key. A tracking field with fewer digits is probably a remark, such as
+ * "Pickup 2026".
+ */
 const keyDigitsMin = 6
 
 const notAscii = /[^\n -~]/g
 /** Combining accents. U+0345 is left out, because it stands for a letter. */
 const accents = /[\u0300-\u0344\u0346-\u036f]/g
-/** Characters that Unicode does not decompose, and what people type for them. SQLite's GLOB ends at a NUL. */
+/**
+ * Maps characters that Unicode normalization leaves alone to what people type for them. NUL becomes a space,
+ * because SQLite's GLOB stops at a NUL.
+ */
 const spellings: typeof plainSpellings = { ...plainSpellings, '’': "'", ς: 'σ', µ: 'μ', ſ: 's', '\0': ' ' }
 
-/** The folded texts of an order. Each has one field per line. */
+/** An order's searchable texts, in lowercase and without accents. Each text has one field per line. */
 type OrderTexts = {
   readonly contact: string
   /** The note, the shopper's metadata and the tracking numbers. */
@@ -31,7 +44,10 @@ type OrderTexts = {
   readonly goods: string
 }
 
-/** An order's texts, and its keys with whether the order only mentions them. */
+/**
+ * An order's texts and keys. A key maps to true if the order only mentions it, as in a note, and to false if
+ * it is the order's own.
+ */
 export type IndexEntry = OrderTexts & { readonly keys: ReadonlyMap<string, boolean> }
 
 type SourceRow = {
@@ -88,7 +104,8 @@ function findOrderNumbers(text: string): string[] {
 }
 
 function findMentions(text: string): string[] {
-  // A key begins and ends with a letter or a digit, so quotation marks and the like are no part of it.
+  // Split the text into words, and strip punctuation such as quotation marks from both ends of each word. A
+  // key begins and ends with a letter or a digit.
   const words = text
     .split(/[\s,;:!?#=/|"()<>[\]]/)
     .flatMap((word) => /[\p{L}\w](?:.*[\p{L}\d])?/u.exec(word)?.[0] ?? [])
@@ -106,14 +123,16 @@ export function computeEntry(reader: Reader, index: LogIndex): IndexEntry {
   const contact = JSON.parse(row.contact ?? '{}') as Contact
   const notes = fold(row.notes)
   const staffNotes = fold(Object.values(staffMetadata ?? {}).join('\n'))
-  // Carriers print their numbers in groups, which people type or leave out.
+  // Index tracking numbers without their spaces. Carriers print them in groups of digits, and people may or
+  // may not type the spaces.
   const trackingTexts = Object.values(JSON.parse(row.tracking ?? '{}') as Record<string, Tracking>)
     .flatMap(listTrackingNumbers)
     .map(fold)
   const trackingNumbers = trackingTexts.map((text) => text.replaceAll(/\s/g, ''))
   const items = fold(lines.flatMap(({ title, sku }) => [title, sku]).join('\n'))
 
-  // A tracking field may list several numbers, and a SKU may look like an order number.
+  // Also collect mentions from tracking fields that have separators, because such a field may list several
+  // numbers. Collect them from the items too, because a SKU may look like an order number.
   const lists = trackingTexts.filter((text) => /\W/.test(text))
   const mentions = new Set([
     ...findMentions([staffNotes, ...lists, notes].join('\n')),
@@ -121,7 +140,8 @@ export function computeEntry(reader: Reader, index: LogIndex): IndexEntry {
   ])
   const keys = new Map([...mentions].slice(0, mentionsMax).map((key) => [key, true]))
   for (const key of trackingNumbers.filter(isKey)) keys.set(key, false)
-  // Most addresses need no key, because `order_contacts_by_email` has them in the same form.
+  // Add the e-mail address as a key only if the index `order_contacts_by_email` can't find it. That index
+  // lacks orders whose erasure is pending, and spells some international addresses differently.
   const { email = '' } = contact
   const emailKey = toEmailKey(email)
   if (isKey(emailKey) && (row.isErasurePending !== null || emailKey !== foldEmail(email)))

@@ -16,8 +16,9 @@ import { countShipped, hasShipment, listShipments, type LineUnits } from './ship
 type Line = OrderRecord['lines'][number]
 
 /**
- * Returns the lines with the units that the stock lacks now. Earlier lines of a variant come first. Call it
- * before the order takes them.
+ * Returns the lines with `backordered` set to the units that are not in stock now. If several lines have the
+ * same variant, the earlier lines get the stock first. Call this before the order's units are taken from
+ * stock.
  */
 export function withBackorders({ availability }: OrderRows, lines: readonly Line[]): Line[] {
   const taken = new Map<Line['variant'], number>()
@@ -35,8 +36,8 @@ export function withBackorders({ availability }: OrderRows, lines: readonly Line
 }
 
 /**
- * Returns a new order's lines with what needs no parcel and what is on backorder. Later changes of the
- * catalog don't affect it.
+ * Returns a new order's lines with `requiresShipping` and `backordered` set from the current catalog and
+ * stock. Both are stored, so later changes to the catalog don't affect the order.
  */
 export function planFulfillment(
   tables: OrderRows,
@@ -64,7 +65,7 @@ export function countUnshipped(order: OrderRecord): number[] {
   )
 }
 
-/** Returns the lines that `units` name, with those quantities. */
+/** Returns the order's lines that `units` refer to, each with the quantity from `units`. */
 export function pickLines({ lines }: OrderRecord, units: readonly LineUnits[]): Line[] {
   return units.flatMap(({ line, quantity }) => (quantity > 0 ? { ...lines[line]!, quantity } : []))
 }
@@ -100,8 +101,8 @@ export function needsDelivery(order: OrderRecord): boolean {
 }
 
 /**
- * Returns whether the rest of a partially shipped order was credited, or an open order has nothing to ship
- * and nothing to pay.
+ * Returns whether an open order can become `shipped` without a further parcel. Either it is partially shipped
+ * and the rest was credited, or it has nothing to ship and nothing to pay.
  */
 export function isReadyToComplete(order: OrderRecord): boolean {
   if (isPartiallyShipped(order)) return listUnshippedLines(order).length === 0
@@ -124,8 +125,9 @@ export function getAmountToCollect(order: OrderRecord, shipment?: number): numbe
 }
 
 /**
- * Returns whether a shopper can only ask to cancel an order, because they may have goods for its money: a
- * parcel that has left, or the items that it replaces.
+ * Returns whether a shopper needs the consent of staff to cancel an order. That is the case if the order is
+ * being packed, has a shipment, or is an exchange. The shopper could otherwise get the money back and keep
+ * the goods.
  */
 export function needsConsentToCancel(order: OrderRecord): boolean {
   return order.packedAt !== undefined || order.exchangeFor !== undefined || listShipments(order).length > 0

@@ -1,6 +1,7 @@
 /**
- * The rules for making, correcting and canceling shipments. No unit ships twice, and none that was credited,
- * unless staff record that it has left (P25).
+ * The rules for recording, correcting and canceling shipments. No unit may ship twice or after it was
+ * credited, unless staff record that the parcel has already left (guarantee P25 in
+ * docs/internals/guarantees.md).
  */
 
 import {
@@ -27,8 +28,8 @@ import {
 } from './shipments.ts'
 
 /**
- * Returns the number of the shipment whose tracking a change corrects. A shipped order's last one needs only
- * a revision.
+ * Returns the number of the shipment whose tracking a change corrects, or undefined for a new shipment. For a
+ * fully shipped order, a change with tracking and a `revision` corrects the last shipment.
  */
 function findCorrected(change: OrderChange, order: OrderRecord): number | undefined {
   const { shipmentNumber, shipment, revision } = change
@@ -43,8 +44,8 @@ function findLive(order: OrderRecord, number: number | null | undefined): Shipme
 }
 
 /**
- * Returns the units that a shipment has by default: those to ship. If there are none, a parcel that has left
- * has all that never shipped.
+ * Returns the units of each line that a new shipment has by default: all that are still to ship. If there are
+ * none, but the parcel has already left (`hasLeft`), it has all ordered units that never shipped.
  */
 export function countShippedByDefault(order: OrderRecord, hasLeft: boolean): number[] {
   const unshipped = countUnshipped(order)
@@ -57,8 +58,8 @@ export function countShippedByDefault(order: OrderRecord, hasLeft: boolean): num
 }
 
 /**
- * Returns the most units of each line in a new shipment. A parcel that has left may have all that were
- * ordered.
+ * Returns the maximum units of each line for a new shipment. If the parcel has already left (`hasLeft`), that
+ * is the whole ordered quantity.
  */
 export function countShippable(order: OrderRecord, hasLeft: boolean): number[] {
   if (!hasLeft) return countUnshipped(order)
@@ -76,7 +77,8 @@ function planNew(change: OrderChange, order: OrderRecord): Plan | Rejection {
       problem: describeImpossibleChange(order.status, 'shipped'),
       path: 'hasLeft',
     }
-  // In review, a shipment is the record of a parcel that has left already.
+  // Refuse to ship an order that is on hold, unless staff override the hold. An order in review after a
+  // restore is exempt, because staff are then re-entering a parcel that has already left.
   if (order.holds !== undefined && !isInReview(order) && !ignoreHolds && !hasLeft)
     return {
       problem: withValues('the order is on hold: {hold}', { hold: order.holds.map(nested) }),
@@ -121,7 +123,8 @@ function planCancellation(change: OrderChange, order: OrderRecord): Plan | Rejec
     return {
       problem: describeImpossibleChange(order.status, 'shipment-cancelled'),
     }
-  // Shipping closes an order, which completes an erasure.
+  // Refuse to reopen a shipped order that has no contact. If the customer's erasure was pending, shipping the
+  // order has deleted the address.
   if (order.status === 'shipped' && order.contact === undefined)
     return { problem: 'the order has no contact, or it was erased, so it could not ship again' }
   const returnable = countReturnable(order)
@@ -143,7 +146,10 @@ function describeTracking(tracking: Tracking): string {
   return JSON.stringify([tracking.carrier, tracking.url, listTrackingNumbers(tracking)])
 }
 
-/** Returns whether an order's shipments already are as a change wants them. */
+/**
+ * Returns whether a change to an order's shipments would have no effect, because the order is already in the
+ * requested state.
+ */
 export function isShipmentUnchanged(change: OrderChange, order: OrderRecord): boolean {
   const find = (number?: number | null) =>
     listAllShipments(order).find((shipment) => shipment.number === number)
@@ -155,7 +161,8 @@ export function isShipmentUnchanged(change: OrderChange, order: OrderRecord): bo
   }
   if (change.to !== 'shipped' || !isSale(order.status)) return false
   const corrected = find(findCorrected(change, order))
-  // An integration may report every paid order as shipped.
+  // Treat "shipped" as a no-op for an order that completed without a parcel. An integration may report every
+  // paid order as shipped, and should get no error for it.
   if (corrected === undefined)
     return order.status === 'shipped' && !hasParcel(order) && !change.shipmentNumber
   return !corrected.isCancelled && describeTracking(corrected) === describeTracking(change.shipment ?? {})

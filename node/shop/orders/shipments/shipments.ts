@@ -12,7 +12,10 @@ export type Shipment = Tracking & {
   readonly number: number
   readonly at: string
   readonly lines: readonly LineUnits[]
-  /** The further units in it, which were credited or had shipped already. */
+  /**
+   * The units in the shipment that should not have shipped, because they were credited or had shipped
+   * already.
+   */
   readonly overshipped?: readonly LineUnits[]
   readonly isCancelled: boolean
 }
@@ -48,12 +51,15 @@ export function listShipments(order: Order): Shipment[] {
   return listAllShipments(order).filter(({ isCancelled }) => !isCancelled)
 }
 
-/** Returns whether units that an order charges for are in a shipment that is not canceled. */
+/**
+ * Returns whether an order has a shipment that is not canceled. A shipment with only overshipped units does
+ * not count.
+ */
 export function hasShipment(order: Order): boolean {
   return listShipments(order).some(({ lines }) => lines.length > 0)
 }
 
-/** Sums units by the order's lines. */
+/** Returns the sum of `units` for each of the order's lines. */
 export function sumByLine({ lines }: Pick<OrderRecord, 'lines'>, units: readonly LineUnits[]): number[] {
   const sums = lines.map(() => 0)
   for (const { line, quantity } of units) sums[line]! += quantity
@@ -68,7 +74,10 @@ export function countShipped(order: Pick<OrderRecord, 'lines' | 'history'>): num
   )
 }
 
-/** Returns how many units of each line are in shipments although they were not to ship. */
+/**
+ * Returns how many units of each line were overshipped: sent although they were credited or had shipped
+ * already.
+ */
 export function countOvershipped(order: Pick<OrderRecord, 'lines' | 'history'>): number[] {
   return sumByLine(
     order,

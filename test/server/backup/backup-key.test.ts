@@ -35,7 +35,7 @@ function save(text: string): string {
 }
 
 test(
-  'age and Souk read each other’s files, with the recovery file as the identity',
+  'the age program and Souk decrypt each other’s files, with the recovery file as the key',
   needs(program('age')),
   async () => {
     const identity = ['--identity', save(formatRecoveryFile(settings))]
@@ -51,7 +51,7 @@ test(
   },
 )
 
-test('damage and another key are refused, and an error of the input stays what it is', async () => {
+test('decrypting fails for a truncated file or another key, and an error of the input stream is rethrown unchanged', async () => {
   const file = await buffer(key.encrypt([randomBytes(100_000)]))
   for (const result of [otherKey.decrypt([file]), key.decrypt([file.subarray(0, 184 + 65_552)])])
     await expect(buffer(result)).rejects.toMatchObject({ code: 'invalid-request' })
@@ -63,7 +63,7 @@ test('damage and another key are refused, and an error of the input stays what i
   await expect(buffer(key.encrypt(failing()))).rejects.toBe(failure)
 })
 
-test('a bucket restores only with its key, and with a key nothing written without it', async () => {
+test('an encrypted bucket can be restored only with its key, and a restore with a key refuses unencrypted objects', async () => {
   const { cluster, bucket: plain } = await startShop(1)
   await sellAndCopy(cluster)
   const stored = new SimBucket()
@@ -85,7 +85,7 @@ test('a bucket restores only with its key, and with a key nothing written withou
   expect(plain.objects.size).toBe(0)
 })
 
-test('a recovery file survives an editor, but no change, and has a new code for a new setting', () => {
+test('a recovery file tolerates an editor’s line endings but not a missing line, and its code changes with each important setting', () => {
   const text = formatRecoveryFile(settings)
   expect(readRecoveryFile(save(`\uFEFF\n${text.replaceAll('\n', '\r\n')}`))).toEqual(settings)
   expect(() => readRecoveryFile(save(text.replace(/^# SOUK_SECRET.*\n/m, '')))).toThrow(
@@ -97,7 +97,7 @@ test('a recovery file survives an editor, but no change, and has a new code for 
     expect(readCode({ [name]: 'new' })).not.toBe(readCode({}))
 })
 
-test('a recovery file first offers a copy under another name, and warns before the takeover', () => {
+test('a recovery file lists the command for a rehearsal first, and warns before the command that takes over the live shop', () => {
   const text = formatRecoveryFile({ ...settings, SOUK_PUBLIC_URL: 'https://shop.example' })
   expect(text.match(/souk init .*/g)).toEqual([
     'souk init --domain copy.shop.example --restore THIS_FILE --copy',
@@ -111,6 +111,6 @@ test.for([
   ['the key of an age plugin', 'AGE-PLUGIN-YUBIKEY-1ABC\n'],
   ['a key with a passphrase', 'age-encryption.org/v1\n-> scrypt'],
   ['a public key', 'age1abc\n'],
-] as const)('%s is refused by its name', ([kind, file]) => {
+] as const)('%s is refused as a backup key, with an error that names its kind', ([kind, file]) => {
   expect(() => new BackupKey(file)).toThrow(`${kind} is not supported`)
 })

@@ -25,7 +25,7 @@ function open(...values: ConstructorParameters<typeof DirectoryBucket>): Directo
   return directory
 }
 
-test('hosts that share a directory see the same id and the same objects, which are private', async () => {
+test('hosts that share a backup directory see the same id and the same objects, which only the owner can read', async () => {
   const path = join(temporaryDirectory(), 'new')
   const [one, other] = [open(path), open(`${path}/`)]
   await Promise.all([one.put('shops/a/log/1', bytes), other.put('shops/b/log/1', bytes)])
@@ -39,7 +39,7 @@ test('hosts that share a directory see the same id and the same objects, which a
   expect(await Array.fromAsync(one.list(''))).toHaveLength(1)
 })
 
-test('an empty mount point is an outage, also after a restart, until the operator accepts it', async () => {
+test('an unmounted backup directory is treated as an outage, also after a restart, until the operator creates the marker folder', async () => {
   const path = join(temporaryDirectory(), 'mount')
   const options = { stateFile: `${path}.state` }
   const running = open(path, options)
@@ -71,7 +71,7 @@ test('the file of an interrupted write is deleted after an hour', async () => {
   expect(readdirSync(marker)).toEqual([id])
 })
 
-test('the restore of a file finds the erasures and the clusters beside it', async () => {
+test('restoring a backup file finds the later erasures and clusters in the backup directory that contains the file', async () => {
   const path = temporaryDirectory()
   const users = [1, 2].map((number) => createAccountId(new Uint8Array(16).fill(number)))
   const cluster = 'b'.repeat(32) as ClusterId
@@ -90,7 +90,7 @@ test('the restore of a file finds the erasures and the clusters beside it', asyn
   expect((await readBesideFile(join(path, 'shop.backup'), null)).notes.join()).toContain('may come back')
 })
 
-test('calls that hang take no thread of this process, fail in time, and do not stop later calls', async () => {
+test('calls to a hung file system time out, and block neither this process’s thread pool nor later calls', async () => {
   const path = temporaryDirectory()
   // Opening a named pipe that nobody writes blocks in the kernel, as a hung mount does.
   execFileSync('mkfifo', [join(path, 'pipe')])

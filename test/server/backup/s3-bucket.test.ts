@@ -22,11 +22,11 @@ test.each([
   ['shop.example', null, 'https://s3.eu-west-1.amazonaws.com/shop.example'],
   ['backup', 'https://backup.example', 'https://backup.example/backup'],
   ['shop', 'https://{bucket}.s3.example', 'https://shop.s3.example'],
-])('the bucket %s at %s is %s', (name, endpoint, url) => {
+])('the bucket %s with the endpoint %s has the URL %s', (name, endpoint, url) => {
   expect(locateBucket(name, endpoint, 'eu-west-1')).toBe(url)
 })
 
-test('an upload is sent once, with its MD5, and an error repeats nothing but the code', async () => {
+test('a failed upload is sent only once, with Content-MD5, and its error contains only the server’s status and error code', async () => {
   const sums: unknown[] = []
   const bucket = await connect(({ headers }, response) => {
     sums.push(headers['content-md5'])
@@ -53,7 +53,7 @@ test.each([
   expect(new Headers(send.mock.calls[0]![1]!.headers).get('authorization')).toContain(`/${region}/s3/`)
 })
 
-test('a redirect names the region of the bucket', async () => {
+test('the error for a redirect names the bucket’s real region', async () => {
   const bucket = await connect((_request, response) => {
     response
       .writeHead(301, { 'x-amz-bucket-region': 'eu-west-1' })
@@ -71,12 +71,12 @@ test.each([
   ['<html>Welcome</html>', 'no valid listing'],
   ['<ListBucketResult><IsTruncated>false</IsTruncated><Contents>', 'no valid listing'],
   ['<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>', 'does not end'],
-])('%s is not taken for an empty bucket', async (body, error) => {
+])('the invalid listing %s causes an error instead of looking like an empty bucket', async (body, error) => {
   const bucket = await connect((_request, response) => void response.end(body))
   await expect(Array.fromAsync(bucket.list(''))).rejects.toThrow(error)
 })
 
-test('credentials come from the default or only profile, or from variables', () => {
+test('S3 credentials are read from the default or only profile of a file, or from environment variables', () => {
   const path = join(temporaryDirectory(), 'credentials')
   const read = (text: string) => {
     writeFileSync(path, text)
@@ -91,7 +91,7 @@ test('credentials come from the default or only profile, or from variables', () 
   expect(() => readS3Credentials(null, {})).toThrow('--s3-credentials-file')
 })
 
-test('--to takes a real time with its zone', () => {
+test('--to accepts only a valid time that includes its time zone', () => {
   const parse = (text: string) => restoreFlags.to.schema.safeParse(text).data
   for (const text of ['2027-01-31T14:05:00.000Z', '2027-01-31T15:05+01:00', '2027-01-31 14:05 UTC'])
     expect(parse(text)).toBe(Date.UTC(2027, 0, 31, 14, 5))

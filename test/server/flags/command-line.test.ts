@@ -3,7 +3,7 @@ import { parseCommandLine, toVariables } from '#server/flags/command-line.ts'
 
 const flags = { 'disable-budgets': { help: '' } }
 
-test('an empty value turns a switch off, although its variable is set', () => {
+test('a boolean flag with an empty value is off, even if its environment variable is set', () => {
   const args = ['--disable-budgets=']
   const environment = { SOUK_DISABLE_BUDGETS: '1' }
   expect(toVariables(flags, args, environment)).toEqual({ SOUK_DISABLE_BUDGETS: '' })

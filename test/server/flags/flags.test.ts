@@ -15,7 +15,7 @@ const run = (args: readonly string[], environment: Record<string, string> = {}, 
   parseFlags(args, environment, hostName)
 
 describe('flags', () => {
-  test('defaults follow the design', () => {
+  test('omitted flags get their default values', () => {
     const { nodeConfig, http } = run([...needed, '--expect=3'])
     expect(http).toEqual({ host: '127.0.0.1', port: 8081 })
     expect(nodeConfig).toMatchObject({
@@ -136,7 +136,7 @@ describe('flags', () => {
     ['[::]:9080', 'b.example:9081,a.example:9081', 'a.example:9081'],
     ['0:9080', 'ab:9080,a:9082', 'a:9082'],
     ['10.0.0.1:9080', 'a:9081', '10.0.0.1:9080'],
-  ])('the host a that listens at %s, with --join=%s, is reached at %s', (p2p, join, address) => {
+  ])('a host named "a" with --p2p=%s and --join=%s announces the address %s', (p2p, join, address) => {
     const flags = needed.filter((flag) => !/^--(name|p2p)/.test(flag))
     const { nodeConfig } = run([...flags, `--p2p=${p2p}`, `--join=${join}`], {}, 'a')
     expect(nodeConfig.node).toBe('a')
@@ -156,7 +156,7 @@ describe('flags', () => {
     [['--http=0:8080'], 'http://127.0.0.1:8080'],
     [['--http=a.example:8080'], 'http://a.example:8080'],
     [['--http=0.0.0.0:8080', '--node-url=https://a.example/'], 'https://a.example'],
-  ])('%j: the node itself is at %s', (args, url) => {
+  ])('with the flags %j, the node’s URL is %s', (args, url) => {
     expect(run([...needed, ...args]).nodeConfig.nodeUrl).toBe(url)
   })
 
@@ -167,7 +167,7 @@ describe('flags', () => {
     expect(nodeConfig.nodeUrl).toBe('http://127.0.0.1:8081')
   })
 
-  test('the admin’s URL needs a name of its own, which gets a certificate', () => {
+  test('--admin-url must have a host name of its own, which is added to the names that get a certificate', () => {
     const https = ['--https=[::]:443', '--http-redirect=[::]:80', '--alias=old.example']
     const parse = (url: string) =>
       run([...needed, ...https, '--public-url=https://www.shop.example', `--admin-url=${url}`])
@@ -180,7 +180,7 @@ describe('flags', () => {
     expect(() => parse('http://admin.shop.example')).toThrow('--admin-url: ')
   })
 
-  test('URLs become ASCII, which Stripe, sitemaps and HTTP headers require', () => {
+  test('an internationalized --public-url is converted to ASCII, as Stripe, sitemaps and HTTP headers require', () => {
     const urls = ['--public-url=https://Müller.example']
     expect(run([...needed, ...urls])).toMatchObject({
       publicUrl: 'https://xn--mller-kva.example',

@@ -27,7 +27,7 @@ function createHost(settings: string): Host {
   return new Host({ configDirectory: directory, dataDirectory: join(directory, 'data') } as Machine)
 }
 
-describe.each(Object.entries(removedFlags))('--%s', (name, { help: advice }) => {
+describe.each(Object.entries(removedFlags))('the removed flag --%s', (name, { help: advice }) => {
   const variable = environmentName(name)
   const message = `--${name}: this flag was removed. ${advice}`
 
@@ -47,12 +47,12 @@ describe.each(Object.entries(removedFlags))('--%s', (name, { help: advice }) => 
     expect(() => createHost('').preview({ [variable]: 'x' })).toThrow(message)
   })
 
-  test('the check before a start refuses only a variable that has a value', () => {
+  test('the check before a start refuses its environment variable only if that is not empty', () => {
     expect(() => refuseRemovedFlags({ [variable]: 'x' })).toThrow(message)
     expect(() => refuseRemovedFlags({ [variable]: '' })).not.toThrow()
   })
 
-  test('souk configure removes the stored setting with an empty value', () => {
+  test('souk configure deletes the stored setting if the flag is given with an empty value', () => {
     const args = [`--${name}=`]
     expect(() => parseCommandLine(configure, args, {})).not.toThrow()
     using preview = createHost(`${variable}=x\n`).preview(toVariables(configure.flags, args, {}))

@@ -48,7 +48,7 @@ async function startMember() {
   return { connect, responses, revoke: () => cluster.run(api.joinTokens.revoke(record.id)) }
 }
 
-test('a token gets the shared settings with the contents of their files, until it is revoked', async () => {
+test('a new host with a join token gets the shared settings, including the contents of their files, until the token is revoked', async () => {
   const { connect, revoke } = await startMember()
   const { settings, observedHost } = await connect().enroll()
   expect(settings).toEqual({
@@ -61,7 +61,7 @@ test('a token gets the shared settings with the contents of their files, until i
   await expect(connect().findUnreachable([])).rejects.toThrow('expired or was revoked')
 })
 
-test('a valid id with a wrong secret, and a proof that is relayed, get nothing', async () => {
+test('a join request gets nothing if its token has the wrong secret, or if it is relayed over another connection', async () => {
   const { connect, responses } = await startMember()
   await expect(connect(new Keyring(toKey('k3'))).enroll()).rejects.toThrow('belongs to another shop')
   await expect(connect(keyring, 'relay member').enroll()).rejects.toThrow('belongs to another shop')
@@ -70,7 +70,7 @@ test('a valid id with a wrong secret, and a proof that is relayed, get nothing',
 
 const text = formatJoinToken({ id: 'a'.repeat(12), cluster: 'b'.repeat(32), addresses }, keyring)
 
-test('a server that returns the host’s own proof does not pass for a member', async () => {
+test('a joining host rejects a server that only echoes the host’s own proof', async () => {
   const client = new EnrollmentClient(parseJoinToken(text), async (_, create) => ({
     response: JSON.stringify({ ...JSON.parse(create('ids')), body: [] }),
     binding: 'ids',
@@ -78,7 +78,7 @@ test('a server that returns the host’s own proof does not pass for a member', 
   await expect(client.findUnreachable([])).rejects.toThrow('belongs to another shop')
 })
 
-test('a token needs no quotes, and no part of it passes for a token', () => {
+test('a join token needs no shell quoting, and is rejected if it is cut short at either end', () => {
   expect(text).toMatch(/^\w[\w.-]+$/)
   expect(parseJoinToken(`${text}\n`).addresses).toEqual(addresses)
   for (let length = 1; length < text.length; length += 1)

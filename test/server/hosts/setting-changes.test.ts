@@ -32,7 +32,7 @@ function createMember(socketPath: string | null) {
   return { handle, connect, sent }
 }
 
-test('only the cluster secret changes a host, and only on the connection that it signed', async () => {
+test('a host accepts a change of its settings only if it is signed with the cluster secret, for this connection, and unaltered', async () => {
   const socketPath = join(temporaryDirectory(), 's')
   const server = createServer().listen(socketPath)
   onTestFinished(() => void server.close())
@@ -49,14 +49,14 @@ test('only the cluster secret changes a host, and only on the connection that it
   )
 })
 
-test('nothing is sent to another node at the address of a member', async () => {
+test('a change of settings is not sent if a different node responds at the member’s address', async () => {
   const { connect, sent } = createMember(null)
   const request = connect([toKeyring('k1')], 'command other').request(member, { kind: 'submit', change })
   await expect(request).rejects.toThrow('another node has that address')
   expect(sent).toEqual([])
 })
 
-test('a node that the service does not run says so', async () => {
+test('a node that the systemd service does not run refuses changes of settings, and says why', async () => {
   const request = createMember(null)
     .connect([toKeyring('k1')])
     .request(member, { kind: 'probe' })

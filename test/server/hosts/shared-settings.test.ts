@@ -45,7 +45,7 @@ test.for<[Variables, Variables]>([
   [{ SOUK_SMTP_URL: 'smtp://mail' }, { SOUK_SMTP_URL_FILE: 'smtp://mail\n' }],
   [{ SOUK_TRUSTED_PROXY: '10.0.0.1,10.0.0.2' }, { SOUK_TRUSTED_PROXY: '10.0.0.2/32,10.0.0.1' }],
   [{ SOUK_BACKUP_TO: '/mnt/a' }, { SOUK_BACKUP_TO: '/mnt/b', SOUK_BACKUP_EVERY: '60m' }],
-])('%o agrees with %o', ([one, other]) => {
+])('nodes with the settings %o and %o are considered to agree', ([one, other]) => {
   expect(listDifferences(createNode(one).read(), createNode(other).read())).toEqual([])
 })
 
@@ -56,18 +56,18 @@ test.for<[Variables, string]>([
   [{ SOUK_SMTP_URL_FILE: 'smtp://mail' }, 'smtp-url'],
   [{ SOUK_TRUSTED_PROXY: '10.0.0.1' }, 'trusted-proxy'],
   [{ SOUK_DISABLE_BUDGETS: '1' }, 'disable-budgets'],
-])('%o is a difference in %s', ([variables, flag]) => {
+])('a node with %o differs from a default node in %s', ([variables, flag]) => {
   expect(listDifferences(createNode().read(), createNode(variables).read())).toEqual([flag])
 })
 
-test('a reload reads the files again', () => {
+test('the shared settings reflect a changed secret file when they are read again', () => {
   const { read, write } = createNode()
   const before = read()
   write('SOUK_ADMIN_TOKEN_FILE', 'another')
   expect(listDifferences(before, read())).toEqual(['admin-token-file'])
 })
 
-test('another host gets no listen address that only this one has, and no public one for operators', () => {
+test('the settings for a new host replace this host’s own listen addresses, and keep the admin port on loopback', () => {
   expect(
     toPortable({
       SOUK_P2P: '10.0.0.1:9081',
@@ -84,7 +84,7 @@ test('another host gets no listen address that only this one has, and no public 
   })
 })
 
-test('extensions agree by their code, wherever their files are', () => {
+test('extensions are compared by the hash of their code, not by their paths', () => {
   const read = (path: string, hash: string) =>
     createNode({ SOUK_EXTENSION: path }, [{ name: 'a', hash }]).read()
   expect(listDifferences(read('/a.ts', '1'), read('/b.ts', '1'))).toEqual([])

@@ -26,15 +26,18 @@ test.each([
   [429, 'rateLimited', '7200', { kind: 'other', retryAfterMs: 7_200_000 }],
   [503, 'serverInternal', 'soon', { kind: 'other', retryAfterMs: 0 }],
   [403, 'unauthorized', '', { kind: 'account', retryAfterMs: 0 }],
-])('%i %s is returned at once', async (status, type, retryAfter, expected) => {
-  const problem = JSON.stringify({ type: `urn:ietf:params:acme:error:${type}`, detail: 'the reason' })
-  const failure = await order((_, response) =>
-    response.writeHead(status, { 'Retry-After': retryAfter }).end(problem),
-  )
-  expect(failure).toEqual({ error: 'the reason', ...expected })
-})
+])(
+  'an ACME order that gets %i %s fails immediately, without retrying',
+  async (status, type, retryAfter, expected) => {
+    const problem = JSON.stringify({ type: `urn:ietf:params:acme:error:${type}`, detail: 'the reason' })
+    const failure = await order((_, response) =>
+      response.writeHead(status, { 'Retry-After': retryAfter }).end(problem),
+    )
+    expect(failure).toEqual({ error: 'the reason', ...expected })
+  },
+)
 
-test('a lost connection and an oversized response are named', async () => {
+test('an ACME order fails with a clear error after a lost connection or an oversized response', async () => {
   expect(await order(({ socket }) => socket.destroy())).toMatchObject({
     error: expect.stringMatching(/^no connection to 127/),
   })
@@ -43,7 +46,7 @@ test('a lost connection and an oversized response are named', async () => {
   })
 })
 
-test('a redirect is not followed', async () => {
+test('the ACME client does not follow a redirect', async () => {
   const paths = new Set<string | undefined>()
   const failure = await order(({ url }, response) => {
     paths.add(url)
@@ -96,26 +99,34 @@ describe('renewal information', needs(program('openssl')), () => {
     [200, 'soon', { window: null }],
     [404, '', { window: null }],
     [503, '', { window: null, error: 'the CA responded with status 503' }],
-  ] as const)('is read from status %i with the end "%s"', async ([status, end, expected]) => {
-    const body = JSON.stringify({ suggestedWindow: { start: '1970-01-01T00:00:01Z', end } })
-    const client = await connect((_, response) => response.writeHead(status, { 'Retry-After': 90 }).end(body))
-    expect(await client.fetchRenewalInfo(chain)).toEqual({ ...expected, retryAfterMs: 90_000 })
-  })
+  ] as const)(
+    'has a window only for a valid response: status %i with the window’s end "%s"',
+    async ([status, end, expected]) => {
+      const body = JSON.stringify({ suggestedWindow: { start: '1970-01-01T00:00:01Z', end } })
+      const client = await connect((_, response) =>
+        response.writeHead(status, { 'Retry-After': 90 }).end(body),
+      )
+      expect(await client.fetchRenewalInfo(chain)).toEqual({ ...expected, retryAfterMs: 90_000 })
+    },
+  )
 
   test.for([
     [409, 'alreadyReplaced', [id, undefined]],
     [403, 'unauthorized', [id, undefined]],
     [429, 'rateLimited', [id]],
-  ] as const)('orders that get %i %s have replaced %j', async ([status, type, expected]) => {
-    const replaced: unknown[] = []
-    const client = await connect((request, response) => {
-      void json(request).then((body) => {
-        const payload = Buffer.from((body as { payload: string }).payload, 'base64url')
-        replaced.push(JSON.parse(payload.toString()).replaces)
-        response.writeHead(status).end(JSON.stringify({ type: `urn:ietf:params:acme:error:${type}` }))
+  ] as const)(
+    'an order that the CA refuses with %i %s is sent with these values of "replaces": %j',
+    async ([status, type, expected]) => {
+      const replaced: unknown[] = []
+      const client = await connect((request, response) => {
+        void json(request).then((body) => {
+          const payload = Buffer.from((body as { payload: string }).payload, 'base64url')
+          replaced.push(JSON.parse(payload.toString()).replaces)
+          response.writeHead(status).end(JSON.stringify({ type: `urn:ietf:params:acme:error:${type}` }))
+        })
       })
-    })
-    await client.order(client.createAccountKey().key, 'shop.test', chain)
-    expect(replaced).toEqual(expected)
-  })
+      await client.order(client.createAccountKey().key, 'shop.test', chain)
+      expect(replaced).toEqual(expected)
+    },
+  )
 })

@@ -26,29 +26,33 @@ test.each([
   ],
   [`${https} --acme-url=http://ca.test/`, '--acme-url: '],
   [`${https} --public-paths=/docs,/admin`, '/cluster, /metrics or /docs'],
-])('%s is refused', (flags, message) => {
+])('the invalid HTTPS flags %s are refused', (flags, message) => {
   expect(() => parse(flags)).toThrow(message)
 })
 
-test('own files may have a wildcard, and must be PEM and valid now', needs(program('openssl')), () => {
-  const directory = mkdtempSync(join(tmpdir(), 'souk-tls-'))
-  onTestFinished(() => rmSync(directory, { recursive: true }))
-  makeCertificate(directory, '*.example.com')
-  const read = (chain = 'certificate', key = 'key') =>
-    readOwnCertificate(parse(`${https} --tls-cert-file=${chain} --tls-key-file=${key}`), (name) =>
-      readFileSync(join(directory, `${name}.pem`), 'utf8'),
-    )!
-  const { notBeforeMs, notAfterMs } = read()
-  expect(notAfterMs - notBeforeMs).toBe(dayMs)
-  expect(() => read('key')).toThrow('the certificate is not in PEM format')
-  expect(() => read('certificate', 'certificate')).toThrow('the key is not an unencrypted private key')
-  using now = vi.spyOn(Date, 'now').mockReturnValue(notAfterMs)
-  expect(read).toThrow('the certificate expired at')
-  now.mockReturnValue(notBeforeMs - 1)
-  expect(read).toThrow('the certificate is not valid before')
-})
+test(
+  'the operator’s own certificate may be a wildcard, but must be in PEM format and currently valid',
+  needs(program('openssl')),
+  () => {
+    const directory = mkdtempSync(join(tmpdir(), 'souk-tls-'))
+    onTestFinished(() => rmSync(directory, { recursive: true }))
+    makeCertificate(directory, '*.example.com')
+    const read = (chain = 'certificate', key = 'key') =>
+      readOwnCertificate(parse(`${https} --tls-cert-file=${chain} --tls-key-file=${key}`), (name) =>
+        readFileSync(join(directory, `${name}.pem`), 'utf8'),
+      )!
+    const { notBeforeMs, notAfterMs } = read()
+    expect(notAfterMs - notBeforeMs).toBe(dayMs)
+    expect(() => read('key')).toThrow('the certificate is not in PEM format')
+    expect(() => read('certificate', 'certificate')).toThrow('the key is not an unencrypted private key')
+    using now = vi.spyOn(Date, 'now').mockReturnValue(notAfterMs)
+    expect(read).toThrow('the certificate expired at')
+    now.mockReturnValue(notBeforeMs - 1)
+    expect(read).toThrow('the certificate is not valid before')
+  },
+)
 
-test('any one key of the secret decrypts, and a changed ciphertext does not', () => {
+test('a text encrypted under the cluster secret can be decrypted with any one of its keys, but not after tampering', () => {
   const cipher = createCipher(createKeyring('a', 'b'))
   const encrypted = cipher.encrypt('text')
   expect(['a', 'b', 'c'].map((word) => createCipher(createKeyring(word)).decrypt(encrypted))).toEqual([

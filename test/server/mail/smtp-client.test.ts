@@ -51,7 +51,9 @@ test.each([
   ['smtp://relay:25?tls=off', { host: 'relay', tls: 'off', connectionsMax: null }],
   ['smtp://relay?connections=3&tls=off', { tls: 'off', connectionsMax: 3 }],
   ['smtps://mail.test/?connections=30', { tls: 'implicit', connectionsMax: 30 }],
-])('parses %s', (url, server) => expect(parse(url)).toMatchObject(server))
+])('the SMTP URL %s is parsed into the expected options', (url, server) =>
+  expect(parse(url)).toMatchObject(server),
+)
 
 test.each([
   'https://me:hunter2@mail.test',
@@ -63,11 +65,11 @@ test.each([
   'smtp://me:hunter2@mail.test?sendmail=true',
   'smtp://me:hunter2@mail.test?connections=0',
   'smtp://me:hunter2@mail.test?connections=31',
-])('refuses %s without repeating it', (url) => {
+])('the invalid SMTP URL %s is refused with an error that does not contain the password', (url) => {
   expect(() => parse(url)).toThrow(/^--smtp-url: (?!.*hunter2)/)
 })
 
-test('sends both parts and the logo to one recipient, and no text adds a header', async () => {
+test('the SMTP client sends the text, the HTML and the logo to one recipient, and no field can inject a header', async () => {
   const server = await start()
   expect(await createSmtpClient(parse(server.url)).send(mail)).toMatchObject({ failedAt: null, status: 250 })
   expect(server.mails).toMatchObject([{ from: mail.from, to: mail.to, messageId: mail.messageId }])
@@ -76,7 +78,7 @@ test('sends both parts and the logo to one recipient, and no text adds a header'
   expect(source).not.toMatch(/^Bcc:/m)
 })
 
-test('reuses a connection, and replaces one that the server has dropped or refuses', async () => {
+test('the SMTP client reuses its connection, and opens a new one after the server has dropped it or refused the sender', async () => {
   const server = await start()
   const { send } = createSmtpClient(parse(server.url))
   const sendAndCount = async () => [(await send(mail)).failedAt, server.connectionCount]
@@ -90,7 +92,7 @@ test('reuses a connection, and replaces one that the server has dropped or refus
   expect(server.mails.length).toBe(5)
 })
 
-test('closes its connections at rest', async () => {
+test('the SMTP client closes its connections when they are idle', async () => {
   const server = await start()
   const timers = watchTimers()
   await createSmtpClient(parse(server.url)).send(mail)
@@ -103,14 +105,14 @@ test('closes its connections at rest', async () => {
     .toBe(0)
 })
 
-test('logs in to a local server that takes a password only over TLS', async () => {
+test('the SMTP client logs in to a local server that accepts a password only over TLS', async () => {
   const server = await start({ allowInsecureAuth: false })
   server.password = 'hunter2'
   const { send } = createSmtpClient(parse(server.url.replace('//', '//me:hunter2@')))
   expect(await send(mail)).toMatchObject({ failedAt: null })
 })
 
-test('sends without TLS only to a local server that offers STARTTLS and then fails to start it', async () => {
+test('if STARTTLS fails, the SMTP client falls back to plain text only for a server on this machine', async () => {
   const server = createServer((socket) => {
     let isData = false
     socket.on('error', () => undefined).write('220 ready\r\n')
@@ -136,7 +138,7 @@ test.each([
   ['web1', 'example.org'],
   ['ip-10-0-0-1.ec2.internal', 'example.org'],
   ['web1.example.net', 'web1.example.net'],
-])('the machine %s greets as %s', async (machine, name) => {
+])('on a machine named %s, the SMTP client sends EHLO %s', async (machine, name) => {
   const names: string[] = []
   const server = await start({
     onMailFrom: (_address, { hostNameAppearsAs }, respond) => respond(void names.push(hostNameAppearsAs)),
@@ -145,7 +147,7 @@ test.each([
   expect(names).toEqual([name])
 })
 
-test('reports the step that failed, and never the password', async () => {
+test('the SMTP client reports which step of sending failed, and never reveals the password', async () => {
   const server = await start()
   const { send } = createSmtpClient(parse(server.url))
   expect(await send({ ...mail, to: 'a@nowhere.test' })).toMatchObject({ failedAt: 'recipient', status: 550 })
@@ -164,14 +166,19 @@ test.each([
   ['offers no STARTTLS', 'starttls', { disabledCommands: ['STARTTLS'] }],
   ['has an untrusted certificate', 'starttls', {}],
   ['speaks no TLS', 'implicit', {}],
-] as const)('sends nothing to a server that %s', async (_name, tls, options) => {
-  const server = await start(structuredClone(options) as object)
-  expect(await createSmtpClient({ ...parse(server.url), tls }).send(mail)).toMatchObject({ failedAt: 'tls' })
-  expect(server.mails).toEqual([])
-})
+] as const)(
+  'when TLS is required, the SMTP client sends nothing to a server that %s',
+  async (_name, tls, options) => {
+    const server = await start(structuredClone(options) as object)
+    expect(await createSmtpClient({ ...parse(server.url), tls }).send(mail)).toMatchObject({
+      failedAt: 'tls',
+    })
+    expect(server.mails).toEqual([])
+  },
+)
 
 test(
-  'logs in and sends over TLS, but only to the certificate’s host',
+  'the SMTP client logs in and sends over TLS only if the certificate matches the server’s host name',
   needs(program('openssl')),
   async () => {
     using directory = mkdtempDisposableSync(join(tmpdir(), 'souk-smtp-'))

@@ -38,7 +38,7 @@ test.each([
   ['/declared', failure('refused', 'larger than 1 MB')],
   ['/endless', failure('refused', 'larger than 1 MB')],
   ['/cut', { kind: 'no-response' }],
-])('downloading %s', async (path, expected) => {
+])('downloading %s gives the expected body, status or refusal', async (path, expected) => {
   const { url } = await startHost()
   const result = await createDownloader(options, resolve)(`${url}${path}`)
   expect('reason' in result ? inEnglish(result) : result).toMatchObject(expected)
@@ -53,7 +53,7 @@ test.each([
   expect(inEnglish(result)).toEqual(failure('no-response', 'within 0.02 seconds'))
 })
 
-test('a private address is refused unless the operator allows it', async () => {
+test('a download from a private address is refused unless the operator allows private addresses', async () => {
   const { url, paths } = await startHost()
   const download = createDownloader({ ...options, toPrivate: false }, resolve)
   for (const target of [url, url.replace('old.example', '0x7f.1'), 'http://old.example/', 'https://[::1]/'])
@@ -61,7 +61,7 @@ test('a private address is refused unless the operator allows it', async () => {
   expect(paths).toEqual([])
 })
 
-test('a URL that may not use plain HTTP is requested by HTTPS', async () => {
+test('an http:// URL that the address policy forbids is downloaded over HTTPS instead', async () => {
   const download = createDownloader({ ...options, toPrivate: false }, async () => [])
   const result = await download('http://old.example/1.jpg')
   expect(result).toEqual(failure('no-response', 'https is allowed, which failed with the host name'))

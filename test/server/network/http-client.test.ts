@@ -28,7 +28,7 @@ test.each([
   expect(isPrivate(address)).toBe(expected)
 })
 
-test('a post reaches a private address only when the operator allows it', async () => {
+test('a POST reaches a private address only if the operator allows private addresses', async () => {
   let requests = 0
   const port = await startServer((_request, response) => {
     requests += 1
@@ -48,7 +48,7 @@ test('a post reaches a private address only when the operator allows it', async 
   expect(await allowed({ url: `http://shop.example:${port}/`, ...message })).toEqual(response)
 })
 
-test('public receivers require https', async () => {
+test('a POST to a public address is refused unless it uses HTTPS', async () => {
   const post = createHttpPoster({ toPrivate: false }, async () => [{ address: '8.8.8.8', family: 4 }])
   expect((await post({ url: 'http://public.example/', ...message })).text).toContain('https')
   // Also when private addresses are allowed. The first address is loopback, so a failure leaks nothing.
@@ -58,7 +58,7 @@ test('public receivers require https', async () => {
   expect((await toBoth({ url: `http://public.example:${port}/`, ...message })).text).toContain('https')
 })
 
-test('redirects are not followed, and a long response is truncated', async () => {
+test('a POST does not follow redirects, and a long response body is truncated', async () => {
   const port = await startServer(({ url }, response) => {
     if (url === '/moved') response.writeHead(302, { location: '/other' }).end('elsewhere')
     else response.end('x'.repeat(10_000_000))
@@ -69,7 +69,7 @@ test('redirects are not followed, and a long response is truncated', async () =>
   expect((await post({ url, ...message })).text).toBe('x'.repeat(1_024))
 })
 
-test('an unreachable receiver gives a reason', async () => {
+test('a POST to an unreachable host returns the reason instead of throwing', async () => {
   const post = createHttpPoster({ toPrivate: true }, async () => [])
   expect(await post({ url: 'http://127.0.0.1:1/', ...message })).toEqual({
     status: null,
@@ -89,10 +89,13 @@ test.each([
   ['http://inside.example/', true, 'accepted'],
   ['https://outside.example/', false, 'accepted'],
   ['https://unknown.example/', false, 'accepted'],
-])('%s is checked before it is saved; private addresses allowed: %s', async (url, toPrivate, expected) => {
-  const check = createUrlCheck({ toPrivate }, async (host) => {
-    if (host === 'unknown.example') throw new Error('ENOTFOUND')
-    return [{ address: host === 'inside.example' ? '192.168.1.1' : '8.8.8.8', family: 4 }]
-  })
-  expect((await check(url)) ?? 'accepted').toContain(expected)
-})
+])(
+  'the URL check applies the address policy to %s without connecting (private addresses allowed: %s)',
+  async (url, toPrivate, expected) => {
+    const check = createUrlCheck({ toPrivate }, async (host) => {
+      if (host === 'unknown.example') throw new Error('ENOTFOUND')
+      return [{ address: host === 'inside.example' ? '192.168.1.1' : '8.8.8.8', family: 4 }]
+    })
+    expect((await check(url)) ?? 'accepted').toContain(expected)
+  },
+)

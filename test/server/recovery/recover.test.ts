@@ -188,9 +188,9 @@ const whole = {
   kept: [1, true, null],
 }
 
-describe('a voter that survived', () => {
+describe('souk recover on a surviving voter', () => {
   test.each([null, 'yes', recovered.slice(0, 8)])(
-    'is not touched without the confirmation (%s)',
+    'changes nothing without the right confirmation (%s), and reports what may be lost',
     async (confirm) => {
       const directory = survivorDirectory()
       const said = await attempt(directory, confirm)
@@ -210,7 +210,7 @@ describe('a voter that survived', () => {
     },
   )
 
-  test('becomes a single-node cluster with all its data', async () => {
+  test('turns it into a single-node cluster with all its data', async () => {
     const directory = survivorDirectory()
     expect(await attempt(directory, confirmation)).toContain(`recovered as cluster ${recovered}`)
     expect(readState(directory)).toEqual(whole)
@@ -218,7 +218,7 @@ describe('a voter that survived', () => {
     expect(readClusterId(directory)).toBe(recovered)
   })
 
-  test('keeps a product change whose If-Match names the version of another, unapplied entry', async () => {
+  test('keeps a product change whose If-Match refers to the version of another entry that is not applied yet', async () => {
     const directory = survivorDirectory()
     const before = openStores(directory, options())
     const edits = [1, 2].map((ifMatch) => {
@@ -233,7 +233,7 @@ describe('a voter that survived', () => {
     after.close()
   })
 
-  test('moves the invoices and events of entries that may be uncommitted into its own ranges', async () => {
+  test('gives new numbers to the orders, invoices and events of log entries that may be uncommitted', async () => {
     const directory = survivorDirectory()
     const before = openStores(directory, options())
     const forkEvent = before.shop.events.newest()
@@ -271,7 +271,7 @@ describe('a voter that survived', () => {
     after.close()
   })
 
-  test('starts its log after every index it has seen, and reports what is certainly missing', async () => {
+  test('starts the new log beyond every index that the voter has seen, and reports what is certainly missing', async () => {
     const directory = survivorDirectory({ heardIndex: 40 })
     const said = await attempt(directory, confirmation)
     expect(said).toContain('certainly missing: order outcomes or account changes between entry 6 and 40')
@@ -299,26 +299,29 @@ function crashAt(step: string, when: 'before' | 'after') {
 
 describe('an interrupted recovery', () => {
   const moments = steps.flatMap((step) => (['before', 'after'] as const).map((when) => [when, step] as const))
-  test.each(moments.slice(1, -1))('%s %s: no node starts, and repeating it resumes', async (when, step) => {
-    const directory = survivorDirectory()
-    expect(await attempt(directory, confirmation, crashAt(step, when))).toContain('killed')
-    const refusal = catchMessage(() => openStores(directory, options()))
-    expect(refusal).toContain('a recovery of this directory is unfinished')
-    // The resumed recovery must keep the cluster id of the first attempt.
-    const bytes = (size: number): Uint8Array => new Uint8Array(size).fill(9)
-    const stores = openForRecovery(application, directory)
-    const said = await runRecovery(
-      stores,
-      { confirm: confirmation, copy: false },
-      { ...ports, random: { bytes } as unknown as Random },
-    )
-    stores.close()
-    expect(said).toContain(recovered)
-    expect(said.match(/^Order .*/gm)).toEqual([`Order S-000002 is now ${newNumber}.`])
-    expect(readState(directory)).toEqual(whole)
-  })
+  test.each(moments.slice(1, -1))(
+    'that crashed %s %s keeps the node from starting, and resumes when it is repeated',
+    async (when, step) => {
+      const directory = survivorDirectory()
+      expect(await attempt(directory, confirmation, crashAt(step, when))).toContain('killed')
+      const refusal = catchMessage(() => openStores(directory, options()))
+      expect(refusal).toContain('a recovery of this directory is unfinished')
+      // The resumed recovery must keep the cluster id of the first attempt.
+      const bytes = (size: number): Uint8Array => new Uint8Array(size).fill(9)
+      const stores = openForRecovery(application, directory)
+      const said = await runRecovery(
+        stores,
+        { confirm: confirmation, copy: false },
+        { ...ports, random: { bytes } as unknown as Random },
+      )
+      stores.close()
+      expect(said).toContain(recovered)
+      expect(said.match(/^Order .*/gm)).toEqual([`Order S-000002 is now ${newNumber}.`])
+      expect(readState(directory)).toEqual(whole)
+    },
+  )
 
-  test('keeps the node from starting before its first step, and is complete after its last', async () => {
+  test('keeps the node from starting even if it crashed before its first step, and is complete if it crashed after its last', async () => {
     const directory = survivorDirectory()
     expect(await attempt(directory, confirmation, crashAt('begin', 'before'))).toContain('killed')
     // The entries of a bucket would have been added by now, so the node must not start without the rest.
@@ -328,7 +331,7 @@ describe('an interrupted recovery', () => {
   })
 })
 
-describe('a non-voter that survived', () => {
+describe('souk recover on a surviving non-voter', () => {
   test('needs a confirmation that acknowledges the loss of orders', async () => {
     const directory = survivorDirectory({ feed: 'broadcast', applied: 4 })
     const said = await attempt(directory, confirmation)
@@ -370,7 +373,7 @@ describe('recovery is rejected for', () => {
     expect(await attempt(other, confirmation)).toContain('was removed')
   })
 
-  test('a voter whose shop.db lacks what the log no longer has', async () => {
+  test('a voter whose shop.db lacks entries that the log has already compacted', async () => {
     const directory = survivorDirectory({ applied: 4 })
     const stores = openStores(directory, options())
     stores.log.compact(5, 3, { voters: ['x' as MemberId], learners: [] })

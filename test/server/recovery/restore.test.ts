@@ -8,7 +8,7 @@ test.for([
   [119, '119 minutes'],
   [120, '2 hours'],
   [2_880, '2 days'],
-] as const)('a backup of %i minutes ago is %s old', ([minutes, age]) => {
+] as const)('a backup from %i minutes ago is described as %s old', ([minutes, age]) => {
   const summary: Partial<Summary> = { atMs: 0, unreached: [] }
   expect(describeBackup(summary as Summary, minutes * 60_000)[0]).toContain(`, ${age} old,`)
 })

@@ -30,7 +30,7 @@ async function load(changes: Record<string, string> = {}, timeoutMs?: number) {
   return module as { exported: unknown; hash: string }
 }
 
-test('the hash covers the imported files and packages, but neither paths nor other files', async () => {
+test('an extension’s hash changes with the files and packages that it imports, but not with its path or with other files', async () => {
   const { exported, hash } = await load()
   expect(exported).toBe(3)
   expect((await load({ 'unused.ts': '' })).hash).toBe(hash)
@@ -38,7 +38,7 @@ test('the hash covers the imported files and packages, but neither paths nor oth
   expect((await load({ 'node_modules/b/c.js': 'module.exports = 5' })).hash).not.toBe(hash)
 })
 
-test('a failure names the file, the reason and the place', async () => {
+test('the error for an extension that fails to load names its file, the reason and the line', async () => {
   await expect(load({ 'lib/a.ts': `export const a = 1\nthrow new Error('no key')` })).rejects.toThrow(
     /^--extension \S+main\.ts: no key\n.*lib\/a\.ts:2/,
   )

@@ -24,7 +24,7 @@ function createCollector() {
   return { heap, looks }
 }
 
-test('garbage is collected after startup, and once when the node goes idle with a lot of it', () => {
+test('a garbage collection is forced after startup, and once more when the node goes idle with a much larger heap', () => {
   const { heap, looks } = createCollector()
   expect(looks(60, 1)).toBe(1)
   heap.bytes = 400 * mebibyte
@@ -38,14 +38,14 @@ test('garbage is collected after startup, and once when the node goes idle with 
   expect(looks(60, 1)).toBe(2)
 })
 
-test('a rest after serving shoppers forces no collection, which would discard optimized code', () => {
+test('no garbage collection is forced when a node goes idle after ordinary load, because that would discard optimized code', () => {
   const { heap, looks } = createCollector()
   heap.bytes = 200 * mebibyte
   looks(5, 50)
   expect(looks(60, 1)).toBe(0)
 })
 
-test('collecting shrinks this process’s heap', () => {
+test('a forced garbage collection shrinks this process’s heap', () => {
   const { sizeBytes, collect } = processHeap()
   let garbage: unknown[] = Array.from({ length: 1_000_000 }, (_, place) => ({ place }))
   const fullBytes = sizeBytes()

@@ -63,22 +63,26 @@ describe.each([
     needs(linux, program('script', 'bsdutils')),
   ],
 ])('if stdout is %s that nobody reads', (_, wrap, requirements) => {
-  test('the process goes on, and later reports how many lines it dropped', requirements, async () => {
-    const { hasLogged, read, lines } = startLogging(floodLines, keepRunning, wrap)
-    await expect.poll(hasLogged).toBe(true)
-    read()
-    await expect.poll(() => lines().at(-1)?.msg).toContain('log lines were dropped')
-    const writtenCount = lines().length - 1
-    expect(lines().at(-1)?.count).toBe(floodLines - writtenCount)
-  })
+  test(
+    'the process keeps running, and later reports how many log lines it dropped',
+    requirements,
+    async () => {
+      const { hasLogged, read, lines } = startLogging(floodLines, keepRunning, wrap)
+      await expect.poll(hasLogged).toBe(true)
+      read()
+      await expect.poll(() => lines().at(-1)?.msg).toContain('log lines were dropped')
+      const writtenCount = lines().length - 1
+      expect(lines().at(-1)?.count).toBe(floodLines - writtenCount)
+    },
+  )
 })
 
-test('an exit does not hang on a reader that never reads', async () => {
+test('the process exits even if nobody ever reads its log output', async () => {
   const { child } = startLogging(floodLines, 'process.exit(3)')
   await expect.poll(() => child.exitCode).toBe(3)
 })
 
-test('a reader that is behind still gets the last line before an exit', async () => {
+test('a slow reader of the log output still gets the last line before the process exits', async () => {
   const { child, hasLogged, read, lines } = startLogging(400, "logger.error({}, 'last'); process.exit(1)")
   const closed = once(child, 'close')
   await expect.poll(hasLogged).toBe(true)
@@ -88,7 +92,7 @@ test('a reader that is behind still gets the last line before an exit', async ()
   expect(lines().at(-1)?.msg).toBe('last')
 })
 
-test('the process goes on after its reader has ended', async () => {
+test('the process keeps running after the reader of its log output has gone away', async () => {
   const next = "process.stdin.on('data', () => { logger.warn({}, 'unread'); process.exit(3) })"
   const { child, hasLogged } = startLogging(floodLines, next)
   await expect.poll(hasLogged).toBe(true)
@@ -97,7 +101,7 @@ test('the process goes on after its reader has ended', async () => {
   await expect.poll(() => child.exitCode).toBe(3)
 })
 
-test('a file gets every line before a kill', async () => {
+test('if stdout is a file, it has every log line even when the process is killed', async () => {
   const log = join(temporaryDirectory(), 'log')
   const { child } = startLogging(
     floodLines,

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { readMachineId } from '#server/runtime/machine-id.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
-test('the id is the UUID in the first file that can be read, in lower case', () => {
+test('the machine id is the UUID in the first file that can be read, in lower case', () => {
   const directory = temporaryDirectory()
   writeFileSync(join(directory, 'copy'), 'EC2A1B2C-0000-4000-8000-00000000ABCD\n')
   const files = ['missing', 'copy'].map((name) => join(directory, name))

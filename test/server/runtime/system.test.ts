@@ -5,13 +5,13 @@ import { isSoukError } from '#util/errors.ts'
 const lowCost = { N: 2 ** 8, r: 8, p: 1 }
 
 describe('passwords', () => {
-  test('a hash has the recommended cost, and is verified at that cost', async () => {
+  test('a hash uses the recommended scrypt cost, and a hasher with another cost can still verify it', async () => {
     const hash = await systemPasswordHasher().hash('päss word 1', 'owner')
     expect(hash).toMatch(/^scrypt\$15\$8\$3\$/)
     expect(await systemPasswordHasher(lowCost).verify('päss word 1', hash)).toBe(true)
   })
 
-  test('a hash verifies its password and no other, and describes itself', async () => {
+  test('a hash states its cost parameters, and verifies only its own password', async () => {
     const hasher = systemPasswordHasher(lowCost)
     const hash = await hasher.hash('päss word 1', 'owner')
     expect(hash).toMatch(/^scrypt\$8\$8\$1\$/)
@@ -55,7 +55,7 @@ describe('coalesced timers', () => {
   beforeEach(() => void vi.useFakeTimers({ now: 1_000_000 }))
   afterEach(() => void vi.useRealTimers())
 
-  test('share one system timer, and each can be canceled until it fires', () => {
+  test('share one system timer if they are due at about the same time, and each can be canceled until it fires', () => {
     const clock = systemClock()
     const twice = vi.fn<() => void>()
     const never = vi.fn<() => void>()
@@ -84,7 +84,7 @@ describe('coalesced timers', () => {
 })
 
 describe('clock, randomness and logger', () => {
-  test('a cancelled timer never fires; deferred work runs in order', async () => {
+  test('a canceled timer never fires, and deferred work runs in order', async () => {
     const clock = systemClock()
     const seen: string[] = []
     await new Promise<void>((resolve) => {

@@ -15,18 +15,21 @@ test.each([
     { NOTIFY_SOCKET: '@a', WATCHDOG_USEC: '8000000' },
     ['READY=1', 'WATCHDOG_USEC=8000000', alive, alive, relaxed],
   ],
-])('notifies as systemd expects, %s', (_, environment, expected) => {
-  vi.useFakeTimers()
-  onTestFinished(() => void vi.useRealTimers())
-  const sent: string[] = []
-  const watchdog = new Watchdog()
-  watchdog.start(
-    systemClock(),
-    systemLogger({ level: 'warn', base: {} }),
-    environment,
-    () => (state) => void sent.push(state),
-  )
-  vi.advanceTimersByTime(2_500)
-  watchdog.relax()
-  expect(sent).toEqual(expected)
-})
+])(
+  'the watchdog sends the notifications that systemd expects when the node runs %s',
+  (_, environment, expected) => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const sent: string[] = []
+    const watchdog = new Watchdog()
+    watchdog.start(
+      systemClock(),
+      systemLogger({ level: 'warn', base: {} }),
+      environment,
+      () => (state) => void sent.push(state),
+    )
+    vi.advanceTimersByTime(2_500)
+    watchdog.relax()
+    expect(sent).toEqual(expected)
+  },
+)

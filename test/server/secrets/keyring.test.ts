@@ -53,15 +53,18 @@ describe('the cluster secret', () => {
     ['a:c2hvcnQ=', 'line 1: the key is shorter than 16 bytes'],
     [`a:${keyA}\na:${keyB}`, 'line 2: this key id occurs twice'],
     [`a:${Buffer.alloc(2000).toString('base64')}`, 'line 1: the key is longer'],
-  ])('%j is rejected with its line number and without echoing it', (text, message) => {
-    let shown = ''
-    try {
-      new Keyring(text)
-    } catch (error) {
-      shown = String(error)
-    }
-    expect(shown).toContain(message)
-    expect(shown).not.toContain(keyA)
-    expect(shown).not.toContain('c2hvcnQ=')
-  })
+  ])(
+    'the invalid secret file %j is rejected with an error that names the problem but not the key',
+    (text, message) => {
+      let shown = ''
+      try {
+        new Keyring(text)
+      } catch (error) {
+        shown = String(error)
+      }
+      expect(shown).toContain(message)
+      expect(shown).not.toContain(keyA)
+      expect(shown).not.toContain('c2hvcnQ=')
+    },
+  )
 })

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { writeAtomically } from '#server/storage/atomic-write.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
-test('the file is fsynced before its rename, and the directory before the write resolves', async () => {
+test('an atomic write fsyncs the file before renaming it, and fsyncs the directory before it resolves', async () => {
   const directory = temporaryDirectory()
   const path = join(directory, 'file')
   await using handle = await open(directory)

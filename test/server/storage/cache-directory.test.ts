@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { CacheDirectory } from '#server/storage/cache-directory.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
-test('a file replaces crash leftovers, and is read into more buffers than a system call takes', async () => {
+test('a cache file replaces a partial file from a crash, and can be read into more buffers than one system call accepts', async () => {
   const directory = temporaryDirectory()
   const storage = new CacheDirectory(directory)
   expect(await storage.read('a', 0, [Buffer.alloc(1)])).toBe(false)

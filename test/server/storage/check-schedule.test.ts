@@ -10,10 +10,10 @@ const large = { durationMs: 60_000, sizeBytes: 2 ** 30, isClean: true }
 const startAt = (wallMs: number, directory: string) => new CheckSchedule({ wallMs: () => wallMs }, directory)
 
 test.each([
-  ['continues the pause', 1_000_000, 2_000_000],
-  ['checks soon if the pause is over', 4_000_000, 120_000],
-  ['checks soon if the clock went back', -1, 120_000],
-])('a restart of a large node %s', async (_name, startMs, pauseMs) => {
+  ['waits for the rest of its pause', 1_000_000, 2_000_000],
+  ['runs soon if its pause is over', 4_000_000, 120_000],
+  ['runs soon if the clock went back', -1, 120_000],
+])('after a restart, the integrity check of a large database %s', async (_name, startMs, pauseMs) => {
   const directory = temporaryDirectory()
   expect(await startAt(0, directory).readFirstPauseMs(large.sizeBytes)).toBe(120_000)
   expect(await startAt(0, directory).record(large)).toBe(3_000_000)
@@ -21,7 +21,7 @@ test.each([
 })
 
 test.each([{ isClean: false }, { sizeBytes: 2 ** 20 }])(
-  'a restart checks soon after a check with %o',
+  'after a restart, the integrity check runs soon if the last check had %o',
   async (change) => {
     const schedule = startAt(0, temporaryDirectory())
     await schedule.record(large)
@@ -30,7 +30,7 @@ test.each([{ isClean: false }, { sizeBytes: 2 ** 20 }])(
   },
 )
 
-test('a restart checks soon if the record is torn', async () => {
+test('after a restart, the integrity check runs soon if the record of the last check is truncated', async () => {
   const directory = temporaryDirectory()
   writeFileSync(join(directory, 'checked.json'), '{"endedAt')
   expect(await startAt(0, directory).readFirstPauseMs(2 ** 20)).toBe(5_000)

@@ -14,7 +14,7 @@ function createDirectory(): string {
   return getImageDirectory(directory)
 }
 
-test('an image is an owner-only file whose mtime is when it was last needed', async () => {
+test('an image is stored as a file that only the owner can read, and its mtime records when it was last needed', async () => {
   const path = createDirectory()
   const images = new ImageDirectory(path)
   expect(await images.read(name, 0, 10)).toBeNull()

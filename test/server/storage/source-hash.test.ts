@@ -24,7 +24,7 @@ export const load = () => import('./lazy.ts')`,
   'unrelated.ts': '',
 }
 
-test('the hash changes with exactly the files whose code the entry runs', () => {
+test('the source hash changes exactly for the files that the entry point imports at runtime', () => {
   const directory = temporaryDirectory()
   for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text)
   const ignored = Object.keys(files).filter((name) => {

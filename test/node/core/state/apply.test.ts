@@ -178,7 +178,7 @@ function rows(shop: ShopDatabase): unknown {
   }
 }
 
-test('the log, a snapshot midway and the broadcast all produce the same rows', async () => {
+test('nodes end up with the same rows whether they run every command, start from a snapshot midway, or get only the catalog broadcast', async () => {
   const history = fc.array(fc.record({ body, retry: fc.boolean() }), { minLength: 1, maxLength: 40 })
   await fc.assert(
     fc.asyncProperty(history, fc.double({ min: 0, max: 1, noNaN: true }), async (commands, middle) => {

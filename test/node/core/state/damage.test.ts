@@ -21,45 +21,49 @@ import type { UserId } from '#util/ids.ts'
 
 const pageSizeBytes = 4_096
 
-test.for(storeNames)('a zeroed page in a large %s.db fails once, not at every start', async (name) => {
-  const directory = temporaryDirectory()
-  const path = join(directory, `${name}.db`)
-  const first = openStores(directory, options())
-  setCluster(first)
-  first.connections[name].database.exec(`CREATE TABLE notes (text TEXT); CREATE INDEX by_text ON notes (text);
+test.for(storeNames)(
+  'a corrupt page in a large %s.db that only a write discovers is remembered, so the next start does not use the file',
+  async (name) => {
+    const directory = temporaryDirectory()
+    const path = join(directory, `${name}.db`)
+    const first = openStores(directory, options())
+    setCluster(first)
+    first.connections[name].database
+      .exec(`CREATE TABLE notes (text TEXT); CREATE INDEX by_text ON notes (text);
     INSERT INTO notes VALUES ('a note')`)
-  const [page = 0] = first.connections[name].numbers(
-    "SELECT rootpage FROM sqlite_schema WHERE name = 'by_text'",
-  )
-  first.close()
-  const descriptor = openSync(path, 'r+')
-  writeSync(descriptor, Buffer.alloc(pageSizeBytes), 0, pageSizeBytes, (page - 1) * pageSizeBytes)
-  // The file grows past the size that a start checks, by pages that no table uses.
-  const pages = 17_000
-  writeSync(descriptor, Buffer.alloc(1), 0, 1, pages * pageSizeBytes - 1)
-  writeSync(descriptor, Buffer.from(pages.toString(16).padStart(8, '0'), 'hex'), 0, 4, 28)
-  closeSync(descriptor)
+    const [page = 0] = first.connections[name].numbers(
+      "SELECT rootpage FROM sqlite_schema WHERE name = 'by_text'",
+    )
+    first.close()
+    const descriptor = openSync(path, 'r+')
+    writeSync(descriptor, Buffer.alloc(pageSizeBytes), 0, pageSizeBytes, (page - 1) * pageSizeBytes)
+    // The file grows past the size that a start checks, by pages that no table uses.
+    const pages = 17_000
+    writeSync(descriptor, Buffer.alloc(1), 0, 1, pages * pageSizeBytes - 1)
+    writeSync(descriptor, Buffer.from(pages.toString(16).padStart(8, '0'), 'hex'), 0, 4, 28)
+    closeSync(descriptor)
 
-  const failures: StorageError[] = []
-  const second = openStores(directory, options({ onFailure: (failure) => failures.push(failure) }))
-  expect(second.shopWasRebuilt).toBe(false)
-  expect(() => second.connections[name].run("INSERT INTO notes VALUES ('another')")).toThrow(
-    CorruptDatabaseError,
-  )
-  expect(failures.map((failure) => failure instanceof CorruptShopError)).toEqual([name === 'shop'])
-  second.close()
+    const failures: StorageError[] = []
+    const second = openStores(directory, options({ onFailure: (failure) => failures.push(failure) }))
+    expect(second.shopWasRebuilt).toBe(false)
+    expect(() => second.connections[name].run("INSERT INTO notes VALUES ('another')")).toThrow(
+      CorruptDatabaseError,
+    )
+    expect(failures.map((failure) => failure instanceof CorruptShopError)).toEqual([name === 'shop'])
+    second.close()
 
-  const start = (): string => {
-    const third = openStores(directory, options())
-    third.close()
-    return third.shopWasRebuilt ? 'rebuilt' : 'used'
-  }
-  expect(await Promise.try(start).catch(String)).toMatch(
-    name === 'shop' ? /^rebuilt$/ : /SQLITE_CORRUPT.*wipe/,
-  )
-})
+    const start = (): string => {
+      const third = openStores(directory, options())
+      third.close()
+      return third.shopWasRebuilt ? 'rebuilt' : 'used'
+    }
+    expect(await Promise.try(start).catch(String)).toMatch(
+      name === 'shop' ? /^rebuilt$/ : /SQLITE_CORRUPT.*wipe/,
+    )
+  },
+)
 
-test('the background check finds an index that no longer matches its table', async () => {
+test('the background integrity check finds an index that no longer matches its table', async () => {
   const directory = temporaryDirectory()
   const files = storeNames.map((name) => ({ file: join(directory, `${name}.db`) }))
   const path = join(directory, 'shop.db')
@@ -81,7 +85,7 @@ test('the background check finds an index that no longer matches its table', asy
   ])
 })
 
-test('the background check finds a damaged list of free pages', async () => {
+test('the background integrity check finds a damaged list of free pages', async () => {
   const directory = temporaryDirectory()
   const file = join(directory, 'local.db')
   const stores = openStores(directory, options())
@@ -94,7 +98,7 @@ test('the background check finds a damaged list of free pages', async () => {
   expect(await findDamage([{ file }])).toHaveLength(1)
 })
 
-test('a background check finds a changed order, account or product by its digest', async () => {
+test('the background integrity check finds a tampered order, account or product by recomputing its digest', async () => {
   const stores = openStores(temporaryDirectory(), options())
   onTestFinished(() => stores.close())
   const { shop } = stores.connections
@@ -132,7 +136,7 @@ test('a background check finds a changed order, account or product by its digest
 test.for([
   `UPDATE meta SET value = '#' || value WHERE key = 'cluster_id'`,
   `INSERT INTO members VALUES ('m', 1, '{"id"z"m"}')`,
-])('a row that a start would fail to parse has shop.db rebuilt: %s', (sql) => {
+])('shop.db is rebuilt at startup if it has a row with invalid JSON: %s', (sql) => {
   const directory = temporaryDirectory()
   const first = openStores(directory, options())
   setCluster(first)

@@ -92,8 +92,8 @@ function tearPages(path: string): void {
   writeFileSync(path, bytes)
 }
 
-describe('a new directory', () => {
-  test('gets the three files, for the owner only', () => {
+describe('a new data directory', () => {
+  test('gets the three databases and a lock file, and only the owner can access the directory and the databases', () => {
     const directory = usedDirectory()
     expect(
       readdirSync(directory)
@@ -104,7 +104,7 @@ describe('a new directory', () => {
     for (const name of files) expect(statSync(join(directory, name)).mode & 0o777, `${name}`).toBe(0o600)
   })
 
-  test('every open sets WAL and synchronous=FULL', () => {
+  test('has databases that use WAL mode and synchronous=FULL, both when created and when reopened', () => {
     const directory = usedDirectory()
     const log = openStores(directory, options())
     log.close()
@@ -119,7 +119,7 @@ describe('a new directory', () => {
     }
   })
 
-  test('an interrupted creation is repeated', () => {
+  test('is created from scratch at the next start if its creation was interrupted', () => {
     const directory = usedDirectory()
     for (const missing of files) {
       const copy = join(temporaryDirectory(), 'n2')
@@ -135,30 +135,33 @@ describe('a new directory', () => {
   })
 })
 
-describe('no directory', () => {
-  test('a directory that can’t be made is a StorageError', () => {
+describe('opening a data directory', () => {
+  test('throws a StorageError if the directory can’t be created', () => {
     const directory = temporaryDirectory()
     writeFileSync(join(directory, 'file'), '')
     expect(catchOpenFailure(join(directory, 'file', 'n1')).file).toContain('n1')
   })
 })
 
-describe('a damaged or missing', () => {
-  test.each(['log.db', 'local.db'])('%s: refused with the remedy, nothing changed', (name) => {
-    const original = usedDirectory()
-    for (const [how, damage] of [...damages, ['missing', (path: string) => rmSync(path)] as const]) {
-      const directory = join(temporaryDirectory(), 'n1')
-      cpSync(original, directory, { recursive: true })
-      damage(join(directory, name))
-      const before = readFiles(directory)
-      const failure = catchOpenFailure(directory)
-      expect(failure.message, `${how}`).toContain(name)
-      expect(failure.message, `${how}`).toContain("wipe this node's directory")
-      expect(readFiles(directory), `${how}`).toEqual(before)
-    }
-  })
+describe('opening a data directory with a damaged or missing database', () => {
+  test.each(['log.db', 'local.db'])(
+    'fails for %s with an error that names the remedy, and changes no file',
+    (name) => {
+      const original = usedDirectory()
+      for (const [how, damage] of [...damages, ['missing', (path: string) => rmSync(path)] as const]) {
+        const directory = join(temporaryDirectory(), 'n1')
+        cpSync(original, directory, { recursive: true })
+        damage(join(directory, name))
+        const before = readFiles(directory)
+        const failure = catchOpenFailure(directory)
+        expect(failure.message, `${how}`).toContain(name)
+        expect(failure.message, `${how}`).toContain("wipe this node's directory")
+        expect(readFiles(directory), `${how}`).toEqual(before)
+      }
+    },
+  )
 
-  test('shop.db: set aside and recreated', () => {
+  test('sets a bad shop.db aside and creates an empty one', () => {
     const original = usedDirectory()
     for (const [how, damage] of [...damages, ['missing', (path: string) => rmSync(path)] as const]) {
       const directory = join(temporaryDirectory(), 'n1')
@@ -178,7 +181,7 @@ describe('a damaged or missing', () => {
     }
   })
 
-  test('several damaged shop.db are all kept', () => {
+  test('keeps every damaged shop.db under its own numbered name', () => {
     const directory = usedDirectory()
     for (const number of [1, 2, 3]) {
       truncateSync(join(directory, 'shop.db'), 0)
@@ -187,7 +190,7 @@ describe('a damaged or missing', () => {
     }
   })
 
-  test('mix of clusters: refused', () => {
+  test('fails if the databases belong to different clusters', () => {
     const directory = usedDirectory()
     const other = join(temporaryDirectory(), 'n2')
     const stores = openStores(other, options())
@@ -204,7 +207,7 @@ describe('a damaged or missing', () => {
     fine.close()
   })
 
-  test('file swapped with another of the three: refused or rebuilt, never used', () => {
+  test('fails if log.db was overwritten with a copy of local.db', () => {
     const directory = usedDirectory()
     copyFileSync(join(directory, 'local.db'), join(directory, 'log.db'))
     expect(catchOpenFailure(directory).message).toContain('log.db')
@@ -218,7 +221,7 @@ describe('format versions', () => {
     migrations: { test: migrations },
   })
 
-  test('newer ones are refused, also a newer shop.db, and nothing is changed', () => {
+  test('a data directory is refused and left unchanged if any of its databases has a newer format version', () => {
     for (const name of files) {
       const directory = usedDirectory()
       const database = new Database(join(directory, name))
@@ -230,7 +233,7 @@ describe('format versions', () => {
     }
   })
 
-  test('a file without our application id is damaged', () => {
+  test('a SQLite file with another program’s application id is treated as corrupt', () => {
     const path = join(temporaryDirectory(), 'x.db')
     otherDatabase2(path)
     expect(() => openFile(path, schema('CREATE TABLE a (b)'), false)).toThrow(CorruptDatabaseError)
@@ -243,7 +246,7 @@ function otherDatabase2(path: string): void {
 }
 
 describe('two processes', () => {
-  test('can’t open the same directory, and the lock is released when its holder dies', () => {
+  test('can’t open the same data directory, and the lock is released when its holder dies', () => {
     const directory = usedDirectory()
     const stores = openStores(directory, options())
     expect(catchOpenFailure(directory).message).toContain('another node is running')
@@ -265,7 +268,7 @@ describe('two processes', () => {
 })
 
 describe('a crash', () => {
-  test('between any two writes keeps exactly what was written', () => {
+  test('between two writes loses none of the earlier writes', () => {
     const directory = join(temporaryDirectory(), 'n1')
     const stores = openStores(directory, options())
     setCluster(stores)
@@ -289,7 +292,7 @@ describe('a crash', () => {
     stores.close()
   })
 
-  test('in the middle of a transaction leaves nothing of it', () => {
+  test('in the middle of a transaction leaves none of the transaction’s changes', () => {
     const directory = usedDirectory(3)
     const stores = openStores(directory, options())
     const image = join(temporaryDirectory(), 'image')
@@ -306,7 +309,7 @@ describe('a crash', () => {
     stores.close()
   })
 
-  test('while a snapshot arrives or is made leaves the old rows, and no files', async () => {
+  test('while a snapshot is being received or created leaves the old rows, and the next start deletes the temporary files', async () => {
     const source = memoryStores()
     new TestStateMachine(source.shop).begin().change(replace('from-snapshot'))
     const directory = join(temporaryDirectory(), 'n1')
@@ -331,7 +334,7 @@ describe('a crash', () => {
     stores.close()
   })
 
-  test('right after a snapshot was swapped in keeps all of it', async () => {
+  test('right after a snapshot was installed leaves exactly the snapshot’s rows', async () => {
     const source = memoryStores()
     const applying = new TestStateMachine(source.shop).begin()
     for (let n = 0; n < 50; n += 1) applying.change(replace(`new-${n}`))

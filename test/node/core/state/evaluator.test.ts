@@ -89,7 +89,7 @@ function dump({ shop }: Node) {
 
 const add = 'INSERT INTO notes DEFAULT VALUES'
 
-test('storing the captured rows equals running the statements, with each trigger firing once', () => {
+test('a voter that stores the captured rows gets the same result as running the SQL statements, and each trigger fires only once', () => {
   const id = fc.integer({ min: 1, max: 4 })
   const value = fc.constantFrom('NULL', '1', '-0.5', '9007199254740991', "''", "'007'", `'"ü\\'`)
   const statement = fc
@@ -117,7 +117,7 @@ test('storing the captured rows equals running the statements, with each trigger
   fc.assert(property, { numRuns: cases(300) })
 })
 
-test('a command sees the uncommitted entries before it, but no read and no cache does', () => {
+test('a command sees the writes of earlier uncommitted entries, but ordinary reads and caches don’t', () => {
   const primary = open()
   expect([...propose(primary, [add], [add]), ...propose(primary, [add])]).toMatchObject([
     { value: 1 },
@@ -146,31 +146,37 @@ test.for([
   { what: 'writes a value that the log can’t carry', value: "x'00'", code: 'internal' },
   { what: 'writes too much', value: `hex(zeroblob(${changesetLengthMax / 2}))`, code: 'too-large' },
   { what: 'does not fit a message', value: 'hex(randomblob(3500000))', code: 'too-large' },
-])('a command that $what changes nothing, and its neighbors succeed', ({ value, code }) => {
-  const primary = open()
-  const results = propose(primary, [add], [add, `UPDATE notes SET value = ${value} WHERE id = 1`], [add])
-  expect(results).toMatchObject([{ value: 1 }, { code }, { value: 2 }])
-  applyLog(primary)
-  expect(dump(primary).notes).toMatchObject([{ value: null }, { value: null }])
-  expect(primary.shop.failedCommand() !== null).toBe(code === 'internal')
-})
+])(
+  'a command that $what fails and changes nothing, while the other commands in its batch succeed',
+  ({ value, code }) => {
+    const primary = open()
+    const results = propose(primary, [add], [add, `UPDATE notes SET value = ${value} WHERE id = 1`], [add])
+    expect(results).toMatchObject([{ value: 1 }, { code }, { value: 2 }])
+    applyLog(primary)
+    expect(dump(primary).notes).toMatchObject([{ value: null }, { value: null }])
+    expect(primary.shop.failedCommand() !== null).toBe(code === 'internal')
+  },
+)
 
-test.for([new TypeError('a bug'), 'a text', null])('a rule that throws %s runs once', (error) => {
-  const primary = open()
-  using apply = vi.spyOn(first.commands.get(runSql), 'apply').mockImplementationOnce(() => {
-    primary.shop.sql.run(add)
-    throw error
-  })
-  expect(propose(primary, [add], [add])).toMatchObject([{ code: 'internal' }, { value: 1 }])
-  applyLog(primary)
-  expect(apply).toHaveBeenCalledTimes(2)
-  expect(primary.shop.failedCommand()?.kind).toBe('sql')
-  // Its id can be tried again after a fix.
-  expect(primary.shop.results.get('c1' as CommandId)).toBeNull()
-})
+test.for([new TypeError('a bug'), 'a text', null])(
+  'a command that throws %s fails without being run again, and the next command succeeds',
+  (error) => {
+    const primary = open()
+    using apply = vi.spyOn(first.commands.get(runSql), 'apply').mockImplementationOnce(() => {
+      primary.shop.sql.run(add)
+      throw error
+    })
+    expect(propose(primary, [add], [add])).toMatchObject([{ code: 'internal' }, { value: 1 }])
+    applyLog(primary)
+    expect(apply).toHaveBeenCalledTimes(2)
+    expect(primary.shop.failedCommand()?.kind).toBe('sql')
+    // Its id can be tried again after a fix.
+    expect(primary.shop.results.get('c1' as CommandId)).toBeNull()
+  },
+)
 
 test.for([new SoukError('disk-full', 'full'), Object.assign(new Error('locked'), { code: 'SQLITE_BUSY' })])(
-  'a disk that is $message fails neither the command nor its entry',
+  'a storage error (disk $message) is thrown to the caller, and the command or log entry succeeds when retried',
   (error) => {
     const primary = open()
     const failOnce = () =>
@@ -192,7 +198,7 @@ test.for([
   ['"previousChecksum":', '"previousChecksum":-', 'computed on another history'],
   ['"table":"notes"', '"table":"migrations"', 'table migrations'],
   ['name,value', 'name,other', 'column notes.other'],
-] as const)('a voter halts before an entry that has %s as %s', ([from, to, reason]) => {
+] as const)('a voter halts before a log entry in which %s was replaced by %s', ([from, to, reason]) => {
   const primary = open()
   const voter = open()
   propose(primary, [add], [add], [add], [add])
@@ -205,7 +211,7 @@ test.for([
 describe('between releases', () => {
   const usesNewer = [["UPDATE notes SET color = 'red'"], ['INSERT INTO pins VALUES (1)']]
 
-  test('a release opens the data of one that is two levels older, with its unapplied entries', () => {
+  test('a release opens the data of a release that is two feature levels older, and applies its remaining log entries', () => {
     const older = open()
     propose(older, [add], [add])
     applyLog(older, 1)
@@ -215,7 +221,7 @@ describe('between releases', () => {
     newer.close()
   })
 
-  test('a newer primary writes nothing that an older voter would drop', () => {
+  test('a newer primary refuses commands that write columns or tables which an older voter lacks', () => {
     const primary = open(third)
     const voter = open()
     expect(propose(primary, [add], ...usesNewer)).toMatchObject([
@@ -227,7 +233,7 @@ describe('between releases', () => {
     expect(dump(voter).notes).toEqual([{ id: 1, name: null, value: null }])
   })
 
-  test('it uses the new columns and tables once the cluster has their level', () => {
+  test('a primary may write new columns and tables once the cluster has reached their feature level', () => {
     const primary = open(third, 3)
     propose(primary, [add], ...usesNewer)
     applyLog(primary)
@@ -241,7 +247,7 @@ describe('between releases', () => {
     [{ additive: 'ALTER TABLE notes ADD COLUMN parent REFERENCES notes' }, 'a foreign key'],
     ['CREATE TRIGGER twice AFTER INSERT ON notes BEGIN DELETE FROM deletions; END', 'has a trigger'],
     [{ level: 2, additive: 'ALTER TABLE notes ADD COLUMN color' }, 'feature level of notes.color'],
-  ] as const)('no release starts with the migration %j', ([migration, reason]) => {
+  ] as const)('defining a release throws if it has the unsafe migration %j', ([migration, reason]) => {
     expect(() => defineRelease(1, [migration])).toThrow(reason)
   })
 })

@@ -6,7 +6,7 @@ import { otherUser, user, storageBackends } from '#test/fixtures/stores.ts'
 import type { CommandId, UserId } from '#util/ids.ts'
 
 describe.each(storageBackends)('ShopDatabase, expiry in %s', (_kind, createBackend) => {
-  test('revokes sessions in log order: all of an account, or single tokens until they expire', () => {
+  test('lists account logouts and revoked tokens in log order, and drops tokens that have expired', () => {
     const backend = createBackend()
     const stores = backend.open()
     const account = (id: UserId, sessionsSince: number): AccountRecord =>
@@ -29,7 +29,7 @@ describe.each(storageBackends)('ShopDatabase, expiry in %s', (_kind, createBacke
     expect(shop.accounts.revokedSince(5, 9)).toEqual([notice(6)])
   })
 
-  test('retains results for a day of cluster time, and a savepoint rolls back only its own', () => {
+  test('retains a command’s result for a day of cluster time, unless its savepoint was rolled back', () => {
     const backend = createBackend()
     const stores = backend.open()
     const dayMs = 86_400_000

@@ -22,7 +22,7 @@ function throwBug(): never {
   throw new Error('a bug')
 }
 
-test('an order whose rule throws is refused, all nodes say so, and the shop goes on', async () => {
+test('if placing an order throws, that order is refused, every node reports the failure, and the next order succeeds', async () => {
   const cluster = await stockedCluster(4)
   cluster.mayLog = /a command has failed/
   const { term } = cluster.primary!.parts.raftDriver.raft
@@ -39,7 +39,7 @@ test('an order whose rule throws is refused, all nodes say so, and the shop goes
   expect(cluster.primary!.parts.raftDriver.raft.term).toBe(term)
 })
 
-test('a voter that can’t store an entry gets a snapshot', async () => {
+test('a voter that fails to store a log entry recovers by installing a snapshot', async () => {
   const cluster = await stockedCluster(3)
   cluster.mayLog = /can't be stored/
   const { stores, parts } = cluster.hosts.find((host) => host !== cluster.primary)!
@@ -51,7 +51,7 @@ test('a voter that can’t store an entry gets a snapshot', async () => {
   expect(parts.raftDriver.halted).toBeNull()
 })
 
-test('a voter that can’t store an entry again soon after a snapshot stays halted', async () => {
+test('a voter stays halted if it fails to store another log entry soon after it was repaired by a snapshot', async () => {
   const cluster = await stockedCluster(3)
   cluster.mayLog = /can't be stored/
   const { stores, parts } = cluster.hosts.find((host) => host !== cluster.primary)!
@@ -64,7 +64,7 @@ test('a voter that can’t store an entry again soon after a snapshot stays halt
   expect(parts.metrics.value('state_divergences_total')).toBe(2)
 })
 
-test('a request that has ended two primaries reaches no third, and fails when they are back', async () => {
+test('a request that has crashed two primaries is not sent to a third, and fails without running once they have restarted', async () => {
   const cluster = await stockedCluster(6)
   cluster.mayLog = /a command has failed/
   await cluster.poll(
@@ -90,7 +90,7 @@ test('a request that has ended two primaries reaches no third, and fails when th
   expect(apply).toHaveBeenCalledTimes(2)
 })
 
-test('a job that ends each primary leaves a majority running, and then fails', async () => {
+test('a background job that crashes the primary never takes down a majority, and is reported as failed after the second crash', async () => {
   using listDue = vi.spyOn(ProductTable.prototype, 'listDueSales')
   const cluster = await stockedCluster(3)
   cluster.mayLog = /a command has failed/
@@ -118,7 +118,7 @@ test('a job that ends each primary leaves a majority running, and then fails', a
   expect(apply).toHaveBeenCalledTimes(2)
 })
 
-test('a node refuses a request for an hour after its process has ended twice within it', () => {
+test('a node refuses a request for an hour after it has crashed twice while running that request', () => {
   const request = toRequest('heavy', { kind: 'heavy' })
   const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
   /** Returns the data directory as it is while the request runs. */

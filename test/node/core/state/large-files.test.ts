@@ -47,7 +47,7 @@ function createFile(steps: number): string {
   return path
 }
 
-test('a flush is due after each step of writes', () => {
+test('the flush counter asks for a flush each time another stepSizeBytes have been written', () => {
   const isFlushDue = createFlushCounter()
   const dueHalves = [1, 2, 3, 4].filter(() => isFlushDue(stepSizeBytes / 2))
   expect(dueHalves).toEqual([2, 4])
@@ -55,24 +55,30 @@ test('a flush is due after each step of writes', () => {
 
 const removers: ((path: string) => Promise<void> | void)[] = [removeInSteps, removeInStepsSync]
 
-test.each(removers)('%o frees one step per flush', async (remove) => {
-  const path = createFile(4)
-  await remove(path)
-  expect(fs.existsSync(path)).toBe(false)
-  await expect.poll(flushedSteps).toEqual([3, 2, 1])
-  await remove(path)
-})
+test.each(removers)(
+  '%o deletes a large file by truncating and flushing it one step at a time',
+  async (remove) => {
+    const path = createFile(4)
+    await remove(path)
+    expect(fs.existsSync(path)).toBe(false)
+    await expect.poll(flushedSteps).toEqual([3, 2, 1])
+    await remove(path)
+  },
+)
 
-test.each([fs.linkSync, fs.symlinkSync])('deleting a link (%o) does not truncate the file', async (link) => {
-  const path = createFile(4)
-  link(path, `${path}.link`)
-  await removeInSteps(`${path}.link`)
-  // Files are freed in order, so this one comes last.
-  await removeInSteps(createFile(2))
-  await expect.poll(flushedSteps).toEqual([1])
-  expect(fs.existsSync(`${path}.link`)).toBe(false)
-  expect(fs.statSync(path).size).toEqual(4 * stepSizeBytes)
-})
+test.each([fs.linkSync, fs.symlinkSync])(
+  'deleting a link (%o) does not truncate the file that it points to',
+  async (link) => {
+    const path = createFile(4)
+    link(path, `${path}.link`)
+    await removeInSteps(`${path}.link`)
+    // Files are freed in order, so this one comes last.
+    await removeInSteps(createFile(2))
+    await expect.poll(flushedSteps).toEqual([1])
+    expect(fs.existsSync(`${path}.link`)).toBe(false)
+    expect(fs.statSync(path).size).toEqual(4 * stepSizeBytes)
+  },
+)
 
 /** Creates a file, and appends to it until it was flushed `count` times. */
 async function writeUntilFlushed(path: string, count: number): Promise<string> {
@@ -88,7 +94,7 @@ async function writeUntilFlushed(path: string, count: number): Promise<string> {
   return 'written'
 }
 
-test('a file is flushed repeatedly as another writer fills it, and a failed flush is reported', async () => {
+test('flushWhile flushes a file repeatedly while another writer fills it, and rejects if a flush fails', async () => {
   const path = join(temporaryDirectory(), 'large')
   expect(await flushWhile(path, writeUntilFlushed(path, 3))).toBe('written')
   Object.assign(disk, { flushedSizes: [], failure: new Error('I/O error') })
@@ -98,21 +104,24 @@ test('a file is flushed repeatedly as another writer fills it, and a failed flus
 test.each([
   { isOpenElsewhere: false, steps: [2, 1] },
   { isOpenElsewhere: true, steps: [] },
-])('a replaced database is freed in steps unless it is open: %o', async ({ isOpenElsewhere, steps }) => {
-  const source = memoryStores()
-  new TestStateMachine(source.shop).begin()
-  const directory = join(temporaryDirectory(), 'n1')
-  const stores = openStores(directory, options())
-  setCluster(stores)
-  stores.connections.shop.database.exec(`CREATE TABLE filler AS SELECT zeroblob(${2 * stepSizeBytes})`)
-  const reader = new Database(join(directory, 'shop.db'), { readonly: true })
-  reader.prepare('SELECT count(*) FROM filler').get()
-  if (!isOpenElsewhere) reader.close()
-  disk.flushedSizes = []
-  await copySnapshot(source.shop, stores.shop, 'full')
-  await removeInSteps(createFile(1.5))
-  await expect.poll(() => flushedSteps().at(-1)).toBe(0.5)
-  expect(flushedSteps().slice(0, -1).map(Math.ceil)).toEqual(steps)
-  reader.close()
-  stores.close()
-})
+])(
+  'a database that a snapshot has replaced is truncated in steps, unless another connection has it open: %o',
+  async ({ isOpenElsewhere, steps }) => {
+    const source = memoryStores()
+    new TestStateMachine(source.shop).begin()
+    const directory = join(temporaryDirectory(), 'n1')
+    const stores = openStores(directory, options())
+    setCluster(stores)
+    stores.connections.shop.database.exec(`CREATE TABLE filler AS SELECT zeroblob(${2 * stepSizeBytes})`)
+    const reader = new Database(join(directory, 'shop.db'), { readonly: true })
+    reader.prepare('SELECT count(*) FROM filler').get()
+    if (!isOpenElsewhere) reader.close()
+    disk.flushedSizes = []
+    await copySnapshot(source.shop, stores.shop, 'full')
+    await removeInSteps(createFile(1.5))
+    await expect.poll(() => flushedSteps().at(-1)).toBe(0.5)
+    expect(flushedSteps().slice(0, -1).map(Math.ceil)).toEqual(steps)
+    reader.close()
+    stores.close()
+  },
+)

@@ -27,7 +27,7 @@ test.for<[string, Partial<StorageDefinition>[]]>([
   ).toThrow(message)
 })
 
-test('two modules can’t share a name, because it numbers their migrations', () => {
+test('two modules can’t have the same name, because migrations are tracked by module name', () => {
   expect(() => createLayout([owner('notes', {}), owner('notes', {})])).toThrow('name notes a second time')
 })
 
@@ -55,7 +55,7 @@ function openShopWithTotals() {
   return openStores({ memory: {} }, { ...options(), application: extended })
 }
 
-test('only declared keys of meta can be written', () => {
+test('writing a key of the meta table that no module declares throws', () => {
   const { shop, local } = openShopWithTotals()
   shop.totals.set('total', 1)
   expect(() => shop.totals.set('other', 1)).toThrow('no module declares the meta key other')
@@ -85,7 +85,7 @@ test.for<[string, (each: Declaration) => boolean, string]>([
      accounts_digest applied last_change diverged replication_mode calendar cluster_time_ms
      orders_digest state_digests generations log_checksum replay_barrier`,
   ],
-])('the shop %s only these rows', ([, matches, names]) => {
+])('the shop %s exactly the listed tables and meta keys', ([, matches, names]) => {
   const { tables, meta } = application.layout
   expect([...select(tables, matches), ...select(meta, matches)].sort()).toEqual(names.split(/\s+/).sort())
 })

@@ -81,19 +81,22 @@ const losses: { [how: string]: (path: string) => void } = {
 const files = storeNames.flatMap((name) => [`${name}.db`, `${name}.db-wal`].map((file) => ({ name, file })))
 
 describe.for(files)('$file', ({ name, file }) => {
-  test.for(Object.keys(losses))('%s: no write is acknowledged, and a restart loses nothing', async (how) => {
-    const node = await startNode()
-    losses[how]?.(join(node.directory, file))
-    await expect(write(node, name)).rejects.toThrow(UnlinkedFileError)
-    expect(node.failures.map((failure) => failure.file)).toEqual([join(node.directory, file)])
-    for (const other of storeNames) await expect(write(node, other)).rejects.toThrow(UnlinkedFileError)
-    expect(await node.stores.monitor.rescue()).toEqual([name])
-    const again = restart(node)
-    expect(again.stores.rescued).toEqual([name])
-    expect(countNotes(again)).toEqual(countNotes(node))
-  })
+  test.for(Object.keys(losses))(
+    'if it is %s, the node acknowledges no more writes, and saves a copy so that a restart loses nothing',
+    async (how) => {
+      const node = await startNode()
+      losses[how]?.(join(node.directory, file))
+      await expect(write(node, name)).rejects.toThrow(UnlinkedFileError)
+      expect(node.failures.map((failure) => failure.file)).toEqual([join(node.directory, file)])
+      for (const other of storeNames) await expect(write(node, other)).rejects.toThrow(UnlinkedFileError)
+      expect(await node.stores.monitor.rescue()).toEqual([name])
+      const again = restart(node)
+      expect(again.stores.rescued).toEqual([name])
+      expect(countNotes(again)).toEqual(countNotes(node))
+    },
+  )
 
-  test('truncated in place: no write is acknowledged, and the next start does not use it', async () => {
+  test('if it is truncated in place, the node acknowledges no more writes, and the next start does not use it', async () => {
     const node = await startNode()
     truncateSync(join(node.directory, file), 0)
     await expect(write(node, name)).rejects.toThrow(CorruptDatabaseError)
@@ -102,7 +105,7 @@ describe.for(files)('$file', ({ name, file }) => {
     expect(await Promise.try(start).catch(String)).toMatch(name === 'shop' ? /^rebuilt$/ : /truncated.*wipe/)
   })
 
-  test('overwritten in place by an older copy: an idle node notices', async () => {
+  test('if it is overwritten in place by an older copy, even an idle node detects that', async () => {
     const node = await startNode()
     const older = readFileSync(join(node.directory, file))
     await write(node, name)
@@ -137,20 +140,23 @@ const directoryLosses: { [how: string]: (directory: string) => void } = {
   },
 }
 
-test.for(Object.keys(directoryLosses))('a directory that is %s gets all databases back', async (how) => {
-  const node = await startNode()
-  directoryLosses[how]?.(node.directory)
-  node.stores.monitor.verify()
-  expect(node.failures).toEqual([expect.any(UnlinkedFileError)])
-  expect(await node.stores.monitor.rescue()).toEqual(storeNames)
-  expect(await node.stores.monitor.rescue()).toEqual([])
-  expect(() => openStores(node.directory, options())).toThrow('another node is running')
-  const again = restart(node)
-  expect(again.stores.log.identity()).toEqual(node.stores.log.identity())
-  expect(countNotes(again)).toEqual([2, 2, 2])
-})
+test.for(Object.keys(directoryLosses))(
+  'if the data directory is %s while the node runs, the node copies all its open databases back to disk',
+  async (how) => {
+    const node = await startNode()
+    directoryLosses[how]?.(node.directory)
+    node.stores.monitor.verify()
+    expect(node.failures).toEqual([expect.any(UnlinkedFileError)])
+    expect(await node.stores.monitor.rescue()).toEqual(storeNames)
+    expect(await node.stores.monitor.rescue()).toEqual([])
+    expect(() => openStores(node.directory, options())).toThrow('another node is running')
+    const again = restart(node)
+    expect(again.stores.log.identity()).toEqual(node.stores.log.identity())
+    expect(countNotes(again)).toEqual([2, 2, 2])
+  },
+)
 
-test('an interrupted rescue does not leave a directory that looks new', async () => {
+test('after a crash while deleted databases were being copied back, the node refuses to start instead of starting as a new node', async () => {
   const node = await startNode()
   rmSync(node.directory, { recursive: true })
   node.stores.monitor.verify()
@@ -160,14 +166,14 @@ test('an interrupted rescue does not leave a directory that looks new', async ()
   await rescuing
 })
 
-test('a deleted lock file is a loss, because it would let a second node in', async () => {
+test('deleting the lock file is a storage failure, because a second node could then open the directory', async () => {
   const node = await startNode()
   rmSync(join(node.directory, 'lock.db'))
   node.stores.monitor.verify()
   expect(node.failures).toEqual([expect.any(UnlinkedFileError)])
 })
 
-test('a running checkpoint may shrink the file', async () => {
+test('a database file that shrinks during a checkpoint is not reported as a storage failure', async () => {
   const node = await startNode()
   const path = join(node.directory, 'local.db')
   const { local } = node.stores.connections
@@ -187,7 +193,7 @@ test('a running checkpoint may shrink the file', async () => {
   expect(node.failures).toEqual([])
 })
 
-test('the zeros that a wipe writes are no failure', async () => {
+test('overwriting deleted data with zeros is not reported as a storage failure', async () => {
   const node = await startNode()
   const { local } = node.stores.connections
   local.database.pragma('secure_delete = OFF')
@@ -202,7 +208,7 @@ test('the zeros that a wipe writes are no failure', async () => {
   expect(node.failures).toEqual([])
 })
 
-test('timestamps, readers, checkpoints of other connections and VACUUM are no failure', async () => {
+test('changed timestamps, and checkpoints, deletions or a VACUUM by another connection, are not reported as storage failures', async () => {
   const node = await startNode()
   const path = join(node.directory, 'local.db')
   const other = new Database(path)

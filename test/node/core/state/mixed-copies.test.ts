@@ -45,19 +45,19 @@ function readFiles(directory: string): string[] {
   return readdirSync(directory).map((name) => `${name} ${readFileSync(join(directory, name), 'base64')}`)
 }
 
-describe('old WALs beside cleanly closed databases', () => {
+describe('WAL files left from an earlier copy of the data directory, next to cleanly closed databases,', () => {
   test.each([
     ['a start', (directory: string) => openStores(directory, options())],
     ['a recovery', (directory: string) => openForRecovery(options().application, directory)],
     ['a look at the cluster id', peekClusterId],
-  ])('stop %s before it changes a file', (_, open) => {
+  ])('make %s fail before it changes any file', (_, open) => {
     const directory = createMixedCopy()
     const before = readFiles(directory)
     expect(() => open(directory)).toThrow(refusal)
     expect(readFiles(directory)).toEqual(before)
   })
 
-  test('can be deleted without a loss, as the refusal says', () => {
+  test('can be deleted without losing data, as the error message advises', () => {
     const directory = createMixedCopy()
     const named = findDirectoryRefusal(directory)?.match(/\w+\.db-wal/g) ?? []
     expect(named).toEqual(['log.db-wal', 'shop.db-wal', 'local.db-wal'])
@@ -65,13 +65,13 @@ describe('old WALs beside cleanly closed databases', () => {
     expect(readWatermark(directory)).toBe(2)
   })
 
-  test('are refused if only one is left, without its -shm file', () => {
+  test('are refused even if only one is left, without its -shm file', () => {
     const directory = createMixedCopy()
     for (const name of ['log.db-wal', 'local.db-wal', 'shop.db-shm']) rmSync(join(directory, name))
     expect(findDirectoryRefusal(directory)).toContain('delete shop.db-wal.')
   })
 
-  test('are refused if they come from an earlier run', () => {
+  test('are refused if they come from an earlier run of the node', () => {
     const { target, start, copy } = createMove()
     const stores = start(1)
     copy()
@@ -81,7 +81,7 @@ describe('old WALs beside cleanly closed databases', () => {
     expect(findDirectoryRefusal(target)).toContain(refusal)
   })
 
-  test('are refused if they are newer, because an old copy was put back after a crash', () => {
+  test('are refused if they are newer than the databases, because an old copy was put back after a crash', () => {
     const { original, target, start, copy } = createMove()
     start(1).close()
     const backup = join(temporaryDirectory(), 'backup')
@@ -92,7 +92,7 @@ describe('old WALs beside cleanly closed databases', () => {
     expect(findDirectoryRefusal(target)).toContain(refusal)
   })
 
-  test('do not keep a rescued database from taking the place of a replaced one', () => {
+  test('don’t block a start that replaces the databases with the copies that the node saved itself', () => {
     const directory = createMixedCopy()
     for (const name of storeNames) {
       const path = join(directory, `${name}.db`)
@@ -103,7 +103,7 @@ describe('old WALs beside cleanly closed databases', () => {
   })
 })
 
-describe('a directory opens with its newest data', () => {
+describe('a copied data directory opens with its newest data', () => {
   test('if it was copied after a clean stop, and again after a crash', () => {
     const { target, start, copy } = createMove()
     start(1).close()

@@ -33,7 +33,7 @@ function changeProduct(stores: OpenedStores, index: number): void {
   applyLog(stores)
 }
 
-test('wherever the WAL is truncated, the rows are consistent and the log replays the rest', () => {
+test('wherever a power failure cuts off the WAL of shop.db, its rows are consistent, and replaying the log restores the rest', () => {
   const directory = join(temporaryDirectory(), 'n1')
   const stores = openStores(directory, options())
   setCluster(stores)
@@ -66,7 +66,7 @@ test('wherever the WAL is truncated, the rows are consistent and the log replays
   expect(found.size).toBeGreaterThan(5)
 })
 
-test('a single node keeps every acknowledged write despite log compaction', async () => {
+test('after a power failure, a single node still has every acknowledged write, although its log was compacted', async () => {
   const limits = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
   const cluster = await startCluster({ nodes: 1, limits })
   const [host] = cluster.hosts as [Host]
@@ -80,7 +80,7 @@ test('a single node keeps every acknowledged write despite log compaction', asyn
   await cluster.waitFor('the catalog is whole again', () => host.api.catalog.version() === version)
 })
 
-test('the log is not compacted until the fsync of the rows has ended', async () => {
+test('the log is not compacted until shop.db has been fsynced', async () => {
   const limits = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
   const cluster = await startCluster({ nodes: 1, limits })
   const [host] = cluster.hosts as [Host]
@@ -95,7 +95,7 @@ test('the log is not compacted until the fsync of the rows has ended', async () 
   await cluster.waitFor('the log is compacted', () => log.snapshotIndex() > before)
 })
 
-test('a restarted node serves nothing until the writes of its last process are durable', async () => {
+test('a restarted node does not become primary until the writes of its previous process are durable', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const [host] = cluster.hosts as [Host]
   host.kill()
@@ -122,7 +122,7 @@ test('members reconnect after all of them lose power', async () => {
   )
 })
 
-test('a power failure right after a restart rolls back nothing that the new process has read', async () => {
+test('a power failure right after a restart does not undo the previous process’s unflushed writes', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const [host] = cluster.hosts as [Host]
   const { local } = host.stores
@@ -135,7 +135,7 @@ test('a power failure right after a restart rolls back nothing that the new proc
 })
 
 test.each(['log', 'shop', 'local'] as const)(
-  '%s.db is not reported as flushed during its fsync',
+  'flushed() on %s.db does not resolve until the fsync has finished',
   async (name) => {
     const stores = memoryStores()
     const fsync = Promise.withResolvers<void>()
@@ -147,7 +147,7 @@ test.each(['log', 'shop', 'local'] as const)(
   },
 )
 
-test('an age is announced only once it is durable', async () => {
+test('the log store reports an increased incarnation age only once that age is durable', async () => {
   const stores = openStores(join(temporaryDirectory(), 'n1'), options())
   const { log } = stores
   const earlier = log.flushed()
@@ -159,7 +159,7 @@ test('an age is announced only once it is durable', async () => {
   stores.close()
 })
 
-test('catalog changes, log compaction and heartbeats block for no fsync', async () => {
+test('catalog changes, log compaction and heartbeats never block the event loop on an fsync', async () => {
   const limits = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
   const cluster = await startCluster({ nodes: 1, limits })
   const [host] = cluster.hosts as [Host]

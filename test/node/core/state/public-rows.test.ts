@@ -13,7 +13,7 @@ import {
 } from '#test/fixtures/stores.ts'
 
 test.each(storageBackends)(
-  'an undeclared table or key leaves no byte in a catalog snapshot (%s)',
+  'a catalog snapshot contains no data of a table or meta key that no module declares (%s)',
   async (_, createBackend) => {
     const { shop } = createBackend().open()
     new TestStateMachine(shop).begin().change(replace('lamp'))
@@ -32,7 +32,7 @@ test.each(storageBackends)(
   },
 )
 
-test('a catalog snapshot reads no page of the orders and accounts, and its search index works', async () => {
+test('creating a catalog snapshot never reads the orders and accounts tables, and search works in the installed snapshot', async () => {
   const backend = fileBackend()
   const from = backend.open()
   setCluster(from)

@@ -36,7 +36,7 @@ function setUp() {
   return { stores, connection, failures, time, fire, run, endless, put }
 }
 
-test('a report sees every earlier commit, cannot write, and finds the thread of the last one', async () => {
+test('a report runs read-only on a reused worker thread, and sees every earlier commit', async () => {
   const { run, put, failures } = setUp()
   const { threadId } = await run()
   expect(threadId).not.toBe(0)
@@ -47,7 +47,7 @@ test('a report sees every earlier commit, cannot write, and finds the thread of 
   expect(failures).toEqual([])
 })
 
-test('reports take turns, are limited in number, and time out', async () => {
+test('concurrent reports take turns, and fail with overloaded beyond the limit or after the timeout', async () => {
   const { run, endless, fire } = setUp()
   const running = Array.from({ length: reportsMax - 1 }, () => endless())
   await run()
@@ -58,7 +58,7 @@ test('reports take turns, are limited in number, and time out', async () => {
   await expect.poll(() => run()).toMatchObject({ rows: [] })
 })
 
-test('a report is told when it is overdue, and can then return instead of timing out', async () => {
+test('a report is notified when it is overdue, and can then return early instead of timing out', async () => {
   const { run, time } = setUp()
   let hasEnded = false
   const running = run(undefined, Infinity).finally(() => (hasEnded = true))
@@ -69,7 +69,7 @@ test('a report is told when it is overdue, and can then return instead of timing
   expect(await running).toMatchObject({ rows: [] })
 })
 
-test('a wipe takes one step per pause while reports run, and closing ends them', async () => {
+test('running reports don’t hold up a wipe of deleted data, and they fail when the database is closed', async () => {
   const { stores, connection, run, endless, put } = setUp()
   put('a secret')
   const slow =
@@ -85,7 +85,7 @@ test('a wipe takes one step per pause while reports run, and closing ends them',
   expect(readFileSync(connection.file).includes('a secret')).toBe(false)
 })
 
-test('a snapshot replaces the file under a report, which fails, and the next one reads the new rows', async () => {
+test('a running report fails if a snapshot replaces shop.db, and the next report reads the new rows', async () => {
   const from = setUp()
   const to = setUp()
   from.put('new')
@@ -97,7 +97,7 @@ test('a snapshot replaces the file under a report, which fails, and the next one
   expect((await to.run()).rows).toEqual([{ name: 'new' }])
 })
 
-test('reports run while a snapshot waits for a long reader', async () => {
+test('reports still run while a snapshot install waits for a long-running reader of shop.db', async () => {
   const from = setUp()
   const to = setUp()
   const waiting = vi.spyOn(SnapshotThreads.prototype, 'waitForReaders')
@@ -111,14 +111,14 @@ test('reports run while a snapshot waits for a long reader', async () => {
   await Promise.all([reading, installing])
 })
 
-test('a deleted file is a storage failure', async () => {
+test('running a report after shop.db was deleted causes a storage failure', async () => {
   const { connection, run, failures } = setUp()
   rmSync(connection.file)
   await expect(run()).rejects.toThrow(UnlinkedFileError)
   expect(failures).toHaveLength(1)
 })
 
-test('corruption that the thread finds is a storage failure', async () => {
+test('corruption that the report thread finds causes a storage failure', async () => {
   const { connection, run, failures } = setUp()
   connection.database.unsafeMode().exec(`PRAGMA writable_schema = ON;
     UPDATE sqlite_schema SET sql = 'CREATE garbage' WHERE name = 'records'`)

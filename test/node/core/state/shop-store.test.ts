@@ -80,18 +80,21 @@ const filterSets: Partial<ProductQuery>[] = [
 
 describe.each(storageBackends)('ShopStore lists in %s', (_kind, createBackend) => {
   const sorts = ['title', 'price', '-price', 'newest'] as const
-  test.each(sorts)('by %s: every filter, every page', (sort) => {
-    const { shop } = createBackend().open()
-    put(shop, ...many)
-    for (const filters of filterSets) {
-      const query = { ...filters, sort, limit: 4 }
-      const expected = naiveList(query)
-      expect(walk(shop, query), `${JSON.stringify(query)}`).toEqual(expected)
-      expect(shop.lists.page(query).total, `${JSON.stringify(query)}`).toBe(expected.length)
-    }
-  })
+  test.each(sorts)(
+    'paging through products sorted by %s returns the right products and total for every filter',
+    (sort) => {
+      const { shop } = createBackend().open()
+      put(shop, ...many)
+      for (const filters of filterSets) {
+        const query = { ...filters, sort, limit: 4 }
+        const expected = naiveList(query)
+        expect(walk(shop, query), `${JSON.stringify(query)}`).toEqual(expected)
+        expect(shop.lists.page(query).total, `${JSON.stringify(query)}`).toBe(expected.length)
+      }
+    },
+  )
 
-  test('pages stay stable while the catalog changes', () => {
+  test('paging neither skips nor repeats a product while the catalog changes', () => {
     const { shop } = createBackend().open()
     put(shop, ...many)
     const expected = naiveList({ sort: 'title', limit: 5 })
@@ -106,7 +109,7 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, createBackend) =
     expect(expected.filter((name) => !seen.includes(name) && !deleted.has(name))).toEqual([])
   })
 
-  test('counts follow changes, deletions and rollbacks', () => {
+  test('product counts stay correct after changes, deletions and rollbacks', () => {
     const { shop } = createBackend().open()
     put(shop, ...many)
     const total = (more: Partial<ProductQuery>): number =>
@@ -158,7 +161,7 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, createBackend) =
     expect(new Set(seen).size).toBe(seen.length)
   })
 
-  test('facets: every count is the total with that choice', () => {
+  test('the count of each facet value equals the number of products listed with that value selected', () => {
     const { shop } = createBackend().open()
     put(shop, ...many)
     const names = { category: ['lights', 'seats'], vendor: ['acme', 'brio'], tag: ['new', 'sale'] }
@@ -229,7 +232,7 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, createBackend) =
     })
   })
 
-  test('rejects cursors of another list', () => {
+  test('a cursor that is malformed, or belongs to another sort order or query, is rejected', () => {
     const { shop } = createBackend().open()
     put(shop, ...many)
     const next = shop.lists.page({ sort: 'title', limit: 2 }).next ?? ''
@@ -264,7 +267,7 @@ describe.each(storageBackends)('ShopStore search in %s', (_kind, createBackend) 
   const search = (shop: ShopDatabase, q: string, more: Partial<ProductQuery> = {}): string[] =>
     walk(shop, { q, sort: 'relevance', limit: 1, ...more })
 
-  test('finds prefixes, several words and folded accents, best first', () => {
+  test('search matches prefixes and several words, ignores case and accents, and returns the best match first', () => {
     const { shop } = createBackend().open()
     put(shop, ...products)
     expect(search(shop, 'torch')).toEqual(['b', 'a', 'd'])
@@ -301,7 +304,7 @@ describe.each(storageBackends)('ShopStore search in %s', (_kind, createBackend) 
   })
 
   test.each(['relevance', 'price', 'newest'] as const)(
-    'by %s: pages stay stable while the matches and term frequencies change',
+    'paging through results sorted by %s neither skips nor repeats a product while other matches are added and deleted',
     (sort) => {
       const { shop } = createBackend().open()
       const lamps = Array.from({ length: 40 }, (_, number) =>
@@ -327,7 +330,7 @@ describe.each(storageBackends)('ShopStore search in %s', (_kind, createBackend) 
     },
   )
 
-  test('all pages are returned when there are more matches than are kept sorted at once', () => {
+  test('paging returns every match even if there are more matches than the search keeps sorted at once', () => {
     const { shop } = createBackend().open()
     const count = 5_100
     shop.transaction((tables) => {
@@ -348,7 +351,7 @@ describe.each(storageBackends)('ShopStore search in %s', (_kind, createBackend) 
     }
   })
 
-  test('no input is a syntax error', () => {
+  test('no search text, however unusual, causes a syntax error', () => {
     const { shop } = createBackend().open()
     put(shop, ...products)
     const typed = [
@@ -370,7 +373,7 @@ describe.each(storageBackends)('ShopStore search in %s', (_kind, createBackend) 
     expect(search(shop, '"torch"')).toEqual(['b', 'a', 'd'])
   })
 
-  test('follows changes', () => {
+  test('search results reflect changed and deleted products', () => {
     const { shop } = createBackend().open()
     put(shop, ...products)
     expect(search(shop, 'tent')).toEqual(['c'])

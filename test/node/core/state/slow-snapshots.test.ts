@@ -37,7 +37,7 @@ test('a catalog snapshot that takes longer than the request timeout is created o
   expect(installed(to)).toEqual(before + 1)
 })
 
-test('the removal of a voter names the member that it waits for, until that has its snapshot', async () => {
+test('removing a voter fails and names its replacement while the replacement is still waiting for its snapshot, and then succeeds', async () => {
   const cluster = await stockedCluster(4)
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const primary = cluster.primary as Host
@@ -52,7 +52,7 @@ test('the removal of a voter names the member that it waits for, until that has 
   expect(isVoter(next)).toBe(true)
 })
 
-test('the versions after a catalog snapshot are retained while it is made and installed', async () => {
+test('the sender retains the catalog versions after a snapshot while the snapshot is being created and installed', async () => {
   const { cluster, from, to } = await startVoterAndNonVoter()
   delaySnapshots(from, 2_000)
   const receive = to.parts.shop.receive.bind(to.parts.shop)
@@ -66,19 +66,22 @@ test('the versions after a catalog snapshot are retained while it is made and in
   await cluster.run(pulled)
 })
 
-test.for([0, 500_000])('a snapshot arrives over a link that is slow from byte %i on', async (slowFrom) => {
-  const { cluster, from, to } = await startVoterAndNonVoter()
-  const { snapshotStore } = from.parts.snapshots
-  const sizeBytes = 1_800_000
-  snapshotStore.read = async (_member, _id, offset, sizeBytesMax) => {
-    const bytes = new Uint8Array(Math.min(sizeBytesMax, sizeBytes - offset))
-    // 50 kB a second.
-    if (offset >= slowFrom) await pause(from.parts.clock, bytes.length / 50)
-    return bytes
-  }
-  const chunks = await cluster.run(Array.fromAsync(to.parts.snapshots.read(from.id, 'id', sizeBytes)))
-  expect(Buffer.concat(chunks)).toHaveLength(sizeBytes)
-})
+test.for([0, 500_000])(
+  'a snapshot download completes over a link that becomes slow at byte %i',
+  async (slowFrom) => {
+    const { cluster, from, to } = await startVoterAndNonVoter()
+    const { snapshotStore } = from.parts.snapshots
+    const sizeBytes = 1_800_000
+    snapshotStore.read = async (_member, _id, offset, sizeBytesMax) => {
+      const bytes = new Uint8Array(Math.min(sizeBytesMax, sizeBytes - offset))
+      // 50 kB a second.
+      if (offset >= slowFrom) await pause(from.parts.clock, bytes.length / 50)
+      return bytes
+    }
+    const chunks = await cluster.run(Array.fromAsync(to.parts.snapshots.read(from.id, 'id', sizeBytes)))
+    expect(Buffer.concat(chunks)).toHaveLength(sizeBytes)
+  },
+)
 
 /** Runs the first 90 seconds of a download that takes two minutes. */
 async function startLongDownload(cluster: SimulatedCluster, from: Host, to: Host) {
@@ -99,21 +102,24 @@ async function startLongDownload(cluster: SimulatedCluster, from: Host, to: Host
 test.for([
   ['removed', 6_000],
   ['superseded', 30_000],
-] as const)('a long download ends early if its dead sender is %s', async ([fate, limitMs]) => {
-  const cluster = await stockedCluster(3, { eligible: 1 })
-  const [primary, from, to] = cluster.hosts as [Host, Host, Host]
-  const { pulled } = await startLongDownload(cluster, from, to)
-  const onFailure = vi.fn<() => void>()
-  pulled.catch(onFailure)
-  from.kill()
-  const sent = fate === 'superseded' ? primary.parts.snapshots.send(to.id) : null
-  if (fate === 'removed') await cluster.run(primary.api.cluster.removeMember(from.name))
-  await cluster.runFor(limitMs)
-  expect(onFailure).toHaveBeenCalledOnce()
-  if (sent !== null) await cluster.run(sent)
-})
+] as const)(
+  'a long snapshot download from a dead member is abandoned early once that sender is %s',
+  async ([fate, limitMs]) => {
+    const cluster = await stockedCluster(3, { eligible: 1 })
+    const [primary, from, to] = cluster.hosts as [Host, Host, Host]
+    const { pulled } = await startLongDownload(cluster, from, to)
+    const onFailure = vi.fn<() => void>()
+    pulled.catch(onFailure)
+    from.kill()
+    const sent = fate === 'superseded' ? primary.parts.snapshots.send(to.id) : null
+    if (fate === 'removed') await cluster.run(primary.api.cluster.removeMember(from.name))
+    await cluster.runFor(limitMs)
+    expect(onFailure).toHaveBeenCalledOnce()
+    if (sent !== null) await cluster.run(sent)
+  },
+)
 
-test('a long download resumes after a minute without its link', async () => {
+test('a long snapshot download resumes after a network partition of one minute', async () => {
   const { cluster, from, to } = await startVoterAndNonVoter()
   const { before, pulled } = await startLongDownload(cluster, from, to)
   cluster.network.partition([[from.id], [to.id]])
@@ -124,7 +130,7 @@ test('a long download resumes after a minute without its link', async () => {
   expect(installed(to)).toBe(before + 1)
 })
 
-test('a new voter gets a slowly made full snapshot while the catalog and the log move on', async () => {
+test('a new node becomes a voter although its snapshot is slow to create, and the catalog and the log keep changing meanwhile', async () => {
   const limits = { logEntriesMax: 4, logStepEntriesMax: 2, snapshotChunkSizeBytes: 64 * 1024 }
   const cluster = await stockedCluster(2, { limits })
   const primary = cluster.primary as Host

@@ -24,19 +24,19 @@ function prepare(sizeBytes: number) {
   return { from, to: `${from}.compressed`, bytes, expectSame }
 }
 
-test('the halves that two threads compress make one snapshot', async () => {
+test('a large file whose halves are compressed by two threads decompresses to the original', async () => {
   const { from, to, expectSame } = prepare(splitSizeBytesMin + 4_099)
   await compressFile(from, to)
   await expectSame([readFileSync(to)])
 })
 
-test('a failure of the second thread fails the snapshot', async () => {
+test('compressing a snapshot fails if the second thread fails', async () => {
   const { from, to } = prepare(splitSizeBytesMin)
   writeFileSync(toSecondHalfPath(to), 'left over')
   await expect(compressFile(from, to)).rejects.toThrow('EEXIST')
 })
 
-test('blocks of 1 MiB, which 1.0.0-rc.3 writes, are decompressed', async () => {
+test('a snapshot with blocks of 1 MiB, as release 1.0.0-rc.3 writes them, can be decompressed', async () => {
   const { bytes, expectSame } = prepare(1024 * 1024)
   await expectSame(compressBlocks([bytes]))
 })

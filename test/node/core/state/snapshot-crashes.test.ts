@@ -65,7 +65,7 @@ test('a large snapshot is decompressed while it arrives, and is installed only i
   await expect(interrupted.install()).rejects.toThrow('stopped')
 })
 
-test('killed at any moment of an installation: the old rows or the new ones', async () => {
+test('a node that is killed at any moment of a snapshot install restarts with either the old rows or the new rows', async () => {
   const source = memoryStores()
   const applying = new TestStateMachine(source.shop).begin()
   for (let number = 0; number < 40; number += 1) applying.change(replace(`new-${number}`))
@@ -106,7 +106,7 @@ test('killed at any moment of an installation: the old rows or the new ones', as
   stores.close()
 })
 
-test('closing during creation or validation changes nothing, and the next start cleans up', async () => {
+test('closing the databases while a snapshot is being created or validated changes no rows, and the next start deletes the temporary files', async () => {
   const source = memoryStores()
   new TestStateMachine(source.shop).begin().change(replace('new'))
   const directory = join(temporaryDirectory(), 'n1')
@@ -124,7 +124,7 @@ test('closing during creation or validation changes nothing, and the next start 
   reopened.close()
 })
 
-test('deleting the data directory during a download rejects the snapshot, and is not fatal', async () => {
+test('deleting the data directory during a snapshot download only rejects the snapshot, without a fatal storage error', async () => {
   const directory = join(temporaryDirectory(), 'n1')
   const stores = openStores(directory, options())
   const sink = stores.shop.receive('catalog')

@@ -19,7 +19,7 @@ import {
 
 vi.mock(import('node:fs'), { spy: true })
 
-test('a snapshot is fsynced, the old WAL is durably gone, and the rename is durable, in order', async () => {
+test('installing a snapshot fsyncs the new file, then the deletion of the old WAL, and then the rename', async () => {
   const source = memoryStores()
   new TestStateMachine(source.shop).begin()
   const directory = join(temporaryDirectory(), 'n1')

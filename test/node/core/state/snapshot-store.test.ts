@@ -83,7 +83,7 @@ test('a snapshot can be read only by the member it was opened for', async () => 
   await expect(snapshotStore.read(a, id, 0, 8)).rejects.toThrow('no such snapshot')
 })
 
-test('entries after a snapshot are pinned while it is read, and until its reader expires', async () => {
+test('log entries and catalog versions after a snapshot are retained until its idle download expires', async () => {
   const { snapshotStore, applying, pass } = setUp()
   const { id } = await snapshotStore.open('full', a)
   const index = applying.index
@@ -100,7 +100,7 @@ test('entries after a snapshot are pinned while it is read, and until its reader
   expect(snapshotStore.pinnedVersion()).toBeNull()
 })
 
-test('entries after a snapshot stay pinned however long the receiver takes to install it', async () => {
+test('log entries after a snapshot are retained however long the receiver takes to install it', async () => {
   const { snapshotStore, options, applying, pass } = setUp()
   // The member has read the whole snapshot, and responds once it is installed.
   const request = (
@@ -129,7 +129,7 @@ test('entries after a snapshot stay pinned however long the receiver takes to in
   expect(snapshotStore.pinnedIndex()).toBe(applying.index)
 })
 
-test('a returning reader resumes its full snapshot; a rejected snapshot is not shared', async () => {
+test('a member that asks again gets the same full snapshot, unless it has rejected that snapshot', async () => {
   const { snapshotStore, applying, made, pass } = setUp()
   const first = await snapshotStore.open('full', a)
   pass(20_000)
@@ -141,7 +141,7 @@ test('a returning reader resumes its full snapshot; a rejected snapshot is not s
   expect(second.source.catalog.version).toBe(2)
 })
 
-test('an old snapshot is not shared, and the number of snapshots is limited', async () => {
+test('a snapshot older than ten seconds is not shared with new readers, and opening a fifth snapshot fails with overloaded', async () => {
   const { snapshotStore, made, pass } = setUp()
   const ids: string[] = []
   for (const member of ['1', '2', '3', '4'] as MemberId[]) {

@@ -67,7 +67,7 @@ describe.each(pairs.slice(2))('a snapshot, %s', (_name, from, to) => {
 
 /** Defines the tests that show that the receiver reads what the sender writes. */
 function defineTransferTests(makeFrom: () => StorageBackend, makeTo: () => StorageBackend): void {
-  test('full: everything, and the log goes on from there', async () => {
+  test('a full snapshot transfers all rows, and the receiver can apply later commands with the same results', async () => {
     const from = busyShop(makeFrom())
     const toBackend = makeTo()
     let to = toBackend.open()
@@ -90,7 +90,7 @@ function defineTransferTests(makeFrom: () => StorageBackend, makeTo: () => Stora
     expect(to.shop.lists.page({ q: 'lam', sort: 'relevance', limit: 5 }).total).toBe(1)
   })
 
-  test('catalog: products and members, no trace of orders and accounts', async () => {
+  test('a catalog snapshot transfers products and members, and contains no trace of orders or accounts', async () => {
     const from = busyShop(makeFrom())
     const source = await from.stores.shop.snapshot('catalog')
     expect(source.catalog).toEqual(from.stores.shop.versions.current())
@@ -122,7 +122,7 @@ function defineTransferTests(makeFrom: () => StorageBackend, makeTo: () => Stora
  * and a receiver with different kinds of storage.
  */
 function defineRuleTests(makeFrom: () => StorageBackend, makeTo: () => StorageBackend): void {
-  test('excludes writes made while it is read', async () => {
+  test('a snapshot excludes the writes that are made while it is being read', async () => {
     const from = busyShop(makeFrom())
     const source = await from.stores.shop.snapshot('full')
     const sink = (() => {
@@ -142,7 +142,7 @@ function defineRuleTests(makeFrom: () => StorageBackend, makeTo: () => StorageBa
     expect(computeCatalogDigest(sink.to.shop.products.texts())).toBe(source.catalog.digest)
   })
 
-  test('is rejected if truncated, foreign, older or corrupt', async () => {
+  test('a snapshot is rejected if it is truncated, corrupt, older than the receiver’s rows, or from another cluster', async () => {
     const from = busyShop(makeFrom())
     const good = await readAllBytes(from.stores.shop.snapshot('full'))
     const toBackend = makeTo()
@@ -185,7 +185,7 @@ function defineRuleTests(makeFrom: () => StorageBackend, makeTo: () => StorageBa
     expect(to.shop.replicationMode()).toBe('log')
   })
 
-  test('the node keeps working during validation, and its changes are taken into account', async () => {
+  test('a newer member list that the receiver stores while it validates a catalog snapshot survives the install', async () => {
     const from = busyShop(makeFrom())
     const good = await readAllBytes(from.stores.shop.snapshot('catalog'))
     const to = makeTo().open()
@@ -205,7 +205,7 @@ function defineRuleTests(makeFrom: () => StorageBackend, makeTo: () => StorageBa
     expect(to.shop.members.version()).toBe(99)
   })
 
-  test('never moves a log follower backward, and keeps a newer member list', async () => {
+  test('a snapshot never takes the receiver backward: a voter rejects an older one, and a non-voter keeps its newer member list', async () => {
     const from = busyShop(makeFrom())
     const to = makeTo().open()
     setCluster(to)
@@ -222,7 +222,7 @@ function defineRuleTests(makeFrom: () => StorageBackend, makeTo: () => StorageBa
     expect(from.stores.shop.variants.get(variant('lamp-sku').id)?.price).toBe(1_000)
   })
 
-  test('full: installs exactly its rows, not the newer members received by gossip', async () => {
+  test('a full snapshot installs exactly its own member list, even if the receiver has a newer one from gossip', async () => {
     const from = busyShop(makeFrom())
     const to = makeTo().open()
     setCluster(to)
@@ -235,7 +235,7 @@ function defineRuleTests(makeFrom: () => StorageBackend, makeTo: () => StorageBa
     expect(to.shop.members.version()).toBe(1)
   })
 
-  test('replaces diverged rows even if its catalog is older', async () => {
+  test('a snapshot with an older catalog is accepted if the receiver’s rows have diverged', async () => {
     const from = busyShop(makeFrom())
     const to = makeTo().open()
     setCluster(to)

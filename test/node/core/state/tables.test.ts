@@ -23,7 +23,7 @@ import { SoukError } from '#util/errors.ts'
 import type { CommandId, Digest, MemberId, Sku, UserId } from '#util/ids.ts'
 
 describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) => {
-  test('keeps products exactly, with variants by id', () => {
+  test('a stored product is read back unchanged, and its current variants can be looked up by id', () => {
     const { shop } = createBackend().open()
     const one = product('lamp', 1, {
       title: 'Lamp',
@@ -44,7 +44,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(shop.products.text(one.handle)).toBeNull()
   })
 
-  test('a variant that moves within one version belongs to its new product', () => {
+  test('a variant that moves to another product within one transaction belongs to the new product', () => {
     const { shop } = createBackend().open()
     put(shop, product('a', 1, { variants: [variant('s1')] }))
     put(shop, product('b', 2, { variants: [variant('s1')] }), product('a', 2, { variants: [variant('s2')] }))
@@ -52,7 +52,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(shop.variants.findOwner(variantId('s2'))).toBe('a')
   })
 
-  test('retains a bounded number of versions for lagging members', () => {
+  test('the catalog versions retained for lagging members are bounded in number and in size', () => {
     const { shop } = createBackend().open()
     const digest = '0'.repeat(64) as Digest
     const record = (version: number, text = '') => ({
@@ -82,7 +82,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(shop.versions.after(2_079, 1_000)).toHaveLength(1)
   })
 
-  test('retains the versions that a snapshot reader needs', () => {
+  test('catalog versions that a snapshot reader still needs are retained beyond the limit', () => {
     const { shop } = createBackend().open()
     const digest = '0'.repeat(64) as Digest
     shop.versions.readers.add(() => 5)
@@ -96,7 +96,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(shop.versions.after(4, 1)).toBeNull()
   })
 
-  test('keeps the history of the catalog, newest first, in pages, also of one product', () => {
+  test('the catalog’s change history is listed newest first, in pages, and can be filtered by product', () => {
     const backend = createBackend()
     const stores = backend.open()
     const entry = (version: number, name: string): CatalogHistoryEntry => ({
@@ -121,7 +121,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(() => shop.history.page({ limit: 2, cursor: 'nonsense' })).toThrow(SoukError)
   })
 
-  test('keeps orders, sold tags, notices and erasable contacts', () => {
+  test('orders, their sold cart entries and their updates survive a reopen, and an order’s personal data can be erased', () => {
     const backend = createBackend()
     const stores = backend.open()
     const order = (number: number, of: UserId, more: Partial<OrderRecord> = {}): OrderRecord => ({
@@ -185,7 +185,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(shop.orders.get(orderId(2))?.note).toBe('ring twice')
   })
 
-  test('finds orders by number, words and time, in pages that neither skip nor repeat', () => {
+  test('orders can be filtered by number, words and time, in pages that neither skip nor repeat an order', () => {
     const { shop } = createBackend().open()
     const at = (number: number): string => new Date(Date.UTC(2026, 0, 1) + (number % 7) * 1_000).toISOString()
     const order = (number: number): OrderRecord => ({
@@ -257,7 +257,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(() => shop.orders.page({ limit: 1, from: at(1), cursor: next ?? '' })).toThrow(SoukError)
   })
 
-  test('keeps accounts, members, results and single values', () => {
+  test('accounts, members, command results and meta values survive a reopen', () => {
     const backend = createBackend()
     const stores = backend.open()
     const account: AccountRecord = { id: user, email: 'Ada@Example.com', passwordHash: 'h', createdAt: 'now' }
@@ -303,7 +303,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(shop.results.get('c2' as CommandId)).toMatchObject({ ok: false, code: 'conflict' })
   })
 
-  test('an erased account is gone for good, and is reported in log order', () => {
+  test('an erased account can’t be found after a reopen, and erasures are listed in log order', () => {
     const backend = createBackend()
     const stores = backend.open()
     const account = (id: UserId): AccountRecord => ({
@@ -334,7 +334,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(shop.accounts.digest()).toBe('ab'.repeat(32))
   })
 
-  test('only a tombstone and pending orders of an erased user stay in local.db', () => {
+  test('erasing a user from local.db leaves only a tombstone and the user’s pending orders', () => {
     const backend = createBackend()
     const stores = backend.open()
     const { local } = stores
@@ -379,7 +379,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(isOver('x', otherUser, 60)).toBe(false)
   })
 
-  test('following the log from its first entry starts from empty rows', () => {
+  test('a non-voter that starts to apply the log from its first entry first clears the rows that it had copied', () => {
     const backend = createBackend()
     const stores = backend.open()
     stores.shop.transaction((tables) => {

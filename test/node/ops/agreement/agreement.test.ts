@@ -23,7 +23,7 @@ function startNodes(given: Record<string, SharedSettings> = {}) {
   return { cluster, settings, listSentences, waitForTroubles }
 }
 
-test('every node names the settings and the member that differ, until they agree', async () => {
+test('every node reports which member differs in which settings, until the settings agree', async () => {
   const { cluster, settings, waitForTroubles } = startNodes()
   await waitForTroubles()
   settings['n1'] = { 'public-url': ['null'], 'order-wait': ['7000'] }
@@ -39,7 +39,7 @@ test('every node names the settings and the member that differ, until they agree
   await waitForTroubles()
 })
 
-test('a member that is down is not compared', async () => {
+test('the settings of a member that is down are not compared', async () => {
   const { cluster, waitForTroubles } = startNodes({ n3: { ...usual, 'public-url': ['null'] } })
   await waitForTroubles('n3 differs from n1 and n2 in --public-url.')
   expect(cluster.host('n1').api.cluster.health().troubles).toMatchObject([
@@ -49,7 +49,7 @@ test('a member that is down is not compared', async () => {
   await waitForTroubles('n3 is dead. Orders continue, but will wait if another voter dies.')
 })
 
-test('neither another release nor a rotation of the secret is a difference, or hides one', async () => {
+test('members with different releases or in the middle of a secret rotation report only real differences in their settings', async () => {
   const next = { 'public-url': usual['public-url']!, 'order-wait': ['9000', 'default'], added: ['1'] }
   const { cluster, settings, listSentences, waitForTroubles } = startNodes({ n2: next })
   await waitForTroubles()

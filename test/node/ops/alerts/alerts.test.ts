@@ -43,7 +43,7 @@ async function begin(nodes = 3, owners = ['ada@example.test']) {
 
 const listKinds = ({ api }: Host): string[] => api.cluster.health().troubles.map(({ kind }) => kind)
 
-test('a dead host gets one e-mail, across restarts and sender changes, and one when it is back', async () => {
+test('a dead host causes one alert e-mail, even if the other nodes restart, and one more e-mail when it is back', async () => {
   const { cluster, smtp, settle, n1, n2, n3 } = await begin()
   n3.kill()
   expect(await settle(afterMs - 1_000)).toEqual([])
@@ -58,7 +58,7 @@ test('a dead host gets one e-mail, across restarts and sender changes, and one w
   expect(await settle()).toEqual(['Resolved: n3 is dead'])
 })
 
-test('the survivor of a lost quorum tells the owner, and again a day later', async () => {
+test('the last node of a cluster that has lost its quorum e-mails the owner, and sends a reminder a day later', async () => {
   const { cluster, smtp, settle, n1, n2 } = await begin()
   for (const host of [n1, n2]) host.kill()
   expect(await settle()).toEqual(['Alert: Orders are waiting: 1 of 3 voters is alive (and 1 more)'])
@@ -69,7 +69,7 @@ test('the survivor of a lost quorum tells the owner, and again a day later', asy
   expect(await settle()).toEqual([expect.stringMatching(/^Reminder: Orders are waiting/)])
 })
 
-test('a rolling restart sends no e-mail, and one node at a time sends the heartbeat', async () => {
+test('a rolling restart causes no alert e-mail, and the heartbeats to the monitor continue without duplicates', async () => {
   const { cluster, pings, settle } = await begin()
   for (const host of cluster.hosts) {
     await cluster.run(host.stop())
@@ -84,7 +84,7 @@ test('a rolling restart sends no e-mail, and one node at a time sends the heartb
 })
 
 test.each([1, 3])(
-  'each side of a partition tells its view, and the end is told once (n%i)',
+  'when n%i is partitioned off, each side sends its own alert, and only one e-mail reports the resolution',
   async (number) => {
     const { cluster, settle } = await begin()
     cluster.isolate(cluster.host(`n${number}`))
@@ -97,7 +97,7 @@ test.each([1, 3])(
   },
 )
 
-test('a host that had no network does not send its old alerts when it is back', async () => {
+test('a host that had no network does not send its outdated alerts when it is back', async () => {
   const { cluster, smtp, settle, n1 } = await begin()
   const down = { failedAt: 'connection', status: null, text: 'no route' } as const
   smtp.refuse = ({ text }) => (text.includes('as n1 sees') ? down : null)
@@ -110,7 +110,7 @@ test('a host that had no network does not send its old alerts when it is back', 
   expect(await settle()).toEqual(['Resolved: n1 is unresponsive'])
 })
 
-test('while the SMTP server fails, the status says so and heartbeats stop; then the alert goes', async () => {
+test('while an alert can’t be sent because the SMTP server is down, heartbeats to the monitor stop, and the alert is sent when the server is back', async () => {
   const { smtp, countPings, settle, n1, n3 } = await begin()
   smtp.isDown = true
   n3.kill()
@@ -125,7 +125,7 @@ test('while the SMTP server fails, the status says so and heartbeats stop; then 
   expect(countPings()).toBeGreaterThan(0)
 })
 
-test('a trouble that came and went during an outage of the SMTP server is told as resolved', async () => {
+test('a problem that began and ended during an SMTP outage is reported in a single “Resolved” e-mail', async () => {
   const { smtp, settle, n3 } = await begin()
   smtp.isDown = true
   n3.kill()
@@ -136,7 +136,7 @@ test('a trouble that came and went during an outage of the SMTP server is told a
   expect(await settle()).toEqual(['Resolved: n3 is dead'])
 })
 
-test('an owner whose mailbox fails delays no other, and is retried under one Message-ID', async () => {
+test('an owner’s full mailbox does not delay the alert to other owners, and is retried with the same Message-ID', async () => {
   const { smtp, settle, n3 } = await begin(3, ['full@example.test', 'gone@example.test', 'ada@example.test'])
   const attempts: { to: string; messageId: string }[] = []
   let isFull = true
@@ -155,7 +155,7 @@ test('an owner whose mailbox fails delays no other, and is retried under one Mes
   expect(new Set(attempts.map(({ messageId }) => messageId)).size).toBe(3)
 })
 
-test('without e-mail, a lasting trouble is logged and stops the heartbeat', async () => {
+test('if no node can send e-mail, a lasting problem is logged, and heartbeats to the monitor stop until it ends', async () => {
   const { cluster, countPings, settle, n3 } = await begin()
   cluster.network.hasSmtp = () => false
   n3.kill()
@@ -167,7 +167,7 @@ test('without e-mail, a lasting trouble is logged and stops the heartbeat', asyn
   expect(countPings()).toBeGreaterThan(0)
 })
 
-test('a trouble that only one node sees is told once, and fails the probe of every node', async () => {
+test('a problem that only one node sees causes one alert, and the other nodes also report that there is a problem', async () => {
   const { settle, n1, n3 } = await begin()
   let isPresent = true
   const issue = {
@@ -184,7 +184,7 @@ test('a trouble that only one node sees is told once, and fails the probe of eve
   expect(n1.api.alerts.hasTrouble()).toBe(false)
 })
 
-test('a heartbeat that fails is a trouble, which shows no part of its URL', async () => {
+test('a failing heartbeat to the monitor causes an alert that reveals no part of the secret URL', async () => {
   const { cluster, smtp, settle, n1 } = await begin()
   cluster.network.receivers.set(monitor, () => ({
     status: null,
@@ -195,7 +195,7 @@ test('a heartbeat that fails is a trouble, which shows no part of its URL', asyn
   expect(shown).not.toMatch(/monitor\.test|ping\/secret/)
 })
 
-test('an SMTP server that stops the shop’s e-mails is a trouble, which the monitor learns of', async () => {
+test('if the SMTP server is down and order e-mails are waiting, the status reports that, and heartbeats to the monitor stop', async () => {
   const { cluster, smtp, countPings, n1 } = await begin(1)
   smtp.isDown = true
   await sell(cluster)

@@ -34,7 +34,7 @@ function play(minutes: number, script: (minute: number) => (HealthIssue | false)
   return { mails, lines: mails.map(({ line }) => line) }
 }
 
-test('a trouble gets one e-mail after five minutes, one a day, and one when it has ended', () => {
+test('a problem causes an alert after five minutes, a reminder every day, and an e-mail when it has ended', () => {
   const { mails, lines } = play(4_000, (minute) => [minute < 3_000 && issue('dead', 'n2')])
   expect(lines).toEqual([
     '5 Alert: n2 dead',
@@ -47,7 +47,7 @@ test('a trouble gets one e-mail after five minutes, one a day, and one when it h
   expect(mails[0]!.html).toContain('Kiln &#60;&#38;&#62; Co needs your attention.')
 })
 
-test('a rolling restart of many nodes, a new host’s copying and a rare blip get none', () => {
+test('a rolling restart of many nodes, a new host that is copying data, and brief recurring overloads cause no e-mail', () => {
   const { lines } = play(300, (minute) => [
     minute < 100 && issue('stopped', `n${Math.floor(minute / 4)}`),
     minute < 25 && issue('replicating', 'n26'),
@@ -56,7 +56,7 @@ test('a rolling restart of many nodes, a new host’s copying and a rare blip ge
   expect(lines).toEqual([])
 })
 
-test('a node that keeps crashing is one alert, whatever its absence is called', () => {
+test('a node that keeps crashing causes one alert, although it is alternately reported as dead, silent and stopped', () => {
   const kinds = ['dead', 'silent', 'stopped'] as const
   const { lines } = play(200, (minute) => [
     minute < 100 && minute % 3 < 2 && issue(kinds[Math.floor(minute) % 3]!, 'n2'),
@@ -64,7 +64,7 @@ test('a node that keeps crashing is one alert, whatever its absence is called', 
   expect(lines).toEqual([expect.stringMatching(/^\d\d? Alert: n2/), expect.stringMatching(/^105 Resolved/)])
 })
 
-test('a trouble that keeps returning stays open from its third time, until it is gone for an hour', () => {
+test('the third alert for a problem that keeps returning stays open until the problem has been gone for an hour', () => {
   const { lines } = play(600, (minute) => [minute < 390 && minute % 20 < 10 && issue('backup-behind')])
   expect(lines.map((line) => line.split(':')[0])).toEqual([
     '5 Alert',
@@ -76,7 +76,7 @@ test('a trouble that keeps returning stays open from its third time, until it is
   ])
 })
 
-test('troubles that begin or end close together share an e-mail, and a later one gets its own', () => {
+test('problems that begin or end close together share one e-mail, and a later problem gets its own', () => {
   const { mails, lines } = play(200, (minute) => [
     minute < 50
       ? minute >= 20
@@ -94,14 +94,14 @@ test('troubles that begin or end close together share an e-mail, and a later one
   expect(mails[2]!.text).toContain('What to do: Fix backup-behind.')
 })
 
-test('damage that is repaired at once is still told', () => {
+test('damage to the backup causes an alert even if it is repaired immediately', () => {
   const { lines } = play(100, (minute) => [
     minute < 60 && issue(minute < 1 ? 'backup-damaged' : 'backup-repaired'),
   ])
   expect(lines).toEqual(['5 Alert: backup-repaired', '65 Resolved: backup-repaired'])
 })
 
-test('a trouble that the other side’s notice lacks is not news again when a partition heals', () => {
+test('a problem that was already alerted is not alerted again immediately when a partition heals and the other side’s last e-mail doesn’t list it', () => {
   const tracker = new TroubleTracker(afterMs)
   const present = new Set(['down n3'])
   for (const open of [[], [], ['down n3']]) tracker.observe(present, open, afterMs)

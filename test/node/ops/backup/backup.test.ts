@@ -91,7 +91,7 @@ async function takeAround(
   return await cluster.run(takeBackup(host))
 }
 
-test('an order between cart export and snapshot appears once; a later one alters no cart', async () => {
+test('an order placed while a backup is being taken is restored with its cart emptied, and an order after the backup leaves its cart intact', async () => {
   const cluster = await stockedCluster(3)
   const [n1] = cluster.hosts as [Host]
   const early = cluster.guest()
@@ -110,7 +110,7 @@ test('an order between cart export and snapshot appears once; a later one alters
   expect((await orders.listLocal({ limit: 9 })).items.map(({ user }) => user)).toEqual([early])
 })
 
-test('a backup survives the primary’s death', async () => {
+test('a backup completes although the primary dies while it is being taken', async () => {
   const cluster = await stockedCluster(5, { eligible: 3 })
   const last = cluster.hosts[4] as Host
   await cluster.waitFor('it knows the voters', () => last.parts.primaryTracker.voters().length === 3)
@@ -120,7 +120,7 @@ test('a backup survives the primary’s death', async () => {
   expect(await getLines(await restoredCluster(file), user)).toEqual(['1 LAMP'])
 })
 
-test('a lagging voter refuses to open a snapshot', async () => {
+test('a voter refuses to open a backup snapshot at a log index that it has not applied', async () => {
   const cluster = await stockedCluster(3)
   const [n1, n2] = cluster.hosts as [Host, Host]
   const index = n2.parts.raftDriver.appliedIndex + 100
@@ -128,7 +128,7 @@ test('a lagging voter refuses to open a snapshot', async () => {
   await expect(cluster.run(pending)).rejects.toMatchObject({ code: 'behind' })
 })
 
-test('diverged cart replicas are merged, and unreachable members are listed', async () => {
+test('a backup includes all diverged replicas of a cart, which the restore merges, and names the members that did not respond', async () => {
   const cluster = await stockedCluster(3, { hasOwnVoters: true })
   const [one, other, away] = cluster.hosts as [Host, Host, Host]
   const user = cluster.guest()

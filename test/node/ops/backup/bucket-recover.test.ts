@@ -35,7 +35,7 @@ async function startAlone(cluster: SimulatedCluster, survivor: Host): Promise<vo
   await waitForCopy(cluster)
 }
 
-test('a survivor gets the later orders with their numbers, and images, even after its removal', async () => {
+test('souk recover adds the later orders, with their numbers, and the images from the bucket, even on a node that the cluster had removed', async () => {
   const { cluster, bucket, survivor } = await loseSecondary()
   const image = await addPoster(cluster)
   await cluster.run(cluster.primary!.api.cluster.removeMember(survivor.name, true))
@@ -49,7 +49,7 @@ test('a survivor gets the later orders with their numbers, and images, even afte
   expect(survivor.parts.bucketPeers.listAbandoned()).toEqual([])
 })
 
-test('entries that an isolated primary never committed give way to those of the bucket', async () => {
+test('souk recover replaces an isolated primary’s uncommitted log entries with the entries in the bucket', async () => {
   const { cluster, bucket } = await startShop(3)
   const survivor = cluster.primary!
   const lastIndex = survivor.stores.log.lastIndex()
@@ -69,7 +69,7 @@ test('entries that an isolated primary never committed give way to those of the 
   expect([...survivor.stores.shop.products.texts()]).toHaveLength(2)
 })
 
-test('a bucket that has more beyond a gap, or is damaged or down, needs its own confirmation', async () => {
+test('souk recover requires the -without-backup confirmation if the bucket has a gap, is damaged or is down', async () => {
   const { cluster, bucket, survivor } = await loseSecondary()
   await sellAndCopy(cluster)
   const segment = listKeys(bucket, 'log').at(-1)!
@@ -91,7 +91,7 @@ test('a bucket that has more beyond a gap, or is damaged or down, needs its own 
   expect(await recover({ withoutBackup: true })).toContain('with 1 order:')
 })
 
-test('recovering the shop undoes a mistaken takeover, and neither side’s orders are deleted', async () => {
+test('recovering the original shop undoes a mistaken takeover, and the other cluster’s orders stay in the bucket', async () => {
   const { cluster, bucket } = await startShop(1)
   const host = cluster.host('n1')
   const mistake = await bootFromBucket({ bucket }, cluster.nowMs + 1_000)
@@ -111,7 +111,7 @@ test('recovering the shop undoes a mistaken takeover, and neither side’s order
   expect(await recoverHost(cluster, host, { bucket })).not.toContain('LACKS')
 })
 
-test('a restore follows the successor of a cluster that sold until stopped, and names any gap', async () => {
+test('if a replaced cluster kept selling for a while, a restore takes its successor once that has written later, and notes the missing changes', async () => {
   const { cluster, bucket } = await startShop(1)
   const old = cluster.primary!.stores.shop.clusterId()
   const successor = await bootFromBucket({ bucket }, cluster.nowMs + 1_000)
@@ -127,7 +127,7 @@ test('a restore follows the successor of a cluster that sold until stopped, and 
   expect(notes).toContain(`not in it: changes of cluster ${old}, which stay in the bucket`)
 })
 
-test('a recovered copy stays a copy, and a directory that is recovered as one stops nobody', async () => {
+test('a node recovered with --copy stops no other node, and stays a copy when it is recovered again', async () => {
   const { cluster, bucket, survivor } = await loseSecondary()
   for (const copy of [true, false]) {
     await recoverHost(cluster, survivor, { bucket, copy })

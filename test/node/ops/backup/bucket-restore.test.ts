@@ -29,7 +29,7 @@ const email = 'ada@example.test'
 const at = ({ history }: OrderRecord) => ({ toMs: Date.parse(history.at(-1)!.at) })
 const toNumbers = (lines: readonly string[]) => lines.map((line) => line.split(' ')[0])
 
-test('--to ends at any order, in a segment and across full backups, and lists the later ones', async () => {
+test('a restore with --to can end at any order, within a segment or across full backups, and lists the later orders as lost', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 3_000 })
   const orders: OrderRecord[] = []
   while (orders.length < 12) {
@@ -46,7 +46,7 @@ test('--to ends at any order, in a segment and across full backups, and lists th
   await expect(restore(bucket, { toMs: 1 })).rejects.toThrow('the backups go back only to')
 })
 
-test('a cart that was bought after the full backup is empty, even if it was edited in between', async () => {
+test('a restore empties a cart that was checked out after the full backup, even if the cart was edited in between', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 20_000 })
   const buyer = cluster.guest()
   const editor = cluster.guest()
@@ -61,7 +61,7 @@ test('a cart that was bought after the full backup is empty, even if it was edit
   expect((await restored.run(Promise.all(views))).map(({ items }) => items.length)).toEqual([0, 0, 1])
 })
 
-test('every object that is changed, cut short or missing is refused by name', async () => {
+test('a restore fails and names the object if any object that it needs is altered, truncated or missing', async () => {
   const { cluster, bucket } = await startShop(1)
   await addPoster(cluster)
   for (let count = 0; count < 3; count += 1) await sellAndCopy(cluster)
@@ -86,7 +86,7 @@ test('every object that is changed, cut short or missing is refused by name', as
   }
 })
 
-test('an image that the shop itself lacks is no damage of the bucket, but one not uploaded is', async () => {
+test('a restore fails for an image that was never uploaded, but only adds a note if the shop itself had lost the image', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 5_000, replayShareMax: Infinity })
   bucket.findFault = (_node, key) => (key.includes('/images/') ? 'full' : null)
   const name = await addPoster(cluster)
@@ -100,7 +100,7 @@ test('an image that the shop itself lacks is no damage of the bucket, but one no
   )
 })
 
-test('an upload that is listed but unfinished is no damage', async () => {
+test('a restore ignores an unfinished upload that the server already lists', async () => {
   const { cluster, bucket } = await startShop(1)
   for (let count = 0; count < 2; count += 1) await sellAndCopy(cluster)
   const unfinished = listKeys(bucket, 'log').at(-1)!
@@ -109,7 +109,7 @@ test('an upload that is listed but unfinished is no damage', async () => {
   expect((await restore(bucket, { checksAll: true })).orders).toBe(1)
 })
 
-test('--allow-incomplete skips a bad full backup and a lost image; a check reads older objects', async () => {
+test('a damaged older backup fails only a full verification, and --allow-incomplete restores despite a missing newest backup and image', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 10_000 })
   await addPoster(cluster)
   await sell(cluster)
@@ -129,7 +129,7 @@ test.each([
   ['{"v":2,', '{"v":1,', 'restore the shop with 1.0.0-rc.3'],
   ['{"v":2,', '{"v":3,', 'a format that this release does not read'],
   ['S-000001', 'S-000009', 'computed on another history'],
-])('a restore refuses a segment that has %s as %s', async (written, read, refusal) => {
+])('a restore refuses a log segment in which %s was replaced by %s', async (written, read, refusal) => {
   const { cluster, bucket } = await startShop(1)
   await sellAndCopy(cluster)
   const key = listKeys(bucket, 'log').at(-1)!
@@ -145,7 +145,7 @@ test.each([
 })
 
 test.each(['nothing', 'the erasure list', 'the later log'])(
-  'going back before an erasure brings nobody back, with %s lost',
+  'restoring to a time before an erasure of personal data repeats the erasure, with %s missing from the bucket',
   async (lost) => {
     const { cluster, bucket } = await startShop(1)
     const { api } = cluster.primary!
@@ -171,7 +171,7 @@ test.each(['nothing', 'the erasure list', 'the later log'])(
   },
 )
 
-test('an erased contact stays erased if its order was still open at that time', async () => {
+test('restoring to a time when an order was still open erases its contact data if that was erased later', async () => {
   const { cluster, bucket } = await startShop(1)
   const { api } = cluster.primary!
   const shipped = await sell(cluster, email)
@@ -186,7 +186,7 @@ test('an erased contact stays erased if its order was still open at that time', 
   expect(orders.get(open.id)).toMatchObject({ erasure: 'pending', contact: { email } })
 })
 
-test('the newest restore is the shop, --to reaches each history, and the old ones expire', async () => {
+test('after several restores, a restore takes the newest timeline by default, and --to reaches each older timeline until retention deletes it', async () => {
   const { cluster, bucket } = await startShop(1)
   await addPoster(cluster)
   const first = await sellAndCopy(cluster)
@@ -207,7 +207,7 @@ test('the newest restore is the shop, --to reaches each history, and the old one
   expect(await restore(bucket, { checksAll: true })).toMatchObject({ orders: 2, images: 1 })
 })
 
-test('if a shop with another secret shares the live one’s bucket, the operator chooses', async () => {
+test('a restore requires --cluster if a cluster with another secret has written to the same bucket at the same time', async () => {
   const { cluster, bucket } = await startShop(1)
   await bootFromBucket({ bucket }, 20_000, { keys: ['another'] })
   await cluster.runFor(40_000)
@@ -221,7 +221,7 @@ test('if a shop with another secret shares the live one’s bucket, the operator
 test.for([
   ['1.0.0-rc.1', '1.0.0-rc.1.backup'],
   ['1.0.0-rc.2', '1.0.0-rc.2.backup'],
-])('a bucket of %s is refused, and is not changed', async ([, name]) => {
+])('a restore refuses a bucket written by release %s, and leaves it unchanged', async ([, name]) => {
   const { cluster, bucket } = await startShop(1)
   await sellAndCopy(cluster)
   const file = readFileSync(new URL(`../../../formats/backups/${name}`, import.meta.url))
@@ -243,7 +243,7 @@ test.for([
   expect(new Map(old.objects)).toEqual(before)
 })
 
-test('the objects of 1.0.0-rc.1 do not disturb a later timeline in the same bucket', async () => {
+test('objects written by release 1.0.0-rc.1 break neither restores nor retention of a later timeline in the same bucket', async () => {
   const { cluster, bucket } = await startShop(1)
   await addPoster(cluster)
   await sellAndCopy(cluster, email)
@@ -273,7 +273,7 @@ test('the objects of 1.0.0-rc.1 do not disturb a later timeline in the same buck
   expect(await restore(old, { checksAll: true })).toMatchObject({ orders: 2, images: 1 })
 })
 
-test('neither a planted backup nor a damaged image that is not in use blocks a restore', async () => {
+test('a restore skips a damaged image that is not in use, and with --allow-incomplete also a fake backup that somebody has planted', async () => {
   const { cluster, bucket } = await startShop(1)
   await sellAndCopy(cluster)
   const { origin, cluster: id } = (await listBucket(bucket)).timelines[0]!

@@ -39,25 +39,25 @@ function listExpired(own: StoredTimeline, more: Partial<Parameters<typeof findEx
   return Array.from(findExpired(input).objects, ({ key }) => key)
 }
 
-test('parts without a manifest stay for as long as their writer may complete them', () => {
+test('retention keeps backup parts without a manifest for as long as their upload may still complete', () => {
   const own = createTimeline(1, 2)
   own.full.shift()
   expect(listExpired(own)).toEqual([])
   expect(listExpired(own, { nowMs: 2 * dayMs })).toEqual(['part 1'])
 })
 
-test('a backup that lacks a part replaces no other', () => {
+test('retention does not delete an older backup in favor of a newer one that lacks a part', () => {
   const own = createTimeline(1, 2)
   own.part.pop()
   expect(listExpired(own)).toEqual([])
 })
 
-test('the log is kept from the oldest of the recent backups on', () => {
+test('retention keeps the log from the oldest of the recent backups on', () => {
   const input = { others: [], replaces: {}, keep: 2, keepDays: 0, everyMs: hourMs, nowMs: hourMs }
   expect(findExpired({ ...input, own: createTimeline(1, 3, 5) }).logThrough).toBe(3)
 })
 
-test('daily backups reach back 30 days and no more than 31, with the erasures since then', () => {
+test('retention keeps daily backups for at least 30 and at most 31 days, with the lists of erasures since the oldest', () => {
   const own = createTimeline()
   const hours = 40 * 24
   for (let hour = 1; hour <= hours; hour += 1) {
@@ -89,7 +89,7 @@ test('daily backups reach back 30 days and no more than 31, with the erasures si
   expect(own.full.length).toBeLessThanOrEqual(24 + 31)
 })
 
-test('another timeline stays if it has more than was restored, is newer, or this one has no backup', () => {
+test('retention keeps another timeline if it has changes that were not restored, if it is newer, or if the current timeline has no backup yet', () => {
   const others = [createTimeline(2)]
   const through = (index: number) => ({ others, replaces: { [others[0]!.cluster]: index } })
   expect(listExpired(createTimeline(3), through(2))).toEqual(['full 2', 'part 2'])
@@ -99,7 +99,7 @@ test('another timeline stays if it has more than was restored, is newer, or this
   expect(listExpired(createTimeline(), through(2))).toEqual([])
 })
 
-test('one whole copy of each used image stays, and the search can pause at every image', async () => {
+test('retention keeps one intact copy of each image that is in use, and can yield to the event loop at every image', async () => {
   const images = ['a3', 'a1', 'a2', 'b1', 'c1'].map((key) => ({
     key,
     origin: clusterId,

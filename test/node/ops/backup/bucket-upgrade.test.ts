@@ -23,7 +23,7 @@ async function upgrade(cluster: SimulatedCluster): Promise<void> {
   await cluster.poll('the upgrade is pending', () => host.api.cluster.view().upgrade.state === 'pending')
 }
 
-test('every later release restores a bucket, and an older one names the release to use', async () => {
+test('later releases can restore a bucket, and an older release that can’t names the release to install', async () => {
   const { cluster, bucket } = await startShop(1)
   await sellAndCopy(cluster)
   await upgrade(cluster)
@@ -46,7 +46,7 @@ test('every later release restores a bucket, and an older one names the release 
   expect(await restore(bucket, beforeSwitch)).toMatchObject({ orders: 2 })
 })
 
-test('a restore runs no rule', async () => {
+test('a restore replays the stored rows without running any command again', async () => {
   const { cluster, bucket } = await startShop(1)
   const { id, number, total } = await sellAndCopy(cluster)
   cluster.host('n1').kill()

@@ -41,29 +41,35 @@ const mishaps: Record<string, (writer: Host, bucket: SimBucket) => unknown> = {
     (bucket.findFault = (_node, key) => (key.includes('/images/') ? 'hung' : null)),
 }
 
-test.each(Object.keys(mishaps))('an order is copied within ten seconds if the writer %s', async (mishap) => {
-  const { cluster, bucket } = await startShop(3)
-  await addPoster(cluster)
-  await sell(cluster)
-  expect((await restore(bucket)).orders).toBe(0)
-  expect(cluster.primary!.api.cluster.view().backup?.lagMs).toBeGreaterThan(0)
-  mishaps[mishap]!(cluster.primary!, bucket)
-  await cluster.runFor(promisedMs)
-  expect((await restore(bucket, { allowIncomplete: true })).orders).toBe(1)
-  expect(listKeys(bucket, 'full').length).toBe(1)
-})
+test.each(Object.keys(mishaps))(
+  'an order reaches the bucket within ten seconds even if the node that writes backups %s',
+  async (mishap) => {
+    const { cluster, bucket } = await startShop(3)
+    await addPoster(cluster)
+    await sell(cluster)
+    expect((await restore(bucket)).orders).toBe(0)
+    expect(cluster.primary!.api.cluster.view().backup?.lagMs).toBeGreaterThan(0)
+    mishaps[mishap]!(cluster.primary!, bucket)
+    await cluster.runFor(promisedMs)
+    expect((await restore(bucket, { allowIncomplete: true })).orders).toBe(1)
+    expect(listKeys(bucket, 'full').length).toBe(1)
+  },
+)
 
-test.each([1, 3])('stopping all of %i nodes leaves the last order and image in the bucket', async (nodes) => {
-  const { cluster, bucket } = await startShop(nodes)
-  await cluster.runFor(5_000)
-  await sellAndCopy(cluster)
-  await addPoster(cluster)
-  await sell(cluster)
-  await cluster.run(Promise.all(cluster.hosts.map((host) => host.stop())))
-  expect(await restore(bucket)).toMatchObject({ orders: 2, images: 1 })
-})
+test.each([1, 3])(
+  'stopping all %i nodes at once still uploads the last order and image to the bucket',
+  async (nodes) => {
+    const { cluster, bucket } = await startShop(nodes)
+    await cluster.runFor(5_000)
+    await sellAndCopy(cluster)
+    await addPoster(cluster)
+    await sell(cluster)
+    await cluster.run(Promise.all(cluster.hosts.map((host) => host.stop())))
+    expect(await restore(bucket)).toMatchObject({ orders: 2, images: 1 })
+  },
+)
 
-test('a bucket that hangs delays a stop by three seconds at most', async () => {
+test('an unresponsive bucket delays a node’s shutdown by at most three seconds', async () => {
   const { cluster, bucket } = await startShop(1)
   bucket.findFault = () => 'hung'
   await sell(cluster)
@@ -72,7 +78,7 @@ test('a bucket that hangs delays a stop by three seconds at most', async () => {
   expect(cluster.nowMs - startMs).toBeLessThan(3_100)
 })
 
-test('a steady stream of images is no lag while the bucket keeps up', async () => {
+test('a steady stream of new images does not increase the reported backup lag while the uploads keep up', async () => {
   const { cluster } = await startShop(1)
   const { api } = cluster.primary!
   for (const endMs = cluster.nowMs + 4_000; cluster.nowMs < endMs; await cluster.runFor(10))
@@ -80,7 +86,7 @@ test('a steady stream of images is no lag while the bucket keeps up', async () =
   expect(api.cluster.view().backup?.lagMs).toBeLessThan(1_500)
 })
 
-test('an idle shop stays healthy, and writes nothing, even after a restart of all its nodes', async () => {
+test('an idle shop stays healthy and writes nothing to the bucket, even after all its nodes have restarted', async () => {
   const { cluster, bucket } = await startShop(3, { everyMs: 10_000, keep: 2 })
   await addPoster(cluster)
   await sell(cluster)
@@ -103,7 +109,7 @@ test('an idle shop stays healthy, and writes nothing, even after a restart of al
   expect((await restore(bucket, { checksAll: true })).orders).toBe(2)
 })
 
-test('the checkpoints of waiting e-mails cause no upload', async () => {
+test('saving the progress of the e-mail queue causes no upload to the bucket', async () => {
   const { cluster, bucket } = await startShop(1)
   const writes = [...bucket.writes]
   const checkpoint = { revision: 0, writer: 'test', readers: [] }
@@ -112,7 +118,7 @@ test('the checkpoints of waiting e-mails cause no upload', async () => {
   expect(bucket.writes).toEqual(writes)
 })
 
-test('a change of only a cart reaches the next full backup', async () => {
+test('a cart change is backed up at the next interval even if nothing else has changed', async () => {
   const { cluster, bucket } = await startShop(3, { everyMs: 10_000 })
   await cluster.runFor(15_000)
   await cluster.add(cluster.guest(), cluster.host('n2'))
@@ -121,7 +127,7 @@ test('a change of only a cart reaches the next full backup', async () => {
 })
 
 test.each(['down', 'hung', 'full'] as const)(
-  'a bucket that is %s delays no order, shows on every node, and catches up',
+  'a bucket that is %s delays no order, is reported by every node, and gets the missed orders when it recovers',
   async (fault) => {
     const limits = { ...productionLimits, logEntriesMax: 4, logStepEntriesMax: 2 }
     const { cluster, bucket } = await startShop(4, {}, { eligible: 3, limits })
@@ -144,7 +150,7 @@ test.each(['down', 'hung', 'full'] as const)(
   },
 )
 
-test('a bucket that is down keeps no erased data in the log, and gets a full backup afterward', async () => {
+test('an erasure purges the log even while the bucket is down, and a new full backup is taken when the bucket is back', async () => {
   const { cluster, bucket } = await startShop(3)
   const { api } = cluster.primary!
   const { id, history } = await sellAndCopy(cluster, email)
@@ -163,7 +169,7 @@ test('a bucket that is down keeps no erased data in the log, and gets a full bac
   await expect(restore(bucket, { toMs: toMs + 5_000 })).rejects.toThrow('the log has a gap')
 })
 
-test('erased data leaves the bucket of a quiet shop within keep + 2 intervals', async () => {
+test('erased personal data disappears from the bucket of a quiet shop within --backup-keep + 2 backup intervals', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 20_000, keep: 5 })
   const { api } = cluster.primary!
   await cluster.run(api.orders.change((await sell(cluster, email)).id, { to: 'shipped' }))
@@ -175,7 +181,7 @@ test('erased data leaves the bucket of a quiet shop within keep + 2 intervals', 
   expect((await restore(bucket, { checksAll: true })).orders).toBe(1)
 })
 
-test('a daily backup that is older than the log is restored with the later erasures', async () => {
+test('restoring a daily backup whose log has expired still repeats the later erasures', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep: 1, keepDays: 1 })
   const { api } = cluster.primary!
   const { id } = await sell(cluster, email)
@@ -196,7 +202,7 @@ test('a daily backup that is older than the log is restored with the later erasu
   expect(shop.orders.get(id)!.contact).toBeUndefined()
 })
 
-test('a key that can’t delete is no trouble', async () => {
+test('the shop stays healthy if the bucket’s access key is not allowed to delete', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep: 1 })
   bucket.canDelete = false
   await sellAndCopy(cluster)
@@ -205,7 +211,7 @@ test('a key that can’t delete is no trouble', async () => {
   expect(cluster.primary!.api.cluster.view().condition.state).toBe('well')
 })
 
-test('retention keeps the newest backups with their log and images, and spares foreign objects', async () => {
+test('retention keeps the newest backups with their log and images, and leaves objects that Souk didn’t write', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep: 2 })
   await bucket.put('shops/notes.txt', Buffer.from('mine'))
   const first = await addPoster(cluster)
@@ -227,7 +233,7 @@ test('retention keeps the newest backups with their log and images, and spares f
 })
 
 test.each(['log', 'part', 'full', 'images'])(
-  'objects deleted from %s/ are replaced, even by an idle shop',
+  'objects that somebody deleted from %s/ are uploaded again, even by an idle shop',
   async (kind) => {
     const { cluster, bucket } = await startShop(1)
     await addPoster(cluster)
@@ -239,7 +245,7 @@ test.each(['log', 'part', 'full', 'images'])(
   },
 )
 
-test('a large backup goes in parts, and a failed part is sent again under a new key', async () => {
+test('a large backup is uploaded in parts, and a failed part is retried under a new key', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 20_000, keep: 1 })
   for (let count = 0; count < 100; count += 1)
     await cluster.changeCatalog(
@@ -256,7 +262,7 @@ test('a large backup goes in parts, and a failed part is sent again under a new 
   expect((await restore(bucket, { checksAll: true })).catalogVersion).toBe(101)
 })
 
-test('another shop with the same URL writes nothing, and says why', async () => {
+test('a different shop with the same --backup-to writes nothing to the bucket, and its status says why', async () => {
   const { bucket } = await startShop(1)
   const writes = [...bucket.writes]
   const other = await stockedCluster(3, { seed: 2, backup: { bucket, everyMs: 1_000, keep: 1 } })

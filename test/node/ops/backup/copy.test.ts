@@ -6,7 +6,7 @@ import { createSnapshotFile } from '#node/core/state/snapshots/jobs.ts'
 import { application } from '#server/modules.ts'
 import { options, temporaryDirectory } from '#test/fixtures/stores.ts'
 
-test('a backup leaves the last free disk space to the log, but a member’s snapshot may use it', async () => {
+test('with little free disk space, a snapshot for a backup fails with disk-full, but a snapshot for another member is still created', async () => {
   const directory = temporaryDirectory()
   openStores(directory, options()).close()
   const job = { kind: 'make', shopFile: join(directory, 'shop.db'), path: join(directory, 'copy') } as const

@@ -27,7 +27,7 @@ function listCarts({ local: { carts } }: Pick<ShopStores, 'local'>): string[] {
   return carts.users(null, 1_000).map((user) => `${user} ${carts.head(user)!.hash}`)
 }
 
-test('added, changed and deleted carts are restored, and a new writer uploads few others', async () => {
+test('differential backups restore added, changed and deleted carts, and upload few unchanged carts even after the writing node changes', async () => {
   const { cluster, bucket, backUp, addCart, startDay } = await start(3)
   const users = Array.from({ length: 250 }, () => cluster.guest())
   for (const user of users) await addCart(user)
@@ -51,7 +51,7 @@ test('added, changed and deleted carts are restored, and a new writer uploads fe
   expect(bucket.writes).toHaveLength(writes)
 })
 
-test('going back before an order restores the cart that was ordered', async () => {
+test('restoring to a time before an order brings back the cart that was checked out', async () => {
   const { cluster, bucket, backUp, addCart } = await start(1)
   const user = await addCart()
   await backUp()
@@ -64,7 +64,7 @@ test('going back before an order restores the cart that was ordered', async () =
   expect(listKeys(bucket, 'full')).toHaveLength(1)
 })
 
-test('a full backup and its log stay for as long as one of the newest backups needs them', async () => {
+test('retention keeps a full backup and its log for as long as a recent differential backup builds on them', async () => {
   const { cluster, bucket, backUp, addCart, startDay } = await start(1, 3)
   await sellAndCopy(cluster)
   const toMs = wallStartMs + cluster.nowMs
@@ -81,7 +81,7 @@ test('a full backup and its log stay for as long as one of the newest backups ne
   expect(cluster.primary!.api.backupDamage.latest()).toBeNull()
 })
 
-test('erased data leaves the log and the cart lists within keep + 2 intervals', async () => {
+test('erased personal data disappears from the log segments and the differential backups within --backup-keep + 2 backup intervals', async () => {
   const { cluster, bucket, backUp } = await start(1, 4)
   const { api } = cluster.primary!
   const { id, user } = await sell(cluster, email)
@@ -94,7 +94,7 @@ test('erased data leaves the log and the cart lists within keep + 2 intervals', 
   expect(findText(bucket, user).join()).not.toContain('/carts/')
 })
 
-test('a damaged cart list is refused by name, and it is replaced, as a deleted one is', async () => {
+test('a restore names a damaged differential backup, and the shop replaces one that is damaged or deleted', async () => {
   const { cluster, bucket, backUp, addCart } = await start(1)
   await addCart().then(backUp)
   await addCart().then(backUp)
@@ -111,7 +111,7 @@ test('a damaged cart list is refused by name, and it is replaced, as a deleted o
   expect((await restore(bucket)).carts).toBe(2)
 })
 
-test('a shop of 70 MB takes a full backup after many segments or a large import', async () => {
+test('a shop of 70 MB takes a full backup instead of a differential one after many log segments or a large import', async () => {
   const { bucket } = await start(1)
   const own = (await listBucket(bucket)).timelines[0]!
   const full = own.full[0]!

@@ -29,7 +29,7 @@ async function startWithMounts(mounts: Record<string, number>) {
   return { cluster, buckets, waitForHealth }
 }
 
-test('a directory that is not shared is a trouble, and each side still has a whole backup', async () => {
+test('if one node has a different backup directory, the status reports that, and each directory still gets a complete backup', async () => {
   const { cluster, buckets, waitForHealth } = await startWithMounts({ n1: 1, n2: 0, n3: 0 })
   await waitForHealth('The backup directory is not shared with n1.')
   await sellAndCopy(cluster)
@@ -37,7 +37,7 @@ test('a directory that is not shared is a trouble, and each side still has a who
   for (const bucket of buckets) expect((await restore(bucket)).orders).toBe(1)
 })
 
-test('one directory under three paths is healthy while all can read it, and keeps erasures', async () => {
+test('a backup directory that three nodes mount at different paths is reported only while a node can’t read it, and keeps its lists of erasures', async () => {
   const mounts: Record<string, number> = { n1: 0, n2: 0, n3: 0 }
   const { cluster, buckets, waitForHealth } = await startWithMounts(mounts)
   await waitForHealth('The cluster is healthy.')

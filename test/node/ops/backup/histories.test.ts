@@ -17,18 +17,21 @@ test.for([
   ['a1 b5', 'a1 c7', 4],
   ['a1 b5 c7 d9', 'c7 e8', 7],
   ['a1', 'c7 d9', 6],
-] as const)('%s and %s agree through %d', ([one, other, index]) => {
-  const parse = (text: string) => text.split(' ').map((word) => ({ id: word[0]!, index: Number(word[1]) }))
-  expect(findForkIndex(parse(one), parse(other))).toBe(index)
-  expect(findForkIndex(parse(other), parse(one))).toBe(index)
-})
+] as const)(
+  'two histories with the generations %s and %s agree through log index %d',
+  ([one, other, index]) => {
+    const parse = (text: string) => text.split(' ').map((word) => ({ id: word[0]!, index: Number(word[1]) }))
+    expect(findForkIndex(parse(one), parse(other))).toBe(index)
+    expect(findForkIndex(parse(other), parse(one))).toBe(index)
+  },
+)
 
-test('two upgrades of a log without generations fork at the earlier one', () => {
+test('two copies of a log from a release without generations fork where the first of them was upgraded', () => {
   const upgrade = (index: number, data: string) => extendGenerations([], [{ index, kind: 'noop', data }])
   expect(findForkIndex(upgrade(50, 'a'), upgrade(90, 'b'))).toBe(49)
 })
 
-test('a planted record that unpacks to more than any real one is not parsed', async () => {
+test('a planted history record that decompresses to more than any real record is ignored', async () => {
   const { cluster, bucket } = await startShop(1)
   const list = async () => (await listBucket(bucket)).timelines[0]!
   const generations = [{ id: 'f'.repeat(16), index: 0 }]
@@ -61,18 +64,18 @@ async function forkShop() {
   return { cluster, bucket, host, otherRecords }
 }
 
-test('a restore of a bucket with two histories asks which one to take', async () => {
+test('a restore from a bucket with two histories of one cluster requires --cluster', async () => {
   const { bucket } = await forkShop()
   await expect(restore(bucket)).rejects.toThrow(/choose one with --cluster ID:\n  history .+\n  history /)
 })
 
-test('a known history that has lost its record stays out of a restore', async () => {
+test('a restore leaves out the orders of another known history, even if that history’s record was deleted', async () => {
   const { bucket, otherRecords } = await forkShop()
   for (const key of otherRecords) await bucket.delete(key)
   expect((await restore(bucket)).orders).toBe(2)
 })
 
-test('deleting the records of all histories does not put a shop on hold', async () => {
+test('a shop does not go on hold for another history’s later changes if all history records were deleted from the bucket', async () => {
   const { cluster, bucket } = await startShop(1)
   const host = cluster.primary!
   const boot = takeSnapshot(host)
@@ -88,7 +91,7 @@ test('deleting the records of all histories does not put a shop on hold', async 
   expect((await sell(cluster)).status).toBe('placed')
 })
 
-test('members refuse a second process of a member that still runs', async () => {
+test('members refuse a clone of a member while the original is running, and admit it once the original is dead', async () => {
   const { cluster } = await startShop(3)
   await cluster.runFor(2_000)
   const { incarnations, transport } = cluster.primary!.parts
@@ -101,24 +104,27 @@ test('members refuse a second process of a member that still runs', async () => 
   incarnations.admit(clone)
 })
 
-test.for([null, ['another']])('a takeover with the secret %s says that it stops nobody', async (keys) => {
-  const { cluster, bucket } = await startShop(1)
-  const origin = cluster.primary!.stores.shop.clusterId()!
-  const reported: string[] = []
-  const fencing = fenceShop(
-    { origin, members: [] },
-    { id: 'f'.repeat(32) as ClusterId, replaces: { [origin]: 0 } },
-    {
-      bucket,
-      random: cluster.random,
-      sleep: (delayMs) => cluster.sleep(delayMs),
-      isListening: async () => false,
-      askShop: async () => 'https://shop.test',
-      signer: keys && new SimKeyring(keys),
-      isForced: true,
-      report: (line) => void reported.push(line),
-    },
-  )
-  expect(await cluster.run(fencing)).toBe(false)
-  expect(reported).toEqual([expect.stringMatching(/can’t stop old hosts with.* secret/)])
-})
+test.for([null, ['another']])(
+  'a takeover with a missing or wrong cluster secret (%s) warns that it can’t stop the old hosts',
+  async (keys) => {
+    const { cluster, bucket } = await startShop(1)
+    const origin = cluster.primary!.stores.shop.clusterId()!
+    const reported: string[] = []
+    const fencing = fenceShop(
+      { origin, members: [] },
+      { id: 'f'.repeat(32) as ClusterId, replaces: { [origin]: 0 } },
+      {
+        bucket,
+        random: cluster.random,
+        sleep: (delayMs) => cluster.sleep(delayMs),
+        isListening: async () => false,
+        askShop: async () => 'https://shop.test',
+        signer: keys && new SimKeyring(keys),
+        isForced: true,
+        report: (line) => void reported.push(line),
+      },
+    )
+    expect(await cluster.run(fencing)).toBe(false)
+    expect(reported).toEqual([expect.stringMatching(/can’t stop old hosts with.* secret/)])
+  },
+)

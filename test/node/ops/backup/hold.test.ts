@@ -60,8 +60,8 @@ function startOnOtherMachine(host: Host): void {
   host.start()
 }
 
-describe('a host that boots from a snapshot', () => {
-  test('names souk recover in its status, and stays ready for shoppers', async () => {
+describe('a host that boots from an old disk snapshot', () => {
+  test('goes on hold and advises souk recover in its status, but stays ready for shoppers', async () => {
     const { cluster } = await startShop(1)
     const host = cluster.primary!
     const boot = takeSnapshot(host)
@@ -77,7 +77,7 @@ describe('a host that boots from a snapshot', () => {
     expect(host.api.cluster.ready().ready).toBe(true)
   })
 
-  test('sends one alert at once, and no heartbeat to the monitor', async () => {
+  test('sends one alert immediately, and no heartbeats to the monitor', async () => {
     const { cluster } = await startShop(1)
     const { network } = cluster
     const host = cluster.primary!
@@ -101,7 +101,7 @@ describe('a host that boots from a snapshot', () => {
     expect(heartbeatCount).toBe(0)
   })
 
-  test('goes on hold although the later segment is damaged', async () => {
+  test('goes on hold even if the later log segment in the bucket is damaged', async () => {
     const { cluster, bucket } = await startShop(1)
     const boot = takeSnapshot(cluster.primary!)
     await sellAndCopy(cluster)
@@ -111,7 +111,7 @@ describe('a host that boots from a snapshot', () => {
     await expectHold(cluster)
   })
 
-  test('sells if the later changes are not signed with its secret, and reports them', async () => {
+  test('takes orders if the bucket’s later changes are not signed with its cluster secret, and reports them as a second history', async () => {
     const { cluster } = await startShop(1)
     const host = cluster.primary!
     const boot = takeSnapshot(host)
@@ -124,7 +124,7 @@ describe('a host that boots from a snapshot', () => {
     expect(host.api.cluster.view().condition.sentence).toContain('second history')
   })
 
-  test('cancels no unpaid order while the bucket that may have the payment is down', async () => {
+  test('cancels no overdue unpaid order while the bucket, which may contain the payment, is down', async () => {
     const { cluster, bucket } = await startShop(1)
     const host = cluster.primary!
     const seller = { name: 'Kiln', address: '2 Market Street', taxId: '', note: '' }
@@ -149,7 +149,7 @@ describe('a host that boots from a snapshot', () => {
   })
 })
 
-test('three snapshots stay on hold although one host can’t reach the bucket', async () => {
+test('three hosts that all boot from old disk snapshots stay on hold, even if one of them can’t reach the bucket', async () => {
   const { cluster, bucket } = await startShop(3)
   await cluster.runFor(3_000)
   const boots = cluster.hosts.map(takeSnapshot)
@@ -161,7 +161,7 @@ test('three snapshots stay on hold although one host can’t reach the bucket', 
   expect(cluster.up.filter(isOnHold)).toHaveLength(3)
 })
 
-test('a member that is no voter names the hold too', async () => {
+test('when all hosts boot from old disk snapshots, a non-voter also reports the hold', async () => {
   const { cluster } = await startShop(4)
   await cluster.runFor(3_000)
   const boots = cluster.hosts.map(takeSnapshot)
@@ -171,7 +171,7 @@ test('a member that is no voter names the hold too', async () => {
   await expectHold(cluster)
 })
 
-test('if one voter is an old copy and another is down, the status first asks for the latter', async () => {
+test('if one voter booted from an old disk and another is down, the status advises starting the down voter before running souk recover', async () => {
   const cluster = await stockedCluster(3)
   const [first, reverted, third] = cluster.hosts as [Host, Host, Host]
   await cluster.runFor(3_000)
@@ -189,7 +189,7 @@ test('if one voter is an old copy and another is down, the status first asks for
   expect((await sell(cluster)).status).toBe('placed')
 })
 
-test('a lagging secondary that returns alone asks for the other hosts, not for a recovery', async () => {
+test('a lagging secondary that restarts alone reports a missing majority, not a hold', async () => {
   const { cluster } = await startShop(3)
   const secondary = cluster.hosts.find((host) => host !== cluster.primary)!
   secondary.kill()
@@ -203,7 +203,7 @@ test('a lagging secondary that returns alone asks for the other hosts, not for a
   await cluster.makePrimary(secondary)
 })
 
-test('two hosts that sell from old disks do not stop for the third host, which has no primary', async () => {
+test('two voters that have taken orders since booting from old disks keep running when the third voter, with a newer disk, returns', async () => {
   const cluster = await stockedCluster(3)
   const [one, two, third] = cluster.hosts as [Host, Host, Host]
   await cluster.runFor(3_000)
@@ -221,7 +221,7 @@ test('two hosts that sell from old disks do not stop for the third host, which h
   expect((await sell(cluster)).status).toBe('placed')
 })
 
-test('a node on another machine tells its peers nothing that could make them stop', async () => {
+test('a node that was moved to another machine does not make a peer with an older disk stop', async () => {
   const cluster = await stockedCluster(3)
   const [moved, reverted, third] = cluster.hosts as [Host, Host, Host]
   await cluster.runFor(3_000)
@@ -235,27 +235,30 @@ test('a node on another machine tells its peers nothing that could make them sto
   expect(reverted.isUp).toBe(true)
 })
 
-test.for(['the same', 'other'])('the newest snapshot on %s machines serves carts', async (kind) => {
-  const cluster = await stockedCluster(3)
-  const newest = cluster.host('n1')
-  await cluster.runFor(3_000)
-  const boots = cluster.hosts.filter((host) => host !== newest).map(takeSnapshot)
-  await sell(cluster)
-  await cluster.runFor(3_000)
-  for (const host of cluster.hosts) {
-    host.kill()
-    host.isRolledBack = host !== newest
-    if (kind === 'other') host.machineId = `other ${host.machineId}`
-  }
-  for (const boot of boots) boot()
-  newest.start()
-  await expectHold(cluster)
-  const user = cluster.guest()
-  await cluster.add(user, newest, 1)
-  expect(cluster.quantities(user)).toContain(1)
-})
+test.for(['the same', 'other'])(
+  'while the shop is on hold after a boot from disk snapshots on %s machines, the node with the newest disk still serves carts',
+  async (kind) => {
+    const cluster = await stockedCluster(3)
+    const newest = cluster.host('n1')
+    await cluster.runFor(3_000)
+    const boots = cluster.hosts.filter((host) => host !== newest).map(takeSnapshot)
+    await sell(cluster)
+    await cluster.runFor(3_000)
+    for (const host of cluster.hosts) {
+      host.kill()
+      host.isRolledBack = host !== newest
+      if (kind === 'other') host.machineId = `other ${host.machineId}`
+    }
+    for (const boot of boots) boot()
+    newest.start()
+    await expectHold(cluster)
+    const user = cluster.guest()
+    await cluster.add(user, newest, 1)
+    expect(cluster.quantities(user)).toContain(1)
+  },
+)
 
-test('background jobs wait for a bucket that is down at the start, but only for two minutes', async () => {
+test('if the bucket is down when a node starts, background jobs wait for it for two minutes, and then run', async () => {
   const { cluster, bucket } = await startShop(1)
   const host = cluster.primary!
   bucket.findFault = () => 'down'
@@ -266,8 +269,8 @@ test('background jobs wait for a bucket that is down at the start, but only for 
   expect(host.parts.log.mayRunJobs()).toBe(true)
 })
 
-describe('after a jump of the clock', () => {
-  test('the primary commits nothing before it has asked the bucket', async () => {
+describe('after a jump of the clock, as when a VM resumes from a snapshot', () => {
+  test('the primary commits nothing until it has checked the bucket for later changes', async () => {
     const { cluster, bucket } = await startShop(1)
     const host = cluster.primary!
     const { shop } = host.stores
@@ -278,7 +281,7 @@ describe('after a jump of the clock', () => {
     expect(await cluster.until(() => shop.applied().index > index, 4_000)).toBe(false)
   })
 
-  test('a process that has resumed from memory goes on hold even if the jump comes late', async () => {
+  test('a resumed process goes on hold even if its clock jumps only after it has seen the other history', async () => {
     const { cluster } = await resumeFromMemory(async (original) => {
       await original.runFor(minuteMs)
       takeSnapshot(original.primary!)()
@@ -292,7 +295,7 @@ describe('after a jump of the clock', () => {
     await expectHold(cluster)
   })
 
-  test('a shop whose bucket has nothing more sells again, in a new generation', async () => {
+  test('a shop whose bucket has no later changes takes orders again, in a new Raft term', async () => {
     const { cluster } = await startShop(1)
     const { shop } = cluster.primary!.stores
     cluster.primary!.setClock(2 * hourMs)
@@ -303,7 +306,7 @@ describe('after a jump of the clock', () => {
 })
 
 describe('a host without a bucket that starts on another machine', () => {
-  test('sells again if it goes back to its own machine', async () => {
+  test('goes on hold, and takes orders again once it is back on its own machine', async () => {
     const cluster = await stockedCluster(1)
     const host = cluster.primary!
     const { machineId } = host
@@ -317,7 +320,7 @@ describe('a host without a bucket that starts on another machine', () => {
     expect((await sell(cluster)).status).toBe('placed')
   })
 
-  test('stays on hold if it starts once without an id', async () => {
+  test('stays on hold even if it starts once without a machine id', async () => {
     const cluster = await stockedCluster(1)
     const host = cluster.primary!
     for (const machineId of ['clone', null, 'clone']) {
@@ -328,7 +331,7 @@ describe('a host without a bucket that starts on another machine', () => {
     }
   })
 
-  test('can’t be confirmed as moved after a crash, because the disk may lack orders', async () => {
+  test('can’t be confirmed as only moved if it had crashed, because its disk may lack orders', async () => {
     const cluster = await stockedCluster(1)
     const host = cluster.primary!
     await cluster.run(host.stop())
@@ -340,7 +343,7 @@ describe('a host without a bucket that starts on another machine', () => {
     await expect(recover(cluster, { isMove: true })).rejects.toThrow('-moved is not the confirmation')
   })
 
-  test('sells as a copy after souk recover --copy, also on a third machine', async () => {
+  test('takes orders as a copy after souk recover --copy, even on a third machine', async () => {
     const cluster = await stockedCluster(1)
     const host = cluster.primary!
     host.kill()
@@ -355,7 +358,7 @@ describe('a host without a bucket that starts on another machine', () => {
   test.for([
     ['had no id', null, 'new'],
     ['has no id', 'old', null],
-  ] as const)('sells if the machine %s', async ([, before, after]) => {
+  ] as const)('does not go on hold if the machine %s', async ([, before, after]) => {
     const cluster = await stockedCluster(1)
     const host = cluster.primary!
     host.stores.local.setHoldNote({ ...emptyHoldNote, machineId: before })
@@ -371,7 +374,7 @@ describe('souk recover', () => {
     ['the log', 24],
     ['a full backup, because retention has deleted the log', 1],
   ] as const)(
-    'brings images and erasures back, and keeps the carts of the hold, with %s',
+    'adds the later images and erasures, and keeps the carts that were filled during the hold, when it catches up from %s',
     async ([, keep]) => {
       const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep })
       const host = cluster.primary!
@@ -408,7 +411,7 @@ describe('souk recover', () => {
     expect(await recover(cluster, { bucket, withoutBackup: true })).toContain('with 1 order:')
   })
 
-  test('adds nothing to a process that has resumed from memory and has sold since', async () => {
+  test('adds no entries from the bucket to a node that resumed from a VM snapshot and has taken its own orders since', async () => {
     const { cluster, bucket } = await resumeFromMemory(async (original) => {
       for (let count = 0; count < 5; count += 1) await sellAndCopy(original)
     })
@@ -440,7 +443,7 @@ describe('souk recover', () => {
     expect(await recover(cluster, { bucket, withoutBackup: true })).toContain('with 4 orders:')
   })
 
-  test('does not offer to confirm a move if the backup has more', async () => {
+  test('refuses the “moved” confirmation if the backup has later changes', async () => {
     const { cluster, bucket } = await startShop(1)
     const host = cluster.primary!
     await cluster.run(host.stop())

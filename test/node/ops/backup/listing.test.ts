@@ -95,7 +95,7 @@ describe.for([
   { name: 'a server with versioning', options: { hasVersioning: true } },
   { name: 'a server that ignores start-after', options: { isMinimal: true } },
 ])('on $name', ({ options }) => {
-  test('a listing has the log after the newest backup, and few earlier segments', async () => {
+  test('listing the bucket returns all log segments after the newest backup, and only a few earlier ones', async () => {
     const { server, bucket } = await connect(options)
     addLog(server, 1, 3_100)
     add(server, createManifestKey(id, 3_000))
@@ -104,7 +104,7 @@ describe.for([
     expect(timeline!.log.length).toBeLessThan(200)
   })
 
-  test('a segment that begins far before the backup is found behind overlapping ones', async () => {
+  test('listing finds a long segment that begins far before the newest backup, even behind many overlapping segments', async () => {
     const { server, bucket } = await connect(options)
     addLog(server, 9_900, 9_990)
     add(server, createSegmentKey(id, 2_000, 10_500))
@@ -126,7 +126,7 @@ describe.for([
     expect(entryCount).toBeLessThan(1_000)
   })
 
-  test('the question for later changes takes a few pages, however long the log is', async () => {
+  test('checking the bucket for later changes takes only a few listing pages, however long the log is', async () => {
     const { server, bucket } = await connect(options)
     addLog(server, 1, 11_990)
     const key = add(server, createSegmentKey(id, 11_991, 12_010))
@@ -143,7 +143,7 @@ describe.for([
     expect(server.listKeys().toSorted()).toEqual(kept)
   })
 
-  test('retention gives up after a few pages if the key can’t delete', async () => {
+  test('retention gives up after a few pages if the access key is not allowed to delete', async () => {
     const { server, bucket } = await connect(options)
     addLog(server, 1, 10_000)
     server.canDelete = false
@@ -152,7 +152,7 @@ describe.for([
   })
 })
 
-describe('with versioning', () => {
+describe('in a bucket with versioning', () => {
   test('a listing costs the same, however many segments and backups retention has deleted', async () => {
     const measure = async (deletedCount: number): Promise<number> => {
       const { server, bucket } = await connect({ hasVersioning: true })
@@ -200,7 +200,7 @@ describe('with versioning', () => {
     }
   })
 
-  test('a restore finds the newest backup and segments after a thief has deleted only those', async () => {
+  test('a restore reads the newest backup and its segments from old versions after an attacker has deleted them', async () => {
     const { server, bucket } = await connect({ hasVersioning: true })
     const shop = await startShop(1, { everyMs })
     mirror(shop.bucket, server)
@@ -212,7 +212,7 @@ describe('with versioning', () => {
     expect((await listBucket(bucket)).timelines[0]!.log).toEqual([])
   })
 
-  test('a thief can’t hide deleted parts from a command by planting keys after them', async () => {
+  test('an attacker can’t hide deleted backup parts from verification by planting many keys after them', async () => {
     const { server, bucket, flags } = await connect({ hasVersioning: true })
     const shop = await startShop(1)
     mirror(shop.bucket, server)
@@ -225,7 +225,7 @@ describe('with versioning', () => {
     expect(facts.join('\n')).toContain('orders: 1,')
   })
 
-  test('--to finds a time whose backup and segments are deleted', async () => {
+  test('a restore with --to reaches a time whose backup and segments retention has deleted', async () => {
     const { server, bucket } = await connect({ hasVersioning: true })
     const shop = await startShop(1, { everyMs, keep: 1 })
     mirror(shop.bucket, server)
@@ -236,7 +236,7 @@ describe('with versioning', () => {
     expect(await restore(bucket, { toMs })).toMatchObject({ orders: 1 })
   })
 
-  test('a restore takes a cluster’s successor, even if a thief has deleted the successor', async () => {
+  test('a restore chooses a cluster’s successor, even if an attacker has deleted all of the successor’s objects', async () => {
     const { server, bucket } = await connect({ hasVersioning: true })
     const shop = await startShop(1)
     mirror(shop.bucket, server)
@@ -247,7 +247,7 @@ describe('with versioning', () => {
     expect(await restore(bucket)).toMatchObject({ orders: 1 })
   })
 
-  test('a deleted shop yields to the shop that exists, and can be restored by its name', async () => {
+  test('a restore prefers the existing shop to a deleted one in the same bucket, which can still be restored with --cluster', async () => {
     const { server, bucket } = await connect({ hasVersioning: true })
     const [trial, real] = [await startShop(1), await startShop(1, {}, { seed: 99 })]
     mirror(trial.bucket, server)
@@ -264,7 +264,7 @@ describe('with versioning', () => {
   })
 })
 
-describe('a writer', () => {
+describe('the node that writes backups', () => {
   async function startWithOldSegments(count: number) {
     const { cluster, bucket } = await startShop(1, { everyMs })
     const [timeline] = (await listBucket(bucket)).timelines
@@ -274,7 +274,7 @@ describe('a writer', () => {
     return { cluster, bucket, keys }
   }
 
-  test('ships the log within seconds of a restart, although its bucket has many old segments', async () => {
+  test('uploads the log within seconds of a restart, although its bucket has many old segments', async () => {
     const { cluster, bucket } = await startWithOldSegments(8_000)
     bucket.canDelete = false
     const startedMs = cluster.nowMs
@@ -284,7 +284,7 @@ describe('a writer', () => {
     expect(cluster.nowMs - startedMs).toBeLessThan(10_000)
   })
 
-  test('deletes the old segments that its listing leaves out', async () => {
+  test('deletes expired segments even if they are too old to appear in its regular listing', async () => {
     const { cluster, bucket, keys } = await startWithOldSegments(700)
     cluster.host('n1').start()
     await cluster.poll('they are deleted', () => keys.every((key) => !bucket.objects.has(key)))
@@ -292,7 +292,7 @@ describe('a writer', () => {
   })
 })
 
-describe('a second history that only a segment shows', () => {
+describe('a second history whose only object of its own is one log segment', () => {
   /** Boots a snapshot while the bucket lacks the last order, and then adds the segment of that order. */
   async function fork() {
     const { cluster, bucket } = await startShop(1, { everyMs, keep: 1 })
@@ -315,7 +315,7 @@ describe('a second history that only a segment shows', () => {
     return { cluster, bucket, findName }
   }
 
-  test('can be restored by its name long after the fork', async () => {
+  test('can be restored with --cluster long after the fork', async () => {
     const { cluster, bucket, findName } = await fork()
     const [timeline] = (await listBucket(bucket)).timelines
     const writer = { ...timeline!, writtenBy: cluster.primary!.stores.shop.generations() }
@@ -325,7 +325,7 @@ describe('a second history that only a segment shows', () => {
     expect(await restore(bucket, { cluster: await findName() })).toMatchObject({ orders: 1 })
   })
 
-  test('no longer competes after it is discarded, although its versions stay', async () => {
+  test('is ignored by a restore once it has been discarded, although the bucket keeps its old versions', async () => {
     const { server, bucket, flags } = await connect({ hasVersioning: true })
     const shop = await fork()
     await sellSlowly(shop.cluster, 2)
@@ -338,7 +338,7 @@ describe('a second history that only a segment shows', () => {
     expect(notes).not.toContain('which stay in the bucket')
   })
 
-  test('stays reported, and outlasts the retention of later backups', async () => {
+  test('stays in the status and stays restorable while retention deletes later backups', async () => {
     const { cluster, bucket, findName } = await fork()
     await sellSlowly(cluster, 4)
     const name = await findName()

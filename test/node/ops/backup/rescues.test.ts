@@ -6,6 +6,9 @@ import { expect, test } from 'vitest'
 import { seed } from '#test/harness/settings.ts'
 import { rescues } from '#test/sim/faults/rescues.ts'
 
-test.each(Object.entries(rescues))('%s', async (_name, rescue) => {
-  expect(await rescue(seed)).toEqual([])
-})
+test.each(Object.entries(rescues))(
+  'the simulated disaster scenario ends without a violation: %s',
+  async (_name, rescue) => {
+    expect(await rescue(seed)).toEqual([])
+  },
+)

@@ -29,7 +29,7 @@ function waitForKind(cluster: SimulatedCluster, kind: string): Promise<void> {
   )
 }
 
-test('an emptied bucket is a trouble until it is filled again, and is shown for an hour after', async () => {
+test('an emptied bucket is reported as damaged until it has a new backup, and as repaired for an hour afterward', async () => {
   const { cluster, bucket } = await startShop(3, { everyMs })
   await sellAndCopy(cluster)
   await cluster.runFor(everyMs + 5_000)
@@ -49,21 +49,24 @@ test('an emptied bucket is a trouble until it is filled again, and is shown for 
   await waitForKind(cluster, '')
 })
 
-test.each(['full', 'part', 'log', 'images'])('a flipped bit in %s/ is found and repaired', async (kind) => {
-  const { cluster, bucket } = await startShop(1, { everyMs })
-  await addPoster(cluster)
-  await sellAndCopy(cluster)
-  // Every object has been verified once by then, and the shop is idle.
-  if (kind === 'full' || kind === 'part') await cluster.runFor(2.5 * everyMs)
-  const key = listKeys(bucket, kind).at(-1)!
-  bucket.objects.set(key, flip(bucket.objects.get(key)!))
-  await expect(restore(bucket)).rejects.toThrow('fails its checksum')
-  await waitForKind(cluster, 'backup-repaired')
-  expect(cluster.primary!.api.cluster.health().sentence).toContain(key)
-  expect(await restore(bucket)).toMatchObject({ orders: 1, images: 1 })
-})
+test.each(['full', 'part', 'log', 'images'])(
+  'verification finds a flipped bit in an object in %s/, and the backup is repaired',
+  async (kind) => {
+    const { cluster, bucket } = await startShop(1, { everyMs })
+    await addPoster(cluster)
+    await sellAndCopy(cluster)
+    // Every object has been verified once by then, and the shop is idle.
+    if (kind === 'full' || kind === 'part') await cluster.runFor(2.5 * everyMs)
+    const key = listKeys(bucket, kind).at(-1)!
+    bucket.objects.set(key, flip(bucket.objects.get(key)!))
+    await expect(restore(bucket)).rejects.toThrow('fails its checksum')
+    await waitForKind(cluster, 'backup-repaired')
+    expect(cluster.primary!.api.cluster.health().sentence).toContain(key)
+    expect(await restore(bucket)).toMatchObject({ orders: 1, images: 1 })
+  },
+)
 
-test('the next writer repairs the damage that a dead one has found', async () => {
+test('if the node that found damage in the backup dies, another node repairs it without finding it again', async () => {
   const { cluster, bucket } = await startShop(3, { everyMs })
   await cluster.runFor(2.5 * everyMs)
   const key = listKeys(bucket, 'part').at(-1)!
@@ -80,7 +83,7 @@ test('the next writer repairs the damage that a dead one has found', async () =>
   await restore(bucket)
 })
 
-test('a damaged download, retention and a change of the writer are no damage', async () => {
+test('verification reports no damage for a download corrupted in transit, for deletions by retention, or when another node takes over the backups', async () => {
   const { cluster, bucket } = await startShop(3, { everyMs: 5_000, keep: 1 })
   const seen = new Set<string>()
   vi.spyOn(bucket, 'get').mockImplementation(async (key) => {
@@ -98,7 +101,7 @@ test('a damaged download, retention and a change of the writer are no damage', a
   expect(listKinds(cluster)).toEqual([])
 })
 
-test('a round downloads a bounded amount, and a bucket that refuses downloads is a trouble', async () => {
+test('a verification round downloads a bounded amount, and the status reports a bucket that refuses the downloads', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs })
   const { api, parts } = cluster.primary!
   const size = { width: 160, height: 160 }
@@ -112,7 +115,7 @@ test('a round downloads a bounded amount, and a bucket that refuses downloads is
   await waitForKind(cluster, 'backup-behind')
 })
 
-test('an emptied bucket is found although the next full backup comes first', async () => {
+test('an emptied bucket is detected even if a new full backup is uploaded before the next listing', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs })
   await sellAndCopy(cluster)
   bucket.onPut = (key) => key.includes('/part/') && bucket.objects.clear()

@@ -29,7 +29,7 @@ async function start(spec: ClusterSpec = {}, domain = new SimulatedDomain()) {
   return { cluster, domain, restart }
 }
 
-test('one order gives voters and non-voters the certificate, and it is not renewed early', async () => {
+test('a single ACME order gives voters and non-voters the certificate, which is not renewed before it is due', async () => {
   const { cluster, domain } = await start({ nodes: 4, eligible: 3 })
   await waitForCertificate(cluster)
   cluster.setClusterTime(59 * dayMs)
@@ -44,7 +44,7 @@ test('one order gives voters and non-voters the certificate, and it is not renew
 })
 
 test.each([true, false])(
-  'the first certificate arrives seconds after the last host (hairpin: %s)',
+  'the first certificate is issued within seconds after the domain’s last host has joined (hosts can reach their own public address: %s)',
   async (hasHairpin) => {
     const { cluster, domain } = await start(
       { nodes: 1 },
@@ -70,7 +70,7 @@ test.each([true, false])(
   },
 )
 
-test('with the primary down, a failed renewal shows weeks ahead, and a later attempt succeeds', async () => {
+test('a renewal that fails because a host is down is reported weeks before the expiry, and a later attempt succeeds', async () => {
   const { cluster, domain } = await start()
   const old = await waitForCertificate(cluster)
   await cluster.makePrimary(cluster.host('n3'))
@@ -94,7 +94,7 @@ test('with the primary down, a failed renewal shows weeks ahead, and a later att
 test.each([
   ['primary', 1],
   ['ordering node', 2],
-])('a renewal survives the death of the %s during the order', async (victim, orders) => {
+])('a certificate is renewed even if the %s dies during the ACME order', async (victim, orders) => {
   const { cluster, domain } = await start()
   const old = await waitForCertificate(cluster)
   cluster.setClusterTime(61 * dayMs)
@@ -119,7 +119,7 @@ test('a certificate that is issued while there is no quorum is stored afterward'
   expect(await waitForCertificate(cluster)).toMatch(/ 1$/)
 })
 
-test('Retry-After outlasts restarts, changes of primary and reloads', async () => {
+test('the CA’s Retry-After is still obeyed after restarts, changes of primary and reloads', async () => {
   const { cluster, domain, restart } = await start()
   domain.refuse = () => ({ error: 'rate limited', kind: 'other', retryAfterMs: 600_000 })
   await cluster.runFor(10_000)
@@ -132,14 +132,14 @@ test('Retry-After outlasts restarts, changes of primary and reloads', async () =
   await waitForCertificate(cluster)
 })
 
-test('another node orders if one can’t reach the CA', async () => {
+test('another node orders the certificate if the first node can’t reach the CA', async () => {
   const { cluster, domain } = await start()
   domain.refuse = (host) =>
     host === domain.orders[0] ? { error: 'no route', kind: 'other', retryAfterMs: 0 } : null
   expect(await waitForCertificate(cluster)).toMatch(/ 2$/)
 })
 
-test('the keys survive a rotation of the secret, and the next renewal retires the account key', async () => {
+test('certificates stay in use during a rotation of the cluster secret, and the next renewal replaces the ACME account key', async () => {
   const { cluster, domain, restart } = await start()
   const old = await waitForCertificate(cluster)
   for (const words of [['old', 'new'], ['new']])
@@ -161,7 +161,7 @@ test.each([
   ['old', 0],
   ['other', 1],
 ])(
-  'a backup has no key in the clear; restored with the %s secret, it needs %i orders',
+  'a backup has no unencrypted private key, and a restore with the %s cluster secret needs %i new ACME orders',
   async (secret, orders) => {
     const { cluster } = await start()
     const chain = await waitForCertificate(cluster)
@@ -176,20 +176,23 @@ test.each([
 test.each([
   ['name', 'new.test', false],
   ['directoryUrl', 'https://new.test/', true],
-] as const)('a rolling change of %s takes one order', async (field, value, servesMeanwhile) => {
-  const { cluster, domain, restart } = await start()
-  const old = await waitForCertificate(cluster)
-  domain[field] = value
-  await restart(cluster.host('n1'))
-  expect(getChain(cluster.host('n1'))).toBe(servesMeanwhile ? old : undefined)
-  await cluster.runFor(20_000)
-  expect(cluster.hosts.map(getChain)).toEqual([expect.stringContaining(value), old, old])
-  for (const host of cluster.hosts) await restart(host)
-  await waitForCertificate(cluster, old)
-  expect(domain.orders).toHaveLength(2)
-})
+] as const)(
+  'changing %s on one node after another causes only one new ACME order',
+  async (field, value, servesMeanwhile) => {
+    const { cluster, domain, restart } = await start()
+    const old = await waitForCertificate(cluster)
+    domain[field] = value
+    await restart(cluster.host('n1'))
+    expect(getChain(cluster.host('n1'))).toBe(servesMeanwhile ? old : undefined)
+    await cluster.runFor(20_000)
+    expect(cluster.hosts.map(getChain)).toEqual([expect.stringContaining(value), old, old])
+    for (const host of cluster.hosts) await restart(host)
+    await waitForCertificate(cluster, old)
+    expect(domain.orders).toHaveLength(2)
+  },
+)
 
-test('each alias gets a certificate, and one that points elsewhere stops no other renewal', async () => {
+test('an alias that no longer points at the shop does not stop the renewal of the other certificates', async () => {
   const aliases = ['www.shop.test', 'old.test']
   const { cluster, domain } = await start(
     { nodes: 1 },
@@ -209,7 +212,7 @@ test('each alias gets a certificate, and one that points elsewhere stops no othe
   ])
 })
 
-test('an early replacement gives every node a new certificate from a new account, once', async () => {
+test('asking to replace the certificate gives every node a new one, with one order from a new ACME account', async () => {
   const { cluster, domain } = await start()
   const old = await waitForCertificate(cluster)
   const { certificates } = cluster.host('n2').api
@@ -228,7 +231,7 @@ function adviseDay(day: number) {
   return { window: { startMs, endMs: startMs + dayMs }, retryAfterMs: 6 * hourMs }
 }
 
-test('all nodes keep one time in the CA’s window, and ask only as often as it says', async () => {
+test('all nodes agree on one renewal time within the CA’s suggested window, and ask the CA only as often as it allows', async () => {
   const { cluster, domain } = await start()
   let requests = 0
   domain.advise = () => {
@@ -248,7 +251,7 @@ test('all nodes keep one time in the CA’s window, and ask only as often as it 
   await waitForCertificate(cluster, old)
 })
 
-test('a revocation that only a non-voter hears of causes one order, even if the CA repeats it', async () => {
+test('a revocation that only a non-voter learns of causes exactly one new order, even if the CA keeps advising a renewal', async () => {
   const { cluster, domain } = await start({ nodes: 4, eligible: 3 })
   const old = await waitForCertificate(cluster)
   await cluster.runFor(3_000)

@@ -24,7 +24,7 @@ async function start(nodes = 3) {
   return { cluster, domain, watch, first: cluster.host('n1') }
 }
 
-test('an election closes no port, and neither does the loss of the quorum', async () => {
+test('the public ports stay open during an election and after the quorum is lost', async () => {
   const { cluster, watch, first } = await start()
   first.kill({ dark: true })
   expect(await watch()).toEqual(['n2 n3'])
@@ -35,7 +35,7 @@ test('an election closes no port, and neither does the loss of the quorum', asyn
   expect(await watch()).toEqual(['', 'n3'])
 })
 
-test('a cut-off node closes within seconds, stays closed across a restart, and opens when back', async () => {
+test('a partitioned node closes its public ports within seconds, keeps them closed after a restart, and reopens them when the partition heals', async () => {
   const { cluster, watch, first } = await start()
   cluster.isolate(first)
   expect(await watch(6_000)).toEqual(['n1 n2 n3', 'n2 n3'])
@@ -46,7 +46,7 @@ test('a cut-off node closes within seconds, stays closed across a restart, and o
   expect(await watch()).toEqual(['n2 n3', 'n1 n2 n3'])
 })
 
-test('a node that is cut off opens when the others lose their quorum too', async () => {
+test('a partitioned node reopens its public ports when the other nodes lose their quorum too', async () => {
   const { cluster, watch, first } = await start()
   cluster.isolate(first)
   await watch()
@@ -57,20 +57,23 @@ test('a node that is cut off opens when the others lose their quorum too', async
 test.each([
   [3, ['n1 n2 n3', 'n2 n3']],
   [1, ['n1']],
-])('of %i nodes, one that is not ready closes only if others serve', async (nodes, expected) => {
-  const { watch, first } = await start(nodes)
-  first.parts.readiness.add(() => 'far behind')
-  expect(await watch()).toEqual(expected)
-})
+])(
+  'in a cluster of %i, a node that is not ready closes its public ports only if other nodes can serve',
+  async (nodes, expected) => {
+    const { watch, first } = await start(nodes)
+    first.parts.readiness.add(() => 'far behind')
+    expect(await watch()).toEqual(expected)
+  },
+)
 
-test('a removed node closes', async () => {
+test('a node that was removed from the cluster closes its public ports', async () => {
   const { cluster, watch, first } = await start(4)
   cluster.mayLog = /this node was removed/
   await cluster.run(first.api.cluster.removeMember(cluster.host('n4').name, true))
   expect((await watch(3_000)).at(-1)).toBe('n1 n2 n3')
 })
 
-test('a node whose own certificate has expired stays closed, and says so', async () => {
+test('a node whose operator-supplied certificate has expired keeps its public ports closed, and its status says why', async () => {
   const { cluster, domain, watch, first } = await start()
   first.kill()
   const https = {

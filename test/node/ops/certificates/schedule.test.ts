@@ -17,7 +17,7 @@ const failed: Attempt = {
 }
 const situation = { nowMs, reach, lifetimeMs: null, isRequested: false }
 
-test('whatever hosts and operators do, an hour has an attempt, and at most five failed validations', () => {
+test('failed certificate orders are retried at least once an hour, but never with more than five failed validations per hour', () => {
   const step = fc.record({
     reach: fc.record({ count: fc.nat(5), isComplete: fc.boolean() }),
     isRequested: fc.boolean(),
@@ -37,7 +37,7 @@ test('whatever hosts and operators do, an hour has an attempt, and at most five 
   )
 })
 
-test('neither a huge Retry-After, nor years of failures, nor a once wrong clock stops the attempts', () => {
+test('the delay before the next certificate order stays bounded after a huge Retry-After, thousands of failures, or a time from a wrong clock', () => {
   expect(getRetryDelayMs({ ...failed, retryAfterMs: 1e15 }, situation)).toBe(dayMs)
   expect(getRetryDelayMs({ ...failed, number: 5_000 }, situation)).toBe(6 * hourMs)
   expect(getRetryDelayMs(failed, { ...situation, nowMs: nowMs - dayMs })).toBe(0)
@@ -48,10 +48,13 @@ test.each([
   { lifetime: 6, obtained: 0, now: 0, due: 4 },
   { lifetime: 90, obtained: 400, now: 400, due: 430 },
   { lifetime: 90, obtained: 400, now: 1, due: 60 },
-])('$lifetime days, obtained on day $obtained by our clock, seen on day $now: due on day $due', (days) => {
-  const times = { notBeforeMs: 0, notAfterMs: days.lifetime * dayMs, obtainedAtMs: days.obtained * dayMs }
-  expect(getRenewalMs({ chain: '', key: {}, ...times }, days.now * dayMs)).toBe(days.due * dayMs)
-})
+])(
+  'a certificate for $lifetime days that our clock says was obtained on day $obtained is, as of day $now, due on day $due',
+  (days) => {
+    const times = { notBeforeMs: 0, notAfterMs: days.lifetime * dayMs, obtainedAtMs: days.obtained * dayMs }
+    expect(getRenewalMs({ chain: '', key: {}, ...times }, days.now * dayMs)).toBe(days.due * dayMs)
+  },
+)
 
 test.for([
   { chosenDay: 20, earlyRenewals: 0, dueDay: 20 },
@@ -59,12 +62,15 @@ test.for([
   { chosenDay: -1, earlyRenewals: 0, dueDay: 0 },
   { chosenDay: -1, earlyRenewals: 3, dueDay: 1.5 },
   { chosenDay: -1, earlyRenewals: 4, dueDay: 30 },
-])('a window on day $chosenDay, after $earlyRenewals early renewals, is due on day $dueDay', (given) => {
-  const { chosenDay, earlyRenewals, dueDay } = given
-  const window = { startMs: 0, endMs: 0, chosenMs: chosenDay * dayMs }
-  const times = { notBeforeMs: 0, obtainedAtMs: 0, notAfterMs: 90 * dayMs }
-  expect(getRenewalMs({ chain: '', key: {}, ...times, window, earlyRenewals }, 0)).toBe(dueDay * dayMs)
-})
+])(
+  'if the CA suggests renewing on day $chosenDay after $earlyRenewals early renewals, the certificate is due on day $dueDay',
+  (given) => {
+    const { chosenDay, earlyRenewals, dueDay } = given
+    const window = { startMs: 0, endMs: 0, chosenMs: chosenDay * dayMs }
+    const times = { notBeforeMs: 0, obtainedAtMs: 0, notAfterMs: 90 * dayMs }
+    expect(getRenewalMs({ chain: '', key: {}, ...times, window, earlyRenewals }, 0)).toBe(dueDay * dayMs)
+  },
+)
 
 test('renewal information is requested between once a minute and twice a day', () => {
   expect(getInfoDelayMs(1_000, 0)).toBe(60_000)

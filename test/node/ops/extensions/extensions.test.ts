@@ -40,7 +40,7 @@ async function restart(cluster: SimulatedCluster, host: Host, handleEvent: Handl
 const retitle = (cluster: SimulatedCluster, title: string, handle = 'lamp') =>
   cluster.changeCatalog(replace(handle, { title, variants: [variant(handle.toUpperCase(), 1_000)] }))
 
-test('the one node with an extension gets each event in order, despite errors and a failover', async () => {
+test('if only one node has an extension, it handles every event in order, despite handler errors and a change of primary', async () => {
   const cluster = await stockedCluster(3)
   cluster.mayLog = /an extension failed/
   const [n1, n2, n3] = cluster.hosts as [Host, Host, Host]
@@ -63,7 +63,7 @@ test('the one node with an extension gets each event in order, despite errors an
   await cluster.poll('the trouble ends', () => !isFailing())
 })
 
-test('during an update, an event goes to a node whose version has its handler', async () => {
+test('while nodes run different versions of an extension, an event goes to a node whose version has a handler for it', async () => {
   const cluster = await stockedCluster(3)
   const [n1, n2, n3] = cluster.hosts as [Host, Host, Host]
   const subjects: string[] = []
@@ -93,7 +93,7 @@ test('during an update, an event goes to a node whose version has its handler', 
   })
 })
 
-test('a handler that never returns delays no order, is aborted, and runs again', async () => {
+test('an event handler that never returns delays no order, and is aborted and retried', async () => {
   const cluster = await stockedCluster(1)
   const host = cluster.hosts[0]!
   cluster.mayLog = /an extension failed/
@@ -111,7 +111,7 @@ test('a handler that never returns delays no order, is aborted, and runs again',
   expect(signals[0]!.aborted).toBe(true)
 })
 
-test('events wait while no node has the extension, but only for three days', async () => {
+test('an extension’s events are kept while no node has the extension, but only for three days', async () => {
   const cluster = await stockedCluster(1)
   const host = cluster.hosts[0]!
   const subjects: string[] = []
@@ -139,21 +139,24 @@ test('events wait while no node has the extension, but only for three days', asy
 test.for([
   { isCopy: false, count: 1 },
   { isCopy: true, count: 0 },
-])('a restored shop runs handlers unless it is a copy: %o', async ({ isCopy, count }) => {
-  const original = await stockedCluster(1)
-  await restart(original, original.hosts[0]!, async () => {})
-  const file = await original.run(takeBackup(original.hosts[0]!))
-  const cluster = newCluster({ nodes: 1, seed: 1_001 })
-  onTestFinished(() => cluster.close())
-  let calls = 0
-  configure(cluster.hosts[0]!, async () => void (calls += 1))
-  await bootFromBackup(cluster, file, { isCopy })
-  await retitle(cluster, 'A')
-  await cluster.runFor(10_000)
-  expect(calls).toBe(count)
-})
+])(
+  'a restored shop runs the extensions’ event handlers unless it is a copy: %o',
+  async ({ isCopy, count }) => {
+    const original = await stockedCluster(1)
+    await restart(original, original.hosts[0]!, async () => {})
+    const file = await original.run(takeBackup(original.hosts[0]!))
+    const cluster = newCluster({ nodes: 1, seed: 1_001 })
+    onTestFinished(() => cluster.close())
+    let calls = 0
+    configure(cluster.hosts[0]!, async () => void (calls += 1))
+    await bootFromBackup(cluster, file, { isCopy })
+    await retitle(cluster, 'A')
+    await cluster.runFor(10_000)
+    expect(calls).toBe(count)
+  },
+)
 
-test('without the extension, records and images replicate, and outlast 90 days and a restore', async () => {
+test('an extension’s records and the images that they use are replicated, kept by garbage collection and restored, even if no node has the extension', async () => {
   const cluster = await stockedCluster(1)
   const { api, images, parts } = cluster.hosts[0]!
   const add = (seed: number) =>
@@ -176,7 +179,7 @@ test('without the extension, records and images replicate, and outlast 90 days a
   expect(restored.images.files.has(name)).toBe(true)
 })
 
-test('an extension’s write during each rendering does not starve a delivery', async () => {
+test('an event is delivered to an extension even if a record changes every time that the delivery is about to start', async () => {
   const cluster = await stockedCluster(3)
   const { api } = cluster.primary!
   let calls = 0

@@ -7,7 +7,7 @@ import { dayMs } from '#util/durations.ts'
 
 const forbidden = { code: 'forbidden' }
 
-test('every node accepts a token and records its uses, until it expires', async () => {
+test('every node accepts a join token and records its uses, until the token expires', async () => {
   const cluster = await startCluster({ nodes: 3, eligible: 1 })
   const services = cluster.hosts.map(({ api }) => api.joinTokens)
   const { id } = await cluster.run(cluster.host('n2').api.joinTokens.create(10_000))
@@ -19,7 +19,7 @@ test('every node accepts a token and records its uses, until it expires', async 
     await expect(cluster.run(tokens.redeem(id, '::1'))).rejects.toMatchObject(forbidden)
 })
 
-test('a node that has missed a revocation does not accept the token', async () => {
+test('a partitioned node that has missed a revocation does not accept the revoked join token', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const primary = cluster.host('n1')
   const away = cluster.host('n3')
@@ -36,7 +36,7 @@ test('a node that has missed a revocation does not accept the token', async () =
   expect(primary.api.joinTokens.list()).toEqual([])
 })
 
-test('no token of a backup is valid after its restore', async () => {
+test('a join token from before a backup is not valid in the restored shop', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const { id } = await cluster.run(cluster.host('n1').api.joinTokens.create(dayMs))
   const restored = await restoredCluster(await cluster.run(takeBackup(cluster.host('n1'))), { nodes: 1 })

@@ -46,7 +46,7 @@ test.each<[string, Ending]>([
     async (_, { api, name }) => await api.cluster.patchMember(name, { draining: true }),
   ],
   ['handed over, because its disk is full', (_, primary) => primary.running.disk.fill(['log', 'local'])],
-])('the other nodes report a new primary because the last one %s', async (why, end) => {
+])('the other nodes record a change of primary with the reason that the old primary %s', async (why, end) => {
   const { cluster, primary, others } = await threeVoters()
   const ended = end(cluster, primary)
   const isNotified = (host: Host): boolean =>
@@ -58,7 +58,7 @@ test.each<[string, Ending]>([
   if (ended !== undefined) await cluster.run(ended)
 })
 
-test('a restarted node backfills the events that it missed, including its downtime', async () => {
+test('a restarted node fetches the cluster events that it missed from a peer, including the event of its own crash', async () => {
   const { cluster, primary, others } = await threeVoters()
   primary.kill()
   await cluster.runFor(20_000)
@@ -76,7 +76,7 @@ test('a restarted node backfills the events that it missed, including its downti
   expect(newest).toMatch(`is the primary: ${primary.name} was killed or crashed.`)
 })
 
-test('all nodes report a full disk and its recovery', async () => {
+test('all nodes record an event when a member’s disk is full, and when it has space again', async () => {
   const { cluster, others } = await threeVoters()
   const [full, witness] = others as [Host, Host]
   full.running.disk.fill(['log', 'shop', 'local'])
@@ -89,7 +89,7 @@ test('all nodes report a full disk and its recovery', async () => {
   await expectEvent(cluster, () => cluster.hosts.every((host) => getEventSentences(host).includes(over)))
 })
 
-test('joining, draining and leaving are events; other member changes are not', () => {
+test('a member that joins, drains or leaves causes a cluster event, but a change of its capacity does not', () => {
   const member = (node: string, more: Partial<MemberRecord> = {}): MemberRecord =>
     ({ id: `id-${node}`, node, capacity: 1, draining: false, ...more }) as unknown as MemberRecord
   const before = [member('n1'), member('n2')]
@@ -106,7 +106,7 @@ test('joining, draining and leaving are events; other member changes are not', (
   expect(describeMemberChanges([], before)).toEqual([])
 })
 
-test('changes in a self-report are events, except for starting and stopping', () => {
+test('a change in what a member reports about itself causes a cluster event, except when it starts or stops', () => {
   const quiet = {
     trouble: null,
     stalls: 0,

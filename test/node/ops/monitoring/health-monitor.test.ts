@@ -26,7 +26,7 @@ test.each([
   ['processes that end', false],
   ['machines that fall silent', true],
 ])(
-  'with the majority lost to %s, voters and non-voters log the incident once, and its end',
+  'when the majority is lost to %s, voters and non-voters log that once, and log when orders resume',
   async (_, dark) => {
     const cluster = await startCluster({ nodes: 4, eligible: 3 })
     await cluster.waitFor('three voters', () => cluster.voters().length === 3)
@@ -67,7 +67,7 @@ test.each([
   },
 )
 
-test('an ordinary failover and a process stall are not incidents', async () => {
+test('an ordinary failover or a paused non-voter is not logged as an outage of orders', async () => {
   const cluster = await startCluster({ nodes: 4, eligible: 3 })
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const first = cluster.primary as Host
@@ -84,7 +84,7 @@ test('an ordinary failover and a process stall are not incidents', async () => {
   for (const host of cluster.hosts) expect(getSummary(host)).toBe('The cluster is healthy.')
 })
 
-test('a former voter forgets a dead primary', async () => {
+test('a former voter stops reporting a primary once all voters are dead', async () => {
   const cluster = await startCluster({ nodes: 4 })
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const primary = cluster.primary as Host
@@ -102,7 +102,7 @@ test('a former voter forgets a dead primary', async () => {
   expect(former.api.cluster.view().primary).toBeNull()
 })
 
-test('a node that cannot join because the majority is lost reports the remedy', async () => {
+test('a new node that can’t join because the majority is lost says in its readiness reason what to do', async () => {
   const cluster = await startCluster({ nodes: 2 })
   await cluster.waitFor('two voters', () => cluster.voters().length === 2)
   const dead = cluster.hosts[1] as Host
@@ -114,7 +114,7 @@ test('a node that cannot join because the majority is lost reports the remedy', 
   expect(reason()).toContain(`1 of 2 voters is alive. Start ${dead.name}.`)
 })
 
-test('removing the dead one of two voters fails with the remedy', async () => {
+test('removing the dead one of two voters fails with an error that advises starting it or running souk recover', async () => {
   const cluster = await startCluster({ nodes: 2 })
   await cluster.waitFor('two voters', () => cluster.voters().length === 2)
   const [one, other] = cluster.hosts as [Host, Host]

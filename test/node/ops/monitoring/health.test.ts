@@ -40,11 +40,14 @@ describe('while orders are blocked', () => {
     ['n1 -?', 'no-majority: Orders are waiting: 1 of 2 voters is alive.'],
     ['-n1 -n2', 'no-majority: Orders are waiting: 0 of 2 voters are alive. Start n1 and n2.'],
     ['n1 n2 -n3', 'electing: Orders are waiting: 2 of 3 voters are alive and elect a primary.'],
-  ])('voters %s', (voters, said) => {
-    expect(summarize(voters)).toBe(said)
-  })
+  ])(
+    'the status says how many voters are alive and which to start, for the voters %s (a minus marks a dead one)',
+    (voters, said) => {
+      expect(summarize(voters)).toBe(said)
+    },
+  )
 
-  test('a non-member names no voters; a member without an announcement names the eligible members', () => {
+  test('a node outside the cluster says so, and a member that doesn’t know the voters yet advises starting the eligible members', () => {
     expect(summarize('', { isMember: false })).toBe('not-a-member: Orders are waiting: n1 is in no cluster.')
     expect(summarize('', { isMember: false, isRemoved: true })).toContain('n1 was removed from the cluster.')
     expect(summarize('', { eligible: nodes('-n2 -n3 -n4') })).toContain(
@@ -52,14 +55,14 @@ describe('while orders are blocked', () => {
     )
   })
 
-  test('this node’s fault is reported when the majority depends on it', () => {
+  test('this node’s full disk is named as the cause only if the majority depends on this node', () => {
     const fault = 'the disk is full'
     expect(summarize('n1 n2', { fault })).toBe('faulty-voter: Orders are waiting: the disk is full at n1.')
     expect(summarize('n1 n2 n3', { fault })).toContain('electing')
     expect(summarize('n2 n3 -n4', { fault })).toContain('electing')
   })
 
-  test('the remedy for lost disks is shown, unless the shop works without this node', () => {
+  test('the remedy suggests souk recover, unless the other members are up and merely reject this node', () => {
     const voters = nodes('n1 -n2 -n3')
     expect(computeHealth({ ...known, voters }).remedy).toContain('souk recover')
     const refused = computeHealth({ ...known, voters, refusal: 'no member accepts this node' })
@@ -84,7 +87,7 @@ function with4(troubled: { readonly [node: string]: Partial<MemberState> }): Hea
 }
 
 test.for(['dead', 'silent', 'stopped'] as const)(
-  'the remedy for a %s node names souk remove only with a primary',
+  'the remedy for a %s node suggests souk remove only while there is a primary',
   (absence) => {
     const remedies = (input: HealthInput) =>
       computeHealth(input)
@@ -121,9 +124,12 @@ describe('while orders are accepted', () => {
     ],
     [{ n1: { underReplicatedCarts: 7, oldestUnderReplicatedMs: 5_000 } }, 'The cluster is healthy.'],
     [{ n2: { isOverloaded: true } }, 'n2 is overloaded.'],
-  ] satisfies [Parameters<typeof with4>[0], string][])('%j', (troubled, said) => {
-    expect(computeHealth(with4(troubled)).sentence).toBe(said)
-  })
+  ] satisfies [Parameters<typeof with4>[0], string][])(
+    'the status has the expected sentence for these member states: %j',
+    (troubled, said) => {
+      expect(computeHealth(with4(troubled)).sentence).toBe(said)
+    },
+  )
 
   test('a node that has joined but is not yet a voter is reported as missing redundancy', () => {
     const outlook = with4({})

@@ -25,7 +25,7 @@ function playDisk(days: number, getFreeGb: (day: number) => number): string[] {
 }
 
 describe('a disk', () => {
-  test('that fills steadily is reported a week ahead, across a restart, until space is freed', () => {
+  test('that fills steadily is reported a week ahead, also across a restart, until space is freed', () => {
     expect(playDisk(9, (day) => (day < 7 ? 52.5 - 5 * day : 80))).toEqual([
       'day 3: The disk of n1 is 65% full, and fills up within 7 days.',
       'day 7: over',
@@ -38,12 +38,12 @@ describe('a disk', () => {
     ])
   })
 
-  test('is not reported for one import, or for a log that is rotated', () => {
+  test('is not reported as filling up after one large import, or because of a log file that is rotated daily', () => {
     expect(playDisk(9, (day) => (day < 4 ? 80 : 20) - day / 100)).toEqual([])
     expect(playDisk(9, (day) => 30 - 5 * (day % 1))).toEqual([])
   })
 
-  test('that hovers around the limit is reported once', () => {
+  test('whose free space hovers around the warning threshold is reported only once', () => {
     expect(playDisk(1, (day) => 10 + Math.cos(day * 100) / 10)).toEqual([
       'day 0: The disk of n1 is 90% full.',
     ])
@@ -58,11 +58,14 @@ describe('a clock', () => {
     { peersMs: [hourMs], servicesMs: [], isWrong: true },
     { peersMs: [0, 0], servicesMs: [hourMs], isWrong: true },
     { peersMs: [], servicesMs: [hourMs, 0], isWrong: false },
-  ])('that leads peers by $peersMs and services by $servicesMs is wrong: $isWrong', (leads) => {
-    const skew = new ClockSkew('n1')
-    expect(skew.check(leads, 0)).toEqual([])
-    expect(skew.check(leads, minuteMs)).toHaveLength(Number(leads.isWrong))
-  })
+  ])(
+    'that is ahead of the peers by $peersMs and of outside services by $servicesMs is reported as wrong: $isWrong',
+    (leads) => {
+      const skew = new ClockSkew('n1')
+      expect(skew.check(leads, 0)).toEqual([])
+      expect(skew.check(leads, minuteMs)).toHaveLength(Number(leads.isWrong))
+    },
+  )
 
   test.each([
     ['fetch', (url: string, headers: Record<string, string>) => fetch(url, { headers })],
@@ -71,20 +74,23 @@ describe('a clock', () => {
       (url: string, headers: Record<string, string>) =>
         new Promise((resolve) => get(url, { headers }, (response) => resolve(response.resume()))),
     ],
-  ])('is compared with the services that %s calls, but with no anonymous download', async (_name, send) => {
-    const url = `http://127.0.0.1:${await startServer((_request, response) => response.end())}`
-    let aheadMs = hourMs
-    const clocks = new ServiceClocks({
-      monotonicMs: () => performance.now(),
-      wallMs: () => Date.now() + aheadMs,
-    })
-    onTestFinished(() => clocks.close())
-    const readMinutes = () => clocks.readLeadsMs().map((leadMs) => Math.round(Math.abs(leadMs) / minuteMs))
-    await send(url, {})
-    expect(readMinutes()).toEqual([])
-    await send(url, { authorization: 'Bearer key' })
-    expect(readMinutes()).toEqual([60])
-    aheadMs = 0
-    expect(readMinutes()).toEqual([0])
-  })
+  ])(
+    'is compared with the Date header of authenticated %s requests, but not of anonymous downloads',
+    async (_name, send) => {
+      const url = `http://127.0.0.1:${await startServer((_request, response) => response.end())}`
+      let aheadMs = hourMs
+      const clocks = new ServiceClocks({
+        monotonicMs: () => performance.now(),
+        wallMs: () => Date.now() + aheadMs,
+      })
+      onTestFinished(() => clocks.close())
+      const readMinutes = () => clocks.readLeadsMs().map((leadMs) => Math.round(Math.abs(leadMs) / minuteMs))
+      await send(url, {})
+      expect(readMinutes()).toEqual([])
+      await send(url, { authorization: 'Bearer key' })
+      expect(readMinutes()).toEqual([60])
+      aheadMs = 0
+      expect(readMinutes()).toEqual([0])
+    },
+  )
 })

@@ -11,7 +11,7 @@ function getHistory({ api }: Host, node: string) {
   return member
 }
 
-test('the stats of a dead member are kept, and a starting node backfills what it missed', async () => {
+test('the stats of a dead member are kept, and a restarted node fetches the earlier stats from a peer', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const [n1, n2, n3] = cluster.hosts as [Host, Host, Host]
   await cluster.runFor(minuteMs)

@@ -15,7 +15,7 @@ import { noPrimary } from '#util/timing.ts'
 const alertAfterMs = 5_000
 const webhook = { url: 'https://books.test/secret-path', events: [], isOn: true }
 
-test('every node lists a refused key, a dead webhook and a low disk, across a failover', async () => {
+test('every node reports a refused payment key, a failing webhook and a nearly full disk, also during a change of primary', async () => {
   const stripe = new StripeConnection()
   await stripe.gateway.load()
   const cluster = await stockedCluster(3, { alertAfterMs, stripe: stripe.gateway })
@@ -47,7 +47,7 @@ test('every node lists a refused key, a dead webhook and a low disk, across a fa
   await expectKinds(cluster, [])
 })
 
-test('a trouble of the shop outlives its reporter for a while, and one of its host does not', async () => {
+test('when a node dies, its report of a shop-wide problem stays for a while, but its report about its own host disappears', async () => {
   const cluster = await stockedCluster(3)
   const reporter = cluster.host('n3')
   reporter.api.troubles.addLocal(() => {
@@ -64,7 +64,7 @@ test('a trouble of the shop outlives its reporter for a while, and one of its ho
   await expectKinds(cluster, ['dead'])
 })
 
-test('the retries of one rejected event are no trouble once the webhook has accepted another', async () => {
+test('a webhook that keeps rejecting one event is no longer reported as failing once it has accepted another event', async () => {
   const cluster = await stockedCluster(1, { alertAfterMs })
   const host = cluster.host('n1')
   cluster.network.receivers.set(webhook.url, ({ body }) => ({
@@ -83,21 +83,24 @@ test('the retries of one rejected event are no trouble once the webhook has acce
 test.each([
   { response: { failedAt: 'recipient', status: 450, text: '450 4.1.2 no such domain' }, isTrouble: false },
   { response: { failedAt: 'message', status: 554, text: '554 sending is paused' }, isTrouble: true },
-] as const)('e-mails that get $response.text are a trouble: $isTrouble', async ({ response, isTrouble }) => {
-  const cluster = await stockedCluster(1, { alertAfterMs })
-  const host = cluster.host('n1')
-  cluster.network.hasSmtp = () => true
-  cluster.network.mailServer.refuse = ({ to }) => (to.startsWith('merchant') ? null : response)
-  await cluster.run(
-    host.api.settings.update(mailSetting, (old) => ({ ...old, senderAddress: 'a@shop.test' })),
-  )
-  await cluster.poll('e-mail is on', () => host.api.mail.isOn())
-  for (let count = 0; count < 3; count += 1) await sell(cluster)
-  await cluster.poll('e-mails fail', () => host.api.mail.counts().failingMs > 2 * alertAfterMs)
-  expect(listKinds(host).includes('mail-failing')).toBe(isTrouble)
-})
+] as const)(
+  'e-mails that the SMTP server refuses with $response.text are reported as a health issue: $isTrouble',
+  async ({ response, isTrouble }) => {
+    const cluster = await stockedCluster(1, { alertAfterMs })
+    const host = cluster.host('n1')
+    cluster.network.hasSmtp = () => true
+    cluster.network.mailServer.refuse = ({ to }) => (to.startsWith('merchant') ? null : response)
+    await cluster.run(
+      host.api.settings.update(mailSetting, (old) => ({ ...old, senderAddress: 'a@shop.test' })),
+    )
+    await cluster.poll('e-mail is on', () => host.api.mail.isOn())
+    for (let count = 0; count < 3; count += 1) await sell(cluster)
+    await cluster.poll('e-mails fail', () => host.api.mail.counts().failingMs > 2 * alertAfterMs)
+    expect(listKinds(host).includes('mail-failing')).toBe(isTrouble)
+  },
+)
 
-test('an order that stays pending although there is a primary is a trouble until it commits', async () => {
+test('an order that stays pending although there is a primary is reported as a health issue until it commits', async () => {
   const cluster = await stockedCluster(1)
   const customer = new Customer(cluster, 1)
   await customer.add()

@@ -18,7 +18,7 @@ async function startHealthy(nodes: number): Promise<SimulatedCluster> {
   return cluster
 }
 
-test('of three nodes that ask at once, one gets the lease, and keeps it until it releases it', async () => {
+test('if three nodes ask for the restart lease at once, only one gets it, and holds it until that node releases it', async () => {
   const cluster = await startHealthy(3)
   const results = await cluster.run(Promise.all(cluster.hosts.map(acquire)))
   const holder = cluster.hosts[results.indexOf('granted')] as Host
@@ -32,7 +32,7 @@ test('of three nodes that ask at once, one gets the lease, and keeps it until it
   expect(await cluster.run(acquire(other))).toBe('granted')
 })
 
-test('the lease outlasts a release that never gets ready, and the way back', async () => {
+test('the restart lease lasts long enough to wait for a release that never gets ready, and to roll it back', async () => {
   const cluster = await startHealthy(3)
   const [holder, other] = cluster.hosts as [Host, Host]
   expect(await cluster.run(acquire(holder))).toBe('granted')
@@ -40,7 +40,7 @@ test('the lease outlasts a release that never gets ready, and the way back', asy
   expect(await cluster.run(acquire(other))).toBe('n1 is restarting.')
 })
 
-test('the lease expires, but a holder that stays down holds up the others', async () => {
+test('after the restart lease has expired, no other node may restart while its holder is still down', async () => {
   const cluster = await startHealthy(3)
   const [holder, other] = cluster.hosts as [Host, Host]
   expect(await cluster.run(acquire(holder))).toBe('granted')
@@ -55,7 +55,7 @@ test('the lease expires, but a holder that stays down holds up the others', asyn
 test.each([
   [1, 'n1 is the only node, so the shop is closed while it restarts'],
   [2, 'with fewer than three voters, orders wait while n1 restarts'],
-])('a cluster of %i can spare no voter', async (nodes, message) => {
+])('a cluster of %i refuses the restart lease unless downtime is accepted', async (nodes, message) => {
   const cluster = await startHealthy(nodes)
   expect(await cluster.run(acquire(cluster.hosts[0] as Host))).toBe(message)
   await cluster.run((cluster.hosts[0] as Host).api.restartLease.acquire(true))

@@ -31,18 +31,21 @@ test.for([
   { rows: 'product', sql: wrongTitle, voters: 2 },
   { rows: 'product', sql: wrongTitle, voters: 3 },
   { rows: 'variant', sql: wrongPrice, voters: 3 },
-])('a non-voter with a corrupt $rows is repaired by $voters voters', async ({ sql, voters }) => {
-  const { cluster, primary, victim } = await openShop(voters)
-  damage(victim, sql)
-  await cluster.waitFor('it has noticed', () => countDivergences(victim) === 1)
-  expect(isReady(victim)).toBe(false)
-  expect(victim.api.cluster.view().halted).toContain("differ from the majority's")
-  await cluster.waitFor('it is ready again', () => isReady(victim))
-  expect(readCatalog(victim)).toEqual(readCatalog(primary))
-  expect([victim, primary].map(countRepairs)).toEqual([1, 0])
-})
+])(
+  'a non-voter with a corrupt $rows row stops serving and is repaired, in a cluster of $voters voters',
+  async ({ sql, voters }) => {
+    const { cluster, primary, victim } = await openShop(voters)
+    damage(victim, sql)
+    await cluster.waitFor('it has noticed', () => countDivergences(victim) === 1)
+    expect(isReady(victim)).toBe(false)
+    expect(victim.api.cluster.view().halted).toContain("differ from the majority's")
+    await cluster.waitFor('it is ready again', () => isReady(victim))
+    expect(readCatalog(victim)).toEqual(readCatalog(primary))
+    expect([victim, primary].map(countRepairs)).toEqual([1, 0])
+  },
+)
 
-test('a non-voter is repaired if its damage keeps it from applying the next version', async () => {
+test('a non-voter is repaired if corruption keeps it from applying the next catalog version', async () => {
   const { cluster, primary, victim } = await openShop()
   damage(victim, wrongTitle)
   const change = merge('lamp', { variants: [variant('LAMP', 2_000)] })
@@ -52,7 +55,7 @@ test('a non-voter is repaired if its damage keeps it from applying the next vers
   expect(countRepairs(victim)).toBe(1)
 })
 
-test('a non-voter tries again if it can’t get a snapshot', async () => {
+test('a corrupt non-voter retries if it fails to download a snapshot', async () => {
   const { cluster, victim } = await openShop()
   using pull = vi.spyOn(victim.parts.snapshots, 'pullCatalog').mockRejectedValueOnce(overloaded('busy'))
   damage(victim, wrongTitle)
@@ -60,7 +63,7 @@ test('a non-voter tries again if it can’t get a snapshot', async () => {
   expect(pull).toHaveBeenCalledTimes(2)
 })
 
-test('a non-voter that is corrupt again soon after a repair raises an alarm, and waits', async () => {
+test('a non-voter that is corrupt again soon after a repair raises an alarm and stays out of service, instead of repairing again', async () => {
   const { cluster, victim } = await openShop()
   damage(victim, wrongTitle)
   await cluster.waitFor('it is repaired', () => countRepairs(victim) === 1)
@@ -80,7 +83,7 @@ test('a non-voter keeps its catalog if one of three voters is corrupt', async ()
   expect(countDivergences(victim)).toBe(0)
 })
 
-test('products that a non-voter has numbered differently are not corrupt', async () => {
+test('a non-voter whose products only have different internal row ids is not considered corrupt', async () => {
   const { cluster, victim } = await openShop()
   damage(victim, 'UPDATE products SET id = 1000 - id, created_version = 7')
   await cluster.waitFor('a pass is over', () => victim.parts.metrics.value('scrub_passes_total') > 0)

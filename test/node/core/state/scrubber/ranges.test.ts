@@ -27,7 +27,7 @@ test('every table can be read in ranges, without a scan or a sort', () => {
   expect(plans.filter((step) => !step.startsWith('SEARCH'))).toEqual([])
 })
 
-test('the key of every table fits into a request for a range', () => {
+test('the primary key of every table is valid as the cursor of a scrub-range request', () => {
   const requests = Object.entries(memoryStores().shop.layout.columns).map(([table, { key }]) => ({
     format: 0,
     scope: 'log',
@@ -38,7 +38,7 @@ test('the key of every table fits into a request for a range', () => {
   expect(requests.filter((request) => !scrubRangeRpc.request.safeParse(request).success)).toEqual([])
 })
 
-test('ranges are bounded in rows and in bytes, and every row is in exactly one', () => {
+test('the scrubber’s ranges are bounded in rows and in bytes, and every row is in exactly one range', () => {
   const { shop, connections } = memoryStores()
   const put = (number: number, note: string): void =>
     void connections.shop.run(
@@ -92,6 +92,9 @@ test.for([
   ['rows that differ in round after round', busy(7), 'outvoted'],
   ['one against one', ['a5 b5 -'], 'disputed'],
   ['three different ones', ['a5 b5 c5'], 'disputed'],
-] as const)('%s', ([, rounds, verdict]) => {
-  expect(evaluateRange(rounds.map(parseRound))).toBe(verdict)
-})
+] as const)(
+  'the scrubber reaches the expected verdict on a range of rows for this case: %s',
+  ([, rounds, verdict]) => {
+    expect(evaluateRange(rounds.map(parseRound))).toBe(verdict)
+  },
+)

@@ -65,7 +65,7 @@ test.for([
   expect([victim, primary, other].map(countDivergences)).toEqual([1, 0, 0])
 })
 
-test('a later pass finds damage at the primary while orders are placed', async () => {
+test('the scrubber finds and repairs corruption on the primary while orders are being placed', async () => {
   const { cluster, customer, primary, others } = await openShop()
   await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
   const [order] = primary.stores.shop.orders.page({ limit: 1 }).items
@@ -101,7 +101,7 @@ test('a damaged primary does not pass its damage on to a voter that is being rep
   expect([victim, primary, healthy].map(countDivergences)).toEqual([1, 1, 0])
 })
 
-test('without a majority no node is repaired, and an error is logged', async () => {
+test('if two live voters have different rows and no majority agrees, neither is repaired, and both report an error', async () => {
   const { cluster, primary, others } = await openShop()
   cluster.mayLog = /no majority agrees/
   others[1].kill()
@@ -117,7 +117,7 @@ test('without a majority no node is repaired, and an error is logged', async () 
   )
 })
 
-test('two voters report a difference between their rows, and both keep their rows', async () => {
+test('in a cluster of two voters whose rows differ, the status names both, and neither halts', async () => {
   const { cluster, primary, others } = await openShop(2)
   cluster.mayLog = /no majority agrees/
   await cluster.waitFor('there are two voters', () => cluster.voters().length === 2)
@@ -152,7 +152,7 @@ test('a halted voter stays halted after a restart, and then installs a snapshot'
   await cluster.waitFor('it is repaired', () => !isHalted(victim))
 })
 
-test('a table that the voters of an older release do not compare is skipped', async () => {
+test('the scrubber skips a table that voters of an older release don’t compare, and still checks the later tables', async () => {
   const { cluster, primary, others } = await openShop()
   const [victim, other] = others
   for (const { ranges } of [primary.stores.shop, other.stores.shop]) {
@@ -167,7 +167,7 @@ test('a table that the voters of an older release do not compare is skipped', as
   expect(readRows(victim, 'orders')).toEqual(readRows(primary, 'orders'))
 })
 
-test('rows that keep changing back and forth cause no false positive', async () => {
+test('rows that keep changing back and forth are not mistaken for corruption', async () => {
   const { cluster, primary } = await openShop(4, { eligible: 3 })
   for (let count = 0; cluster.hosts.some((host) => countPasses(host) === 0); count += 1) {
     const change = merge('lamp', { variants: [variant('LAMP', 1_000 + (count % 2))] })
@@ -177,7 +177,7 @@ test('rows that keep changing back and forth cause no false positive', async () 
   expect(cluster.hosts.map(countDivergences)).toEqual([0, 0, 0, 0])
 })
 
-test('damage found by SQLite is repaired once by snapshot; the last healthy voter never halts', async () => {
+test('a corrupt shop.db is replaced by a snapshot, but not again soon afterward, and not if no other voter is alive', async () => {
   const { cluster, primary, others } = await openShop()
   const replaceFile = (host: Host): Promise<boolean> =>
     cluster.run(host.parts.scrubber.replaceDamagedFile('for the test'))
@@ -206,7 +206,7 @@ test('voters that all find damage at the same moment do not all halt', async () 
   expect(await customer.place('second')).toMatchObject({ order: { status: 'placed' } })
 })
 
-test('if each voter is outvoted in another table, one stays in service, and status names it', async () => {
+test('if each voter is corrupt in a different table, one voter stays in service, and the status reports the damage', async () => {
   const { cluster, primary, others } = await openShop()
   damage(others[0], wrongHash)
   damage(others[1], "UPDATE order_contacts SET note = 'Ring twicd'")
@@ -219,7 +219,7 @@ test('if each voter is outvoted in another table, one stays in service, and stat
   expect(others.filter(isHalted)).toHaveLength(2)
 })
 
-test('on a slow disk, a node reads few uncached rows per tick, for its own pass and for others', async () => {
+test('on a slow disk, the scrubber reads at most 8 uncached rows per event loop tick, also when it answers other nodes', async () => {
   const { cluster } = await openShop()
   const readsByTick = new Map<number, number>()
   const caches = cluster.hosts.map(({ running: { clock }, stores }) => {
@@ -245,7 +245,7 @@ test('on a slow disk, a node reads few uncached rows per tick, for its own pass 
   expect(Math.max(...readsByTick.values())).toBe(8)
 })
 
-test('a file with the columns of a newer release is not compared', async () => {
+test('a voter whose shop.db has the extra columns of a newer release is not mistaken for corrupt', async () => {
   const { cluster, primary, others } = await openShop()
   const { database } = others[0].stores.connections.shop
   database.exec(`ALTER TABLE orders ADD COLUMN later TEXT;

@@ -66,7 +66,7 @@ const busy =
   (_request, response) =>
     void response.writeHead(status, headers).end('{"detail":"not now"}')
 
-test('fails over to the next node when the first is unreachable', async () => {
+test('the CLI client fails over to the next node when the first is unreachable', async () => {
   const second = await node(done)
   const first = await node(done, [second])
   const client = new ClusterClient(first.url, tokenFile)
@@ -77,7 +77,7 @@ test('fails over to the next node when the first is unreachable', async () => {
   expect(second.requests).toEqual(['GET /api/x', 'POST /api/y'])
 })
 
-test('retries a write while the node is busy, and stops on a final error', async () => {
+test('the CLI client retries a write while the node is busy, and stops at an error that is not retryable', async () => {
   let isBusy = true
   const passing = await node((request, response) => {
     busy(isBusy ? 503 : 200, { 'retry-after': '0' })(request, response)
@@ -91,7 +91,7 @@ test('retries a write while the node is busy, and stops on a final error', async
   expect(lasting.requests).toHaveLength(1)
 })
 
-test('sends no write without a quorum, and prints the remedy', async () => {
+test('the CLI client sends no write while the cluster has no quorum, and reports how to fix that', async () => {
   const condition = {
     troubles: [{ kind: 'no-majority' }],
     sentence: 'Orders are waiting.',
@@ -103,7 +103,7 @@ test('sends no write without a quorum, and prints the remedy', async () => {
   expect(survivor.requests).toEqual([])
 })
 
-test('throws a confirmation error unless the action is confirmed', async () => {
+test('the CLI client throws a confirmation error for a risky action unless --yes was passed', async () => {
   const careful = await node((request, response) => {
     if (request.url === '/api/x?confirm=one-disk') return void response.end('{}')
     response.writeHead(409).end('{"confirm":"one-disk","consequence":"orders would be on one disk"}')
@@ -114,7 +114,7 @@ test('throws a confirmation error unless the action is confirmed', async () => {
   expect(careful.requests).toHaveLength(3)
 })
 
-test('a removal succeeds even if its response was lost', async () => {
+test('removing a member succeeds even if the response to the first attempt was lost', async () => {
   const others = [await node(busy(404))]
   const first = await node((request) => {
     others.pop()
@@ -124,7 +124,7 @@ test('a removal succeeds even if its response was lost', async () => {
   expect(first.requests).toEqual(['DELETE /api/admin/cluster/members/other0'])
 })
 
-test('does not report a completed hand-off for an unreachable node', async () => {
+test('the CLI does not report that a removed node has handed off its data if that node is unreachable', async () => {
   const shut = await node(done)
   shut.stop()
   const { url } = await node(done, [shut])
@@ -133,7 +133,7 @@ test('does not report a completed hand-off for an unreachable node', async () =>
   expect(result).toMatchObject({ text: expect.stringContaining('Wait a minute') })
 })
 
-test('waits for the hand-off of a node that was still starting', async () => {
+test('`souk remove` waits until a node that was still starting has handed off its data', async () => {
   const answer =
     (body: object): Handler =>
     (_request, response) =>
@@ -151,7 +151,7 @@ test('waits for the hand-off of a node that was still starting', async () => {
   expect(result).toMatchObject({ text: 'n2 left the cluster. Stop it now.' })
 })
 
-test('rejects a server that is not a Souk node, and a closed port', async () => {
+test('the CLI client fails if the URL leads to a closed port or to a server that is not a Souk node', async () => {
   const foreignServer = createServer((_request, response) => void response.end('{"members":[]}')).listen(0)
   await once(foreignServer, 'listening')
   onTestFinished(() => void foreignServer.close())
@@ -162,7 +162,7 @@ test('rejects a server that is not a Souk node, and a closed port', async () => 
   await expect(new ClusterClient('http://127.0.0.1:1').fetchStatus()).rejects.toThrow('no node responds at')
 })
 
-test('the event stream resumes on another node without duplicates', async () => {
+test('following cluster events resumes on another node after a failure, without duplicates', async () => {
   const event = (second: number, sentence: string): string => {
     const at = `2026-01-01T00:00:0${second}.000Z`
     return `id: ${at}\nevent: event\ndata: ${JSON.stringify({ at, sentence })}\n\n`
@@ -186,7 +186,7 @@ test('the event stream resumes on another node without duplicates', async () => 
   expect(sinces).toEqual(['2026-01-01T00:00:01.000Z'])
 })
 
-test('retries an import on the next node with the same idempotency key', async () => {
+test('the CLI retries a failed import on the next node with the same idempotency key', async () => {
   const keys: unknown[] = []
   const taking =
     (job: (response: ServerResponse) => void): Handler =>

@@ -60,7 +60,7 @@ async function souk(name: string, ...args: string[]): Promise<CommandResult> {
   return result ?? { json: null, text: '' }
 }
 
-test('status starts with the health summary, and events show why the primary was chosen', async () => {
+test('`souk status` starts with the health summary, and `souk events` lists the election of the primary', async () => {
   expect((await souk('status', '--wait', '10s')).text).toMatch(/^The cluster is healthy\.\n\nNODE {2}ROLE/)
   expect((await souk('events')).text).toMatch(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d {2}n1 is the primary\.$/m)
 })
@@ -71,7 +71,7 @@ test('--json prints only JSON', async () => {
   expect(JSON.parse(stdout)).toMatchObject({ primary: { node: 'n1' }, members: [{ node: 'n1' }] })
 })
 
-test('primary transfers the role to the named node', async () => {
+test('`souk primary NODE` transfers the primary role to that node', async () => {
   const { cluster, app } = await startShop({ nodes: 3 })
   const there = `http://127.0.0.1:${(await listenLocally(app.app)).port}`
   for (const node of ['n3', 'n2']) {
@@ -80,7 +80,7 @@ test('primary transfers the role to the named node', async () => {
   }
 })
 
-test('status, backup and restore fail fast if an image is unavailable', async () => {
+test('`souk status`, `backup` and `restore` report failure without waiting if no node has a product’s image', async () => {
   const { app, cluster } = await startShop({ nodes: 1 })
   const there = ['--url', `http://127.0.0.1:${(await listenLocally(app.app)).port}`]
   const images = [{ src: `/pictures/${'0'.repeat(32)}/320x320.webp`, alt: '' }]
@@ -98,7 +98,7 @@ test('status, backup and restore fail fast if an image is unavailable', async ()
   expect((await souk('restore', file('partial.backup'))).exitCode).toBe(1)
 })
 
-test('remove and drain wait until every other member has the images', async () => {
+test('`souk remove` and `souk drain` wait until every other member has a copy of the node’s images', async () => {
   const { app, cluster } = await startShop({ nodes: 3 })
   const there = ['--url', `http://127.0.0.1:${(await listenLocally(app.app)).port}`]
   const { api } = cluster.host('n1')
@@ -116,7 +116,7 @@ test('remove and drain wait until every other member has the images', async () =
   expect((await souk('drain', 'n2', '--wait', '1m', ...there)).text).toBe('n2 is drained.')
 })
 
-test('log-level changes only the named node, even through another node', async () => {
+test('`souk log-level` changes only the named node, even if the request goes through another node', async () => {
   const { cluster, app } = await startShop({ nodes: 3 })
   const there = ['--url', `http://127.0.0.1:${(await listenLocally(app.app)).port}`]
   const requests: string[] = []
@@ -151,7 +151,7 @@ test('export and import round-trip the catalog, and a dry run lists each differe
   expect((await souk('import', file('new.csv'))).text).toMatch(/^0 created, 0 updated/m)
 })
 
-test('an import says where to watch the copying of images, unless it links to them', async () => {
+test('`souk import` prints the URL that shows the progress of copying images, except with --link-images', async () => {
   const row = 'vase,Vase,5,https://old.example/vase.jpg'
   writeFileSync(file('vase.csv'), `Handle,Title,Variant Price,Image Src\n${row}\n`)
   const { app } = await startShop()
@@ -170,7 +170,7 @@ test('an import with an invalid line exits with 1 and reports the line', async (
   await expect(souk('import', file('token'))).rejects.toThrow('pass --format')
 })
 
-test('the exit code of a command’s result is that of the process', async () => {
+test('the process exits with the exit code in a command’s result', async () => {
   writeFileSync(file('invalid.jsonl'), '{"handle":"x"}\n')
   const flags = ['--url', url, '--admin-token-file', file('token')]
   const outcome = await program('import', file('invalid.jsonl'), ...flags)
@@ -201,7 +201,7 @@ test('a download survives garbage collection before it is read', async () => {
   expect((await souk('restore', file('collected.backup'))).text).toContain('orders: ')
 })
 
-test('rejects or warns about input that would have no effect', async () => {
+test('the CLI rejects flags and warns about CSV columns that would have no effect', async () => {
   await expect(souk('key', '--revoke')).rejects.toThrow('NAME is missing')
   writeFileSync(file('misspelled.csv'), 'Handle,Titel\nlamp,Lamp\n')
   expect((await souk('import', file('misspelled.csv'), '--dry-run')).text).toContain(
@@ -231,7 +231,7 @@ test('a wrong token prints a hint about --admin-token-file', async () => {
   )
 })
 
-test('never sends the token to a server that is not a Souk node', async () => {
+test('the CLI never sends the admin token to a server that is not a Souk node', async () => {
   const tokens: unknown[] = []
   const foreignServer = createServer(({ headers }, response) => {
     tokens.push(headers.authorization)
@@ -246,7 +246,7 @@ test('never sends the token to a server that is not a Souk node', async () => {
   expect(new Set(tokens)).toEqual(new Set([undefined]))
 })
 
-test('distinguishes a 403 from a load balancer from an unreachable node', async () => {
+test('the CLI reports a 403 from a load balancer differently from an unreachable node', async () => {
   const balancer = createServer((_request, response) => response.writeHead(403).end()).listen(0, '127.0.0.1')
   onTestFinished(() => void balancer.close())
   await once(balancer, 'listening')

@@ -11,7 +11,7 @@ import { needs, program } from '#test/harness/requirements.ts'
 const commands = await loadCommands()
 
 describe.each([...commands])('%s', (name, command) => {
-  test('has valid examples and is listed in the overview', async () => {
+  test('the command has valid examples and is listed in `souk help`', async () => {
     const examples = command.examples.join('\n').replaceAll('\\\n', ' ').split('\n')
     for (const example of examples) {
       expect(example).toContain(`souk ${name}`)
@@ -22,7 +22,7 @@ describe.each([...commands])('%s', (name, command) => {
     expect(await formatOverview()).toContain(command.summary)
   })
 
-  test('shows the harmless example before the one that can’t be undone', () => {
+  test('the command’s help shows a harmless example before any that can’t be undone', () => {
     expect(command.examples[0]).not.toMatch(/--(yes|confirm|revoke)/)
     expect(/--copy|--take-over/.exec(command.examples.join())?.[0]).not.toBe('--take-over')
     expect(/--copy|--take-over/.exec(formatCommandHelp(name, command))?.[0]).not.toBe('--take-over')
@@ -37,12 +37,12 @@ describe('a command line', () => {
     [['n1', '--wait', 'soon'], '--wait: a duration'],
     [['n1', '--url', 'n1:8080'], '--url: a URL'],
     [['n1', '--nonsense'], 'nonsense'],
-  ])('%j is refused with a clear message', (args, message) => {
+  ])('the command line %j is refused with a clear message', (args, message) => {
     expect(() => parseCommandLine(drain, args, {})).toThrow(UsageError)
     expect(() => parseCommandLine(drain, args, {})).toThrow(message)
   })
 
-  test('variables that no command reads are reported, but not those that Kubernetes sets', async () => {
+  test('SOUK_* variables that no command reads are reported, except those that Kubernetes sets', async () => {
     const known = { SOUK_URL: 'http://n2:1', SOUK_CURRENCY: 'EUR', HOME: '/' }
     const kubernetes = {
       SOUK_PORT: 'tcp://10.0.0.1:80',
@@ -54,7 +54,7 @@ describe('a command line', () => {
     expect(warnings.map((warning) => warning.split(' ')[0])).toEqual(Object.keys(ignored))
   })
 
-  test('environment variables set flags, but never confirmations', async () => {
+  test('environment variables can set flags, except confirmation flags such as --yes', async () => {
     const remove = (await loadCommand('remove')) as typeof drain
     const environment = { SOUK_URL: 'http://n2:1', SOUK_WAIT: '1s', SOUK_YES: '1' }
     expect(parseCommandLine(remove, ['n1'], environment).flags).toMatchObject({
@@ -64,7 +64,7 @@ describe('a command line', () => {
     })
   })
 
-  test('rejects a value that is not among the choices', async () => {
+  test('a value that is not among the allowed choices is rejected', async () => {
     const level = (await loadCommand('logs-level')) as typeof drain
     expect(() => parseCommandLine(level, ['n1', 'loud'], {})).toThrow(
       'loud is none of debug, info, warn, error',
@@ -106,11 +106,11 @@ describe('shell completion', () => {
     [['export', 'o'], ['orders']],
     [['help', 'ev'], ['events']],
     [['import', 'package.j'], ['package.json']],
-  ])('%j', (words, choices) => {
+  ])('shell completion offers the expected choices for the words %j', (words, choices) => {
     expect(complete(...words)).toEqual(choices)
   })
 
-  test('works in zsh', needs(program('zsh')), () => {
+  test('shell completion works in zsh', needs(program('zsh')), () => {
     const script = `${zshScript(commands)}\nwhence -w _souk`
     expect(spawnSync('zsh', ['-f', '-c', script], { encoding: 'utf8' }).stdout).toContain('_souk: function')
   })

@@ -21,7 +21,7 @@ function find(adminAddresses: string[], ...flags: string[]) {
   return findOtherNames({ resolve }, parseFlags([...needed, ...flags], {}, 'localhost'))
 }
 
-test('the admin gets its own name only if that points at the shop’s hosts', async () => {
+test('`souk init` uses admin.DOMAIN for the admin only if that name resolves to the shop’s hosts', async () => {
   const alias = { SOUK_ALIAS: 'shop.example' }
   expect(await find(['192.0.2.1'])).toEqual({ ...alias, SOUK_ADMIN_URL: 'https://admin.shop.example' })
   expect(await find([])).toEqual(alias)

@@ -23,21 +23,24 @@ test.for([
   [{ SOUK_THEME: '/root' }, 'is not a shared setting'],
   [{ SOUK_RECOVERY_FILE: 'x' }, 'is not a shared setting'],
   [{ SOUK_SMTP_URL: 'smtp://a\nSOUK_DATA=/etc' }, 'has a control character'],
-] as const)('it refuses %o', async ([changes, message]) => {
-  expect(await receive({ ...change, changes })).toEqual({
-    state: 'failed',
-    lines: [expect.stringContaining(message)],
-    undo: {},
-  })
-})
+] as const)(
+  '`souk configure --receive` refuses the unsafe settings %o from another host',
+  async ([changes, message]) => {
+    expect(await receive({ ...change, changes })).toEqual({
+      state: 'failed',
+      lines: [expect.stringContaining(message)],
+      undo: {},
+    })
+  },
+)
 
-test('an id is no path, and a change has a size limit', async () => {
+test('`souk configure --receive` refuses a change that is too large, or whose id is a file path', async () => {
   await expect(receive({ ...change, id: '../etc/passwd' })).rejects.toThrow('malformed')
   const changes = { SOUK_TLS_CERT_FILE: 'x'.repeat(2 ** 20) }
   await expect(receive({ ...change, changes })).rejects.toThrow('too large')
 })
 
-test('old progress is deleted', async () => {
+test('`souk configure --receive` deletes the progress files of old changes', async () => {
   const directory = temporaryDirectory()
   for (let count = 0; count < 30; count += 1)
     await receive({ ...change, id: String(count).padStart(32, '0'), changes: { A: '' } }, directory)
@@ -48,8 +51,14 @@ test.for([
   ['/data/a.js', 'copy it into'],
   ['/etc/extensions/../../data/a.js', 'copy it into'],
   ['/etc/extensions/a.js', 'this host lacks the file'],
-] as const)('an extension must be in the directory that only root writes: %s', ([path, message]) => {
-  const root = temporaryDirectory()
-  const host = new Host({ configDirectory: join(root, 'etc'), dataDirectory: join(root, 'data') } as Machine)
-  expect(() => host.preview({ SOUK_EXTENSION: root + path })).toThrow(message)
-})
+] as const)(
+  'an extension is refused unless its file exists in the directory that only root can write to: %s',
+  ([path, message]) => {
+    const root = temporaryDirectory()
+    const host = new Host({
+      configDirectory: join(root, 'etc'),
+      dataDirectory: join(root, 'data'),
+    } as Machine)
+    expect(() => host.preview({ SOUK_EXTENSION: root + path })).toThrow(message)
+  },
+)

@@ -46,14 +46,17 @@ test.for([
   ['fails to start', { restart: 'exit 1' }, 'systemctl restart failed'],
   ['exits after its start', { invocation: 'echo $$' }, 'has exited after its start'],
   ['is never ready', { readyStatus: 503 }, 'is not ready'],
-] as const)('a node that %s keeps the lease for the way back', async ([, fakes, message]) => {
-  const { run, leaseRequests } = await prepare(fakes)
-  await expect(run(false)).rejects.toThrow(message)
-  expect(leaseRequests).toEqual(['PUT'])
-})
+] as const)(
+  'if a restarted node %s, it keeps the restart lease so that it can be rolled back',
+  async ([, fakes, message]) => {
+    const { run, leaseRequests } = await prepare(fakes)
+    await expect(run(false)).rejects.toThrow(message)
+    expect(leaseRequests).toEqual(['PUT'])
+  },
+)
 
 test.for([204, 503])(
-  'a forced restart releases the lease, and succeeds on status %i',
+  'a forced restart tries to release the restart lease, and succeeds if that request returns status %i',
   async (leaseStatus) => {
     const { run, leaseRequests } = await prepare({ leaseStatus })
     expect(await run(true)).toBe('a')

@@ -19,12 +19,12 @@ async function createHost(uptimeMs: number): Promise<Host> {
   return { machine } as Host
 }
 
-test('the status of a node that has just started is read after its first election', async () => {
+test('reading the status of a node that has just started waits until its first election has ended', async () => {
   const status = await fetchStatusAfterStart(await createHost(1_000))
   expect(status?.condition.state).toBe('well')
 })
 
-test('a node that started a minute ago and has no primary is not waited for', async () => {
+test('reading the status does not wait for a primary if the node started a minute ago', async () => {
   const status = await fetchStatusAfterStart(await createHost(60_000))
   expect(status?.condition.state).toBe('waiting')
 })

@@ -4,18 +4,21 @@ import { expect, test } from 'vitest'
 import { toChanges } from '#cli/host/host.ts'
 import { editSettings, parseSettings } from '#cli/host/settings-file.ts'
 
-test('an edit keeps the operator’s comments and variables', () => {
+test('editing the settings file preserves the operator’s comments and other variables', () => {
   const text = '# Ask Ada.\nTZ=UTC\nSOUK_ZONE="north"\n SOUK_EXPECT = 1\nSOUK_HTTP=a:1\n'
   expect(editSettings(text, { SOUK_ZONE: 'north', SOUK_EXPECT: '', SOUK_HTTP: '[::]:1' })).toBe(
     '# Ask Ada.\nTZ=UTC\nSOUK_ZONE="north"\nSOUK_HTTP=[::]:1\n',
   )
 })
 
-test.each(['a b#c', '$HOME`id`', 'say "a\\n"', "it's", ' ä '])('%j is read as it was written', (value) => {
-  expect(parseSettings(editSettings(null, { SOUK_SMTP_URL: value }))).toEqual({ SOUK_SMTP_URL: value })
-})
+test.each(['a b#c', '$HOME`id`', 'say "a\\n"', "it's", ' ä '])(
+  'the value %j is read back unchanged from the settings file',
+  (value) => {
+    expect(parseSettings(editSettings(null, { SOUK_SMTP_URL: value }))).toEqual({ SOUK_SMTP_URL: value })
+  },
+)
 
-test('the operator’s AWS variables become settings only together with a bucket', () => {
+test('the operator’s AWS environment variables are stored as settings only if --backup-to names a bucket', () => {
   const environment = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'key', AWS_REGION: 'eu-north-1' }
   expect(toChanges({}, environment)).toEqual({})
   expect(toChanges({ SOUK_BACKUP_TO: 's3://bucket' }, environment)).toMatchObject({
@@ -24,6 +27,6 @@ test('the operator’s AWS variables become settings only together with a bucket
   })
 })
 
-test('a value can’t add a line', () => {
+test('a setting with a line break is refused, so that it can’t add a line to the settings file', () => {
   expect(() => editSettings(null, { SOUK_ZONE: 'a\nTZ=UTC' })).toThrow('line break')
 })

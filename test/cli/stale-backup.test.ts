@@ -29,7 +29,10 @@ test.each<[string, BackupDate, Partial<Expectation>, RegExp | null]>([
     /failing: 403/,
   ],
   ['deleted segments', bucket, { status: { ...idle, copiedAt: '1970-01-01T00:00:01Z' } }, /has uploaded/],
-])('whether %s is stale', (_name, date, more, reason) => {
-  const expectation = { nowMs: 20 * hourMs, everyMs: hourMs, ageMsMax: null, status: null, ...more }
-  expect(findStaleness(date, expectation) ?? 'current').toMatch(reason ?? /^current$/)
-})
+])(
+  'backup verification decides correctly whether the backup is too old, given %s',
+  (_name, date, more, reason) => {
+    const expectation = { nowMs: 20 * hourMs, everyMs: hourMs, ageMsMax: null, status: null, ...more }
+    expect(findStaleness(date, expectation) ?? 'current').toMatch(reason ?? /^current$/)
+  },
+)

@@ -14,7 +14,7 @@ import { errorCodes, SoukError } from '#util/errors.ts'
 const getShop = shareStockedShop()
 
 describe('problems', () => {
-  test.each(errorCodes)('%s has a page', async (code) => {
+  test.each(errorCodes)('the error code %s has a documentation page', async (code) => {
     const { app } = getShop()
     const page = await fetchFrom(app, `/problems/${code}`)
     expect(page.status).toBe(200)
@@ -51,7 +51,7 @@ describe('problems', () => {
     expect(problemKinds['key-reused'].status).toBe(422)
   })
 
-  test('404 and 405, with Allow', async () => {
+  test('an unknown path gets 404, and an unsupported method gets 405 with an Allow header', async () => {
     const { app } = getShop()
     for (const path of [
       '/nothing',
@@ -74,7 +74,7 @@ describe('problems', () => {
     expect((await fetchFrom(app, '/api/products', { method: 'BREW' })).status).toBe(405)
   })
 
-  test('errors from the node keep their data, and 503 has Retry-After', async () => {
+  test('an error response includes the extra data of the node’s error, and a 503 has Retry-After', async () => {
     const { app } = await stockedShop()
     const failWith = (error: SoukError): void => {
       app.node.catalog.change = async () => await Promise.reject(error)
@@ -117,13 +117,13 @@ describe('bodies', () => {
     ['not JSON', '{"sku":'],
     ['an empty body', ''],
     ['__proto__', '{"__proto__":{"sku":"LAMP"},"sku":"LAMP","quantity":1}'],
-    ['a deep one', `{"sku":"LAMP","quantity":1,"x":${'['.repeat(5000)}${']'.repeat(5000)}}`],
+    ['deeply nested JSON', `{"sku":"LAMP","quantity":1,"x":${'['.repeat(5000)}${']'.repeat(5000)}}`],
     ['a lone surrogate', '{"sku":"\\ud800","quantity":1}'],
     ['NUL', '{"sku":"a\\u0000","quantity":1}'],
     ['a huge number', '{"sku":"LAMP","quantity":1e999}'],
     ['a string', '"x"'],
   ]
-  test.each(bad)('%s is 400', async (_name, body) => {
+  test.each(bad)('a malformed JSON body gets 400: %s', async (_name, body) => {
     const { app } = getShop()
     const { token } = await guest(app)
     const response = await fetchFrom(app, '/api/cart/items', {
@@ -136,13 +136,13 @@ describe('bodies', () => {
     expect(response.json['type']).toBe('/problems/invalid-request')
   })
 
-  test('invalid UTF-8 is 400', async () => {
+  test('a request body with invalid UTF-8 gets 400', async () => {
     const { app } = getShop()
     const body = new Uint8Array([0x7b, 0xff, 0x7d])
     expect((await fetchFrom(app, '/api/session', { body, type: 'application/json' })).status).toBe(400)
   })
 
-  test('a body is limited to 64 kB', async () => {
+  test('a request body is limited to 64 kB', async () => {
     const { app } = getShop()
     const body = `{"x":"${'a'.repeat(64 * 1024)}"}`
     const response = await fetchFrom(app, '/api/session', { body, type: 'application/json' })
@@ -153,7 +153,7 @@ describe('bodies', () => {
     expect((await fetchFrom(app, '/api/admin/import', file)).status).toBe(413)
   })
 
-  test('other content types are 415; none is needed without a body', async () => {
+  test('a body that is not JSON gets 415, and a request without a body needs no content type', async () => {
     const { app } = getShop()
     for (const type of ['text/plain', 'application/x-www-form-urlencoded', 'application/jsonx'])
       expect((await fetchFrom(app, '/api/session', { body: '{}', type })).status).toBe(415)
@@ -166,7 +166,7 @@ describe('bodies', () => {
 })
 
 describe('the cluster', () => {
-  test('its status needs no authentication', async () => {
+  test('reading the cluster status needs no authentication', async () => {
     const { app } = await stockedShop()
     const { json } = await fetchFrom(app, '/api/cluster')
     expect(json).toMatchObject({
@@ -178,7 +178,7 @@ describe('the cluster', () => {
     })
   })
 
-  test('primary transfer and member changes', async () => {
+  test('an administrator can transfer the primary role, and update and remove members', async () => {
     const { app } = await startShop({ nodes: 3 })
     const admin = { headers: asAdmin }
     const primary = '/api/admin/cluster/primary'
@@ -202,7 +202,7 @@ describe('the cluster', () => {
     expect((await fetchFrom(app, member, { method: 'DELETE', ...admin })).status).toBe(404)
   })
 
-  test('health, readiness, metrics', async () => {
+  test('/healthz, /readyz and /metrics report the node’s state', async () => {
     const { app } = await stockedShop()
     expect((await fetchFrom(app, '/healthz')).status).toBe(200)
     expect((await fetchFrom(app, '/readyz')).status).toBe(200)
@@ -245,7 +245,7 @@ describe('the cluster', () => {
     expect((await fetchFrom(app, path, { headers: asAdmin })).json).toEqual({ level: 'warn' })
   })
 
-  test('the OpenAPI document names every route of the contract', async () => {
+  test('the OpenAPI document lists all the core routes of the API', async () => {
     const { app } = getShop()
     const { json } = await fetchFrom(app, '/openapi.json')
     expect(json['openapi']).toBe('3.1.0')
@@ -331,7 +331,7 @@ test('a client that disconnects in the middle of its body causes no server error
 })
 
 describe('sockets', () => {
-  test('serves requests, rejects invalid ones with problem details, and closes without hanging', async () => {
+  test('a real socket serves requests, rejects invalid ones with problem details, and closes without hanging', async () => {
     const { app } = await stockedShop()
     const server = await listenLocally(app.app)
     const base = `http://127.0.0.1:${server.port}`

@@ -17,7 +17,7 @@ async function store(path: string, json: object) {
   return { app, stored, save }
 }
 
-test('a webhook keeps every event type and subject', async () => {
+test('saving a webhook’s form unchanged preserves all the event types that it subscribes to', async () => {
   const events = new Set(
     application.events.flatMap(({ types }) => types).flatMap((type) => [type, type.split('.')[0]]),
   )
@@ -30,7 +30,7 @@ test('a webhook keeps every event type and subject', async () => {
   expect(new Set((await app.node.webhooks.find('all'))?.events)).toEqual(events)
 })
 
-test('a discount keeps days of any year, but a mistyped year is rejected', async () => {
+test('a discount’s form preserves stored dates of any year, but rejects a mistyped year such as 0027', async () => {
   const days = { startsAt: longAgo, endsAt: farAhead }
   const { app, save } = await store('/admin/discounts/FREE', { value: { type: 'free-shipping' }, ...days })
   expect(await save({ firstDay: '0027-01-31' })).toBe(400)
@@ -43,7 +43,7 @@ test('an API key may expire in any future year', async () => {
   expect(await save()).toBe(303)
 })
 
-test('a change of the brand that the role may not make is refused', async () => {
+test('the branding form returns 403 if the catalog role changes the shop’s name or footer', async () => {
   const { app, stored } = await store('/admin/keys/ann', { role: 'catalog' })
   const clerk = new AdminClient(app)
   await clerk.post('/admin/login', { token: String(stored['key']) })

@@ -11,7 +11,7 @@ import { errorCodes } from '#util/errors.ts'
 const problemIn = ({ status, json }: TestResponse): unknown[] => [status, json['type']]
 
 describe('bodies', () => {
-  test('a missing body is 400, not 415', async () => {
+  test('a missing request body gets 400, not 415', async () => {
     const { app } = await stockedShop()
     const { token } = await guest(app)
     const key = { 'idempotency-key': 'k' }
@@ -26,7 +26,7 @@ describe('bodies', () => {
     for (const response of missing) expect(problemIn(response)).toEqual([400, '/problems/invalid-request'])
   })
 
-  test('a body without a type is 415, and so is a compressed one', async () => {
+  test('a request body gets 415 if it has no content type or is compressed', async () => {
     const { app } = await stockedShop()
     const bytes = new TextEncoder().encode('{"email":"a@b.example","password":"password"}')
     expect(problemIn(await fetchFrom(app, '/api/session', { body: bytes }))).toEqual([
@@ -44,7 +44,7 @@ describe('bodies', () => {
 })
 
 describe('admin order API', () => {
-  test('an unknown status is 400, and an invalid transition is a conflict', async () => {
+  test('an unknown order status gets 400, and an invalid status transition gets 409', async () => {
     const { app } = await stockedShop()
     const { token } = await guest(app)
     await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
@@ -61,7 +61,7 @@ describe('admin order API', () => {
 })
 
 test.each([{ method: 'PATCH', json: { eligible: false } }, { method: 'DELETE' }])(
-  'a change that needs confirmation explains its consequence and how to confirm: $method',
+  'a risky $method of a member is refused with its consequence and with how to confirm it',
   async (request) => {
     const { app } = await startShop({ nodes: 2 })
     const path = '/api/admin/cluster/members/n2'
@@ -87,7 +87,7 @@ describe('the OpenAPI document', () => {
     responses: { [status: string]: { headers?: object } }
   }
 
-  test('passes Redocly’s linter, and has no pattern that only JavaScript understands', async () => {
+  test('the OpenAPI document passes Redocly’s linter, and has no regular expression that only JavaScript understands', async () => {
     const { text: source } = await fetchFrom((await stockedShop()).app, '/openapi.json')
     const config = await createConfig({ extends: ['recommended'] })
     const problems = await lintFromString({ source, config })
@@ -98,7 +98,7 @@ describe('the OpenAPI document', () => {
     expect(source.match(/"pattern":"[^"]*\(\?<?[!=][^"]*"/g)).toBeNull()
   })
 
-  test('lists every problem type, the common headers, and every path parameter', async () => {
+  test('the OpenAPI document lists every problem type, the common headers, and every path parameter', async () => {
     const { app } = await stockedShop()
     const { json } = await fetchFrom(app, '/openapi.json')
     const document = json as unknown as {

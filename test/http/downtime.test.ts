@@ -24,7 +24,7 @@ async function begin(nodes: number) {
   return { cluster, app, admin, startMs, toDay, buy, listInvoiceDays }
 }
 
-test('three days of downtime count for deadlines, keys and events', async () => {
+test('three days of cluster downtime count toward payment deadlines, API key expiry and event timestamps', async () => {
   const { cluster, app, admin, startMs, toDay, buy } = await begin(3)
   const restartOnDay = async (day: number): Promise<void> => {
     for (const host of cluster.hosts) host.kill()
@@ -52,7 +52,7 @@ test('three days of downtime count for deadlines, keys and events', async () => 
   expect(await getStatus(later)).toBe('placed')
 })
 
-test('downtime counts although the quorum returns late, and one clock had stopped', async () => {
+test('invoices get the right date after downtime, even if one node starts early with a clock that had stopped', async () => {
   const { cluster, buy, listInvoiceDays } = await begin(3)
   const [first, ...others] = cluster.hosts as [Host, Host, Host]
   for (const host of cluster.hosts) host.kill()
@@ -66,7 +66,7 @@ test('downtime counts although the quorum returns late, and one clock had stoppe
   expect(await listInvoiceDays()).toEqual([3])
 })
 
-test('the others outvote a primary whose clock jumps', async () => {
+test('invoices keep the right date if only the primary’s clock jumps ahead', async () => {
   const { cluster, buy, listInvoiceDays } = await begin(3)
   await cluster.runFor(2_000)
   cluster.primary?.setClock(400 * dayMs)
@@ -74,7 +74,7 @@ test('the others outvote a primary whose clock jumps', async () => {
   expect(await listInvoiceDays()).toEqual([0])
 })
 
-test('a home server whose clock is wrong does not date the order', async () => {
+test('an order gets the right date even if the clock of the shopper’s home server is wrong', async () => {
   const { cluster, admin, toDay } = await begin(3)
   await cluster.runFor(2_000)
   const home = cluster.hosts.find((host) => host !== cluster.primary)!
@@ -87,7 +87,7 @@ test('a home server whose clock is wrong does not date the order', async () => {
   expect(toDay((await admin(`orders/${order.id}`)).json['createdAt'])).toBe(0)
 })
 
-test('a doubted jump ends keys, but cancels nothing, and leaves no trace on an invoice', async () => {
+test('an unconfirmed clock jump suspends expired API keys, but cancels no order and misdates no invoice', async () => {
   const { cluster, app, admin, startMs, toDay, buy } = await begin(1)
   const key = { role: 'reader', ends: new Date(startMs + dayMs).toISOString() }
   const token = String((await admin('keys/erp', 'PUT', key)).json['key'])
@@ -109,7 +109,7 @@ test('a doubted jump ends keys, but cancels nothing, and leaves no trace on an i
   expect(toDay(invoice!['paidAt'])).toBe(0)
 })
 
-test('a held invoice names its buyer, although she was erased meanwhile', async () => {
+test('an invoice delayed by a clock jump still names its buyer, even if the buyer’s data was erased meanwhile', async () => {
   const { cluster, app, admin, buy } = await begin(1)
   cluster.primary?.setClock(400 * dayMs)
   const { id } = await buy(true)
@@ -124,22 +124,25 @@ test('a held invoice names its buyer, although she was erased meanwhile', async 
 test.for([
   ['corrected', 0],
   ['confirmed', 400],
-] as const)('a single node holds invoices after a jump, until its clock is %s', async ([how, day]) => {
-  const { cluster, app, admin, buy, listInvoiceDays } = await begin(1)
-  const unpaid = await buy(false)
-  cluster.primary?.setClock(400 * dayMs)
-  await buy(true)
-  await cluster.runFor(15_000)
-  expect(await listInvoiceDays()).toEqual([])
-  expect((await admin(`orders/${unpaid.id}/invoice`, 'POST')).status).toBe(409)
-  expect((await admin(`orders/${unpaid.id}`)).json['status']).toBe('placed')
-  expect(app().node.cluster.view().condition.sentence).toMatch(
-    /^Invoices are on hold: .* from 202.* to 2027-02-0/,
-  )
+] as const)(
+  'after a clock jump, a single node issues no invoices until its clock is %s',
+  async ([how, day]) => {
+    const { cluster, app, admin, buy, listInvoiceDays } = await begin(1)
+    const unpaid = await buy(false)
+    cluster.primary?.setClock(400 * dayMs)
+    await buy(true)
+    await cluster.runFor(15_000)
+    expect(await listInvoiceDays()).toEqual([])
+    expect((await admin(`orders/${unpaid.id}/invoice`, 'POST')).status).toBe(409)
+    expect((await admin(`orders/${unpaid.id}`)).json['status']).toBe('placed')
+    expect(app().node.cluster.view().condition.sentence).toMatch(
+      /^Invoices are on hold: .* from 202.* to 2027-02-0/,
+    )
 
-  if (how === 'corrected') cluster.primary?.setClock(0)
-  else await admin('cluster/clock-confirmation', 'POST')
-  await cluster.runFor(15_000)
-  expect(await listInvoiceDays()).toEqual([day])
-  expect(app().node.cluster.view().condition.state).toBe('well')
-})
+    if (how === 'corrected') cluster.primary?.setClock(0)
+    else await admin('cluster/clock-confirmation', 'POST')
+    await cluster.runFor(15_000)
+    expect(await listInvoiceDays()).toEqual([day])
+    expect(app().node.cluster.view().condition.state).toBe('well')
+  },
+)

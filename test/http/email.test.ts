@@ -19,7 +19,7 @@ test.each([
   'jörg@example.de',
   'a..b.@docomo.ne.jp',
   'a@example.xn--p1ai',
-])('%s is stored as it is', (email) => {
+])('the e-mail address %s is stored unchanged', (email) => {
   expect(emailField.parse(email)).toBe(email)
 })
 
@@ -31,7 +31,7 @@ test.each([
   ['\u200e ada@example.org\u200b\u00a0', 'ada@example.org'],
   ['ａｄａ＠ｅｘａｍｐｌｅ．ｏｒｇ', 'ada@example.org'],
   ['o’brien@example.ie', "o'brien@example.ie"],
-])('%s is stored as %s', (email, expected) => {
+])('the e-mail address %s is stored as %s', (email, expected) => {
   expect(emailField.parse(email)).toEqual(expected)
   expect(emailField.parse(formatEmail(expected))).toEqual(expected)
 })
@@ -51,11 +51,11 @@ test.each([
   'ada\r\nbcc:eve@example.org',
   'unassigned\u{40000}@example.org',
   `${'a'.repeat(238)}@möbel.example`,
-])('%j is refused', (email) => {
+])('the invalid e-mail address %j is refused', (email) => {
   expect(emailField.safeParse(email).success).toBe(false)
 })
 
-test('a mailto link adds no headers', () => {
+test('an e-mail address can’t add headers to a mailto link', () => {
   expect(toMailtoUrl('a?bcc=eve@example.org')).toBe('mailto:a%3Fbcc%3Deve@example.org')
 })
 
@@ -81,7 +81,7 @@ test('an account is found under every spelling of its address', async () => {
   expect((await app.node.erasures.preview('jörg@möbel.example')).account).toBe(json['user']?.['id'])
 })
 
-test('lookup, search and erasure find an order by both forms of its domain, whichever it has', async () => {
+test('order lookup, search and erasure find an e-mail address by both the Unicode and the Punycode form of its domain', async () => {
   const { app } = await stockedShop()
   const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })

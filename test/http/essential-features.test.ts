@@ -12,7 +12,7 @@ function listUrls(page: string, attribute: 'href' | 'action'): string[] {
   return [...matches].map(([, url = '']) => url.replaceAll('&amp;', '&'))
 }
 
-test('no link and no form leads to a page of an optional feature', async () => {
+test('in a shop with only the essential features, no link or form leads to a page of an optional feature', async () => {
   const { app } = await stockedShop({ application: defineShop([]), http: { features: essentialFeatures } })
   const { id } = await placeGuestOrder(app, 'Ada')
   const clerk = await AdminClient.at(app)

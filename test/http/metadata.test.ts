@@ -63,7 +63,7 @@ test('a patch merges the metadata of a product and its variants, and only staff 
   expect(replaced.text).not.toContain('metadata')
 })
 
-test('metadata beyond the limits is refused at its field', async () => {
+test('metadata that exceeds a limit is refused with an error that names the field', async () => {
   const { app } = await stockedShop()
   const cart = await openCart(app)
   const proto: unknown = JSON.parse('{"__proto__":"x"}')
@@ -101,7 +101,7 @@ test('metadata beyond the limits is refused at its field', async () => {
   expect((await cart.order({ metadata: largest })).status).toBe(201)
 })
 
-test('the product form, a bulk change and a CSV round trip keep metadata; the form edits it', async () => {
+test('a product’s metadata survives the product form, a bulk change and a CSV round trip, and can be edited in the form', async () => {
   const { app } = await stockedShop()
   const metadata = { 'a:b': ' two\r\nlines', erp: '1', quoted: '"x"' }
   await patch(app, productPath, { metadata, variants: [{ sku: 'LAMP', metadata }] })
@@ -127,7 +127,7 @@ test('the product form, a bulk change and a CSV round trip keep metadata; the fo
   expect(json['variants']![0]!['metadata']).toBeUndefined()
 })
 
-test('other metadata makes another cart line, which its id names', async () => {
+test('adding a variant with different metadata creates a separate cart line with its own id', async () => {
   const { app } = await stockedShop()
   const cart = await openCart(app)
   await cart.add({ text: 'Ada', font: 'serif' }, 1, 'first')
@@ -148,7 +148,7 @@ test('other metadata makes another cart line, which its id names', async () => {
   }
 })
 
-test('an order is refused if only the metadata differs from what the shopper saw or first sent', async () => {
+test('an order is refused if its metadata differs from the cart that the shopper saw, or from the first request with the same key', async () => {
   const { app } = await stockedShop()
   const cart = await openCart(app)
   const { hash } = (await cart.add({ text: 'Ada' })).json
@@ -164,7 +164,7 @@ test('an order is refused if only the metadata differs from what the shopper saw
   expect(other.json['type']).toBe('/problems/key-reused')
 })
 
-test('the lines of a variant share its stock', async () => {
+test('cart lines of the same variant with different metadata share that variant’s stock', async () => {
   const { app } = await stockedShop()
   await setStock(app.node, 'LAMP', 3)
   const cart = await openCart(app)
@@ -179,7 +179,7 @@ test('the lines of a variant share its stock', async () => {
   expect((await cart.order()).json['lines']!.map((line) => line['backordered'])).toEqual([undefined, 1])
 })
 
-test('the limits on unpaid orders sum a variant’s lines', async () => {
+test('the limits on unpaid orders add up all lines of the same variant', async () => {
   const { app } = await stockedShop()
   await setStock(app.node, 'LAMP', 7)
   const cart = await openCart(app)
@@ -190,7 +190,7 @@ test('the limits on unpaid orders sum a variant’s lines', async () => {
   expect(JSON.parse(row!.json)).toMatchObject([{ count: 4 }])
 })
 
-test('the checkout lowers the last lines of a variant to what is left', async () => {
+test('if stock is short, the checkout reduces the last cart lines of a variant first', async () => {
   const { app } = await stockedShop()
   const shopper = new Shopper(app)
   for (const text of ['A', 'B', 'C'])
@@ -205,7 +205,7 @@ test('the checkout lowers the last lines of a variant to what is left', async ()
   expect(text).not.toContain('Text: C')
 })
 
-test('a login merges the guest’s lines, and the confirmation shows their metadata', async () => {
+test('a guest’s cart lines keep their metadata through registration, and the order confirmation shows it', async () => {
   const { app } = await stockedShop()
   const cart = await openCart(app)
   await cart.add({ Text: 'Ada', _job: 'J-1' })
@@ -227,7 +227,7 @@ test('a login merges the guest’s lines, and the confirmation shows their metad
   expect(mail).not.toContain('J-1')
 })
 
-test('staff’s metadata on an order is private and retained, and the shopper’s is erased', async () => {
+test('metadata that staff add to an order is hidden from the shopper and survives an erasure, unlike the shopper’s own', async () => {
   const { app, apps } = await stockedShop({ nodes: 3 })
   const cart = await openCart(app)
   await cart.add({ text: 'Engraved-Ada' })
@@ -261,7 +261,7 @@ test('staff’s metadata on an order is private and retained, and the shopper’
   expect(erased.text).not.toMatch(/Ada|Eve/)
 })
 
-test('forms add and change a line with metadata, and shoppers see no keys with an underscore', async () => {
+test('storefront forms add and change a cart line with metadata, and hide keys that start with an underscore from shoppers', async () => {
   const { app } = await stockedShop()
   const shopper = new Shopper(app)
   const add = (text: string) =>

@@ -18,7 +18,7 @@ function findAmounts(value: unknown): unknown[] {
   return 'amount' in value ? [value] : Object.values(value).flatMap(findAmounts)
 }
 
-test('every amount in the API names its digits', async () => {
+test('every amount in the API includes its number of decimals', async () => {
   const app = await startRupeeShop()
   const { token } = await guest(app)
   const cart = await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
@@ -48,7 +48,7 @@ test('every amount in the API names its digits', async () => {
   expect(json['variants']?.[0]?.['options']).toEqual({ currency: 'PKR' })
 })
 
-test('pages, structured data, filters and the CSV export use the stored digits', async () => {
+test('pages, structured data, filters and the CSV export use the shop’s stored number of decimals', async () => {
   const app = await startRupeeShop()
   const { text } = await fetchFrom(app, '/products/lamp')
   expect(text).toMatch(/PKR\s4,990\.50/)
@@ -57,7 +57,7 @@ test('pages, structured data, filters and the CSV export use the stored digits',
   expect((await fetchFrom(app, '/api/admin/export', { headers: asAdmin })).text).toContain(',4990.50,')
 })
 
-test('a price with other digits than the shop’s is refused', async () => {
+test('a price with a different number of decimals than the shop’s is refused', async () => {
   const app = await startRupeeShop()
   const put = async (digits: number) => {
     const json = { title: 'Lamp', variants: [{ sku: 'LAMP', price: { ...price, digits } }] }

@@ -77,15 +77,15 @@ async function readProducts(csv: string): Promise<void> {
 }
 
 describe('linear time', () => {
-  test('for tracking numbers', async () => {
+  test('splitting tracking numbers takes linear time', async () => {
     await expectLinear(splitTracking, ['http://a', 'http://a,', ', ', ' '])
   })
 
-  test('Markdown', async () => {
+  test('converting Markdown takes linear time', async () => {
     await expectLinear(markdownToHtml, ['a ', '*a* ', '[a](/b) ', '| a ', 'www.', 'www.a ', 'a@b.example '])
   })
 
-  test('for a description on a page', async () => {
+  test('rendering a product description takes linear time', async () => {
     await expectLinear(safeDescription)
     await expectLinear(imageUrl)
     await expectLinear((text) => [plainText(text), findUnsupportedMarkup(`<img>${text}`)])
@@ -96,7 +96,7 @@ describe('linear time', () => {
     )
   })
 
-  test('for deeply nested markup, which is shown as plain text', async () => {
+  test('rendering deeply nested markup, which is shown as plain text, takes linear time', async () => {
     const page = async (description: string): Promise<string> =>
       (await html`${safeDescription(description)}`).toString()
     const deep = '<b>'.repeat(5_000)
@@ -117,7 +117,7 @@ describe('linear time', () => {
   test.each([
     ['Shopify', formatCsvHeader(1).trim(), []],
     ['WooCommerce', wooHeader, ['\\n', '<p\n', '[a ']],
-  ])('for each column of a file from %s', async (_format, head, morePieces) => {
+  ])('importing each column of a file from %s takes linear time', async (_format, head, morePieces) => {
     const titles = head.split(',')
     for (const column of titles.keys())
       await expectLinear(
@@ -130,7 +130,7 @@ describe('linear time', () => {
       )
   })
 
-  test('for a file that is not CSV, and for one very long line', async () => {
+  test('reading a file that is not CSV, or one very long line, takes linear time', async () => {
     await expectLinear(
       async (text) => {
         await readProducts(`Handle,Title\n${text}`).catch(() => undefined)
@@ -145,7 +145,7 @@ describe('linear time', () => {
     )
   })
 
-  test('for a product as JSON, and written as CSV', async () => {
+  test('parsing a product as JSON, and writing it as CSV, takes linear time', async () => {
     await expectLinear((text) => {
       const body = JSON.stringify({
         handle: text,
@@ -160,7 +160,7 @@ describe('linear time', () => {
     await expectLinear((text) => formatCsvProduct(product('lamp', 1, { description: text } as Product), 1, 2))
   })
 
-  test('for shopper and staff input', async () => {
+  test('validating shopper and staff input takes linear time', async () => {
     await expectLinear((text) => {
       const contact = { name: text, email: text, address: text }
       ignoreRejection(() => check(orderBody, { hash: text }, 'body'))

@@ -7,7 +7,7 @@ import { buyLamps, configure } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, stock, startShop } from '#test/fixtures/shop.ts'
 import { AdminClient } from './admin-client.ts'
 
-test('every node shows, filters and exports by the shop’s time zone, and follows a change', async () => {
+test('every node shows, filters and exports dates in the shop’s time zone, also after that is changed', async () => {
   vi.stubEnv('TZ', 'Pacific/Kiritimati')
   onTestFinished(() => void vi.unstubAllEnvs())
   const { app, apps } = await startShop({ nodes: 2 })
@@ -45,7 +45,7 @@ test.each([
   ['Asia/Kolkata', '2026-06-01', 24, '2026-05-31T18'],
   ['Asia/Kathmandu', '2026-06-01', 24, '2026-05-31T18'],
   ['America/St_Johns', '2026-06-01', 24, '2026-06-01T02'],
-])('the dashboard gives %s on %s its %i hours', (timeZone, day, count, first) => {
+])('in the time zone %s, the dashboard counts %s as a day of %i hours', (timeZone, day, count, first) => {
   const firstMs = Date.parse(`${first}:00Z`)
   const hours = Array.from({ length: 72 }, (_, index) => {
     const hour = new Date(firstMs + (index - 12) * 3_600_000).toISOString().slice(0, 13)
@@ -56,7 +56,7 @@ test.each([
   expect(days.map(({ placed }) => placed)).toEqual([12, count, 60 - count])
 })
 
-test('a date begins at the first instant of its day, and a timestamp keeps its own offset', () => {
+test('a date filter starts at the first instant of that day in the shop’s time zone, and a timestamp keeps its own offset', () => {
   expect(resolvePeriod({ from: '2026-09-06', to: '2026-09-07T00:00:00+02:00' }, 'America/Santiago')).toEqual({
     from: '2026-09-06T04:00:00.000Z',
     to: '2026-09-06T22:00:00.000Z',

@@ -43,7 +43,7 @@ async function listOperations(app: TestNode) {
   return operations
 }
 
-test('every operation rejects an unknown field by name, also if it takes no body', async () => {
+test('every API operation rejects an unknown body field and names it, even if the operation takes no body', async () => {
   const { app } = await stockedShop()
   for (const { path, request, types } of await listOperations(app)) {
     const isUpload = types.length > 0 && !types.includes('application/json')
@@ -55,7 +55,7 @@ test('every operation rejects an unknown field by name, also if it takes no body
   }
 })
 
-test('every operation rejects an unknown query parameter by name', async () => {
+test('every API operation rejects an unknown query parameter and names it', async () => {
   const { app } = await stockedShop()
   for (const { path, request } of await listOperations(app)) {
     const { json } = await fetchFrom(app, `${path}?surplus=1`, request)
@@ -77,7 +77,7 @@ test('a write with an unsupported precondition header is rejected', async () => 
   expect(await put('products/lamp', lamp, { 'if-none-match': '"1"' })).toEqual([400, 'If-None-Match'])
 })
 
-test('the response cache skips no query check; pages and probes ignore tracking parameters', async () => {
+test('cached API endpoints reject unknown query parameters too, while pages and probes ignore tracking parameters', async () => {
   const { app } = await stockedShop()
   const { port } = await listenLocally(app.app)
   const expected = {
@@ -104,7 +104,7 @@ test('an endpoint without a body accepts an empty object, and nothing else', asy
   expect((await fetchFrom(app, '/api/products', { headers: { 'content-length': '12' } })).status).toBe(400)
 })
 
-test('a refund with an amount, or with a shipment, changes nothing', async () => {
+test('marking an order as refunded is rejected if the request also has an `amount` or a `shipment`', async () => {
   const { app } = await stockedShop()
   const path = `/api/admin/orders/${(await placeGuestOrder(app, 'Ada')).id}`
   const patch = async (json: object) =>
@@ -128,7 +128,7 @@ test('a line of an import with an unknown field is rejected, with the path of th
   expect(json['rejected']).toEqual([{ line: 1, reason: 'variants.0.inventory: unknown field' }])
 })
 
-test('an import names the columns that it does not read, and reads all of an export', async () => {
+test('an import reports the columns that it ignores, and ignores no column of Souk’s own export', async () => {
   const { app } = await stockedShop()
   const load = async (body: string) =>
     (await fetchFrom(app, '/api/admin/import', { body, type: 'text/csv', headers: asAdmin })).json
@@ -150,12 +150,15 @@ test.each([
   ['products/lamp', lamp, 'handle'],
   ['webhooks/books', { url: 'https://books.example/' }, 'name'],
   ['keys/ada', { role: 'reader' }, 'name'],
-])('the response for %s can be sent back, but not under another name', async (name, json, field) => {
-  const { app } = await stockedShop()
-  const put = async (body: object, suffix = '') =>
-    await fetchFrom(app, `/api/admin/${name}${suffix}`, { method: 'PUT', headers: asAdmin, json: body })
-  await put(json)
-  const response = (await put(json)).json as object
-  expect((await put(response)).json).toEqual(response)
-  expect((await put(response, '-2')).json).toMatchObject({ status: 400, errors: [{ path: field }] })
-})
+])(
+  'the response for %s can be sent back in a PUT, but not to a path with another name',
+  async (name, json, field) => {
+    const { app } = await stockedShop()
+    const put = async (body: object, suffix = '') =>
+      await fetchFrom(app, `/api/admin/${name}${suffix}`, { method: 'PUT', headers: asAdmin, json: body })
+    await put(json)
+    const response = (await put(json)).json as object
+    expect((await put(response)).json).toEqual(response)
+    expect((await put(response, '-2')).json).toMatchObject({ status: 400, errors: [{ path: field }] })
+  },
+)

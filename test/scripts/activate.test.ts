@@ -107,7 +107,7 @@ async function startHost() {
 }
 
 describe('the Debian package', needs(linux), () => {
-  test('replaces a release with a newer one and with an older one', async () => {
+  test('installing the Debian package can both upgrade and downgrade a running node', async () => {
     const host = await startHost()
     for (const version of ['2', '1']) {
       expect(await host.install(version)).toMatchObject({ code: 0, stderr: '' })
@@ -117,19 +117,22 @@ describe('the Debian package', needs(linux), () => {
     expect(host.countStarts()).toBe(3)
   })
 
-  test.for(['crashes', 'is never ready'] as const)('goes back and fails if the node %s', async (fault) => {
-    const host = await startHost()
-    const { code, stderr } = await host.install('2', fault)
-    expect(code).toBe(1)
-    expect(stderr).toMatch(/the reason[^]*runs 1 again[^]*apt install \.\/souk_1_[^]*dpkg --configure souk/)
-    expect(host.inspect()).toEqual({ running: '1', next: '1', kept: ['1', '2'] })
-    expect(await host.install('1')).toMatchObject({ code: 0 })
-    expect(host.inspect()).toEqual({ running: '1', next: '1', kept: ['1'] })
-    expect(host.countStarts()).toBe(3)
-  })
+  test.for(['crashes', 'is never ready'] as const)(
+    'installing the Debian package rolls back and fails if the new node %s',
+    async (fault) => {
+      const host = await startHost()
+      const { code, stderr } = await host.install('2', fault)
+      expect(code).toBe(1)
+      expect(stderr).toMatch(/the reason[^]*runs 1 again[^]*apt install \.\/souk_1_[^]*dpkg --configure souk/)
+      expect(host.inspect()).toEqual({ running: '1', next: '1', kept: ['1', '2'] })
+      expect(await host.install('1')).toMatchObject({ code: 0 })
+      expect(host.inspect()).toEqual({ running: '1', next: '1', kept: ['1'] })
+      expect(host.countStarts()).toBe(3)
+    },
+  )
 
   test.for(['has no working command', 'refuses the data'] as const)(
-    'fails without a restart if the release %s',
+    'installing the Debian package fails without restarting the node if the new release %s',
     async (fault) => {
       const host = await startHost()
       host.write('indispensable')
@@ -139,7 +142,7 @@ describe('the Debian package', needs(linux), () => {
     },
   )
 
-  test('keeps the working release through two installations without a restart', async () => {
+  test('the running release is retained for rollback through two installations that could not restart the node', async () => {
     const host = await startHost()
     host.write('indispensable')
     await host.install('2')
@@ -155,7 +158,7 @@ describe('the Debian package', needs(linux), () => {
     expect(host.inspect()).toEqual({ running: '4', next: '4', kept: ['4'] })
   })
 
-  test('boots the working release after a power failure during the restart', async () => {
+  test('the previous release starts after a power failure during an upgrade’s restart', async () => {
     const host = await startHost()
     host.write('power-fails')
     await expect(host.install('2', 'is never ready')).rejects.toThrow('SIGKILL')
@@ -164,7 +167,7 @@ describe('the Debian package', needs(linux), () => {
     expect(host.inspect()).toMatchObject({ running: '1', next: '1' })
   })
 
-  test('leaves a stopped service stopped, and `souk restart` can still go back', async () => {
+  test('installing the Debian package leaves a stopped service stopped, and a later `souk restart` can still roll back', async () => {
     const host = await startHost()
     await host.systemctl('stop')
     await host.install('2')
@@ -177,7 +180,7 @@ describe('the Debian package', needs(linux), () => {
     expect(host.inspect()).toMatchObject({ running: '2', next: '2' })
   })
 
-  test('stays with a release that has migrated the data, and accepts its successor', async () => {
+  test('a failed release is not rolled back if it has migrated the data, and a newer release can be installed over it', async () => {
     const host = await startHost()
     const { code, stderr } = await host.install('2', 'migrates')
     expect(code).toBe(1)
@@ -188,7 +191,7 @@ describe('the Debian package', needs(linux), () => {
     expect(host.inspect()).toEqual({ running: '3', next: '3', kept: ['3'] })
   })
 
-  test('restarts nothing if the policy of the host forbids it', async () => {
+  test('installing the Debian package restarts nothing if the host’s policy-rc.d forbids it', async () => {
     const host = await startHost()
     host.write('usr/sbin/policy-rc.d', '#!/bin/sh\nexit 101')
     expect(await host.install('2')).toMatchObject({ code: 0 })

@@ -62,7 +62,7 @@ afterEach(() => {
 })
 
 describe('the command line', () => {
-  test('defaults to up 3 in ./.souk', () => {
+  test('without arguments, the launcher starts three nodes in ./.souk', () => {
     expect(parseOptions([])).toEqual({
       command: { kind: 'up', count: 3 },
       data: '.souk',
@@ -87,11 +87,11 @@ describe('the command line', () => {
     [['kill', '--data', 'd', 'n2'], { kind: 'kill', node: 'n2' }],
     [['logs', 'n1', '--follow'], { kind: 'logs', node: 'n1' }],
     [['down'], { kind: 'down' }],
-  ])('%j', (args, command) => {
+  ])('the launcher parses the arguments %j', (args, command) => {
     expect(parseOptions(args).command).toEqual(command)
   })
 
-  test('accepts options before and after the command', () => {
+  test('the launcher accepts options before and after the command', () => {
     const before = parseOptions(['--data', 'd', '--base-port=9000', '--eligible', '3', '--fresh', 'up', '5'])
     expect(before).toEqual(
       parseOptions(['up', '5', '--fresh', '--eligible=3', '--base-port', '9000', '--data=d']),
@@ -123,13 +123,13 @@ describe('the command line', () => {
     [['--unknown']],
     [['status', '--fresh']],
     [['status', '--follow']],
-  ])('%j is a usage error', (args) => {
+  ])('the launcher rejects the arguments %j as a usage error', (args) => {
     expect(() => parseOptions(args)).toThrow(UsageError)
   })
 })
 
 describe('the data directory', () => {
-  test('has owner-only permissions, as do the secrets', () => {
+  test('the data directory and the secrets have owner-only permissions', () => {
     claimDirectory(directory)
     ensureSecrets(directory, [])
     const { secret, adminToken } = getClusterFiles(directory)
@@ -139,7 +139,7 @@ describe('the data directory', () => {
     expect(Buffer.from(key, 'base64')).toHaveLength(32)
   })
 
-  test('preserves its secrets, and does not regenerate them for nodes with data', () => {
+  test('the launcher preserves its secrets, and does not regenerate them for nodes with data', () => {
     ensureSecrets(directory, [])
     const { secret } = getClusterFiles(directory)
     const before = readFileSync(secret, 'utf8')
@@ -152,7 +152,7 @@ describe('the data directory', () => {
     expect(() => ensureSecrets(directory, [local])).toThrow(/cluster-secret is missing/)
   })
 
-  test('is rejected if it has foreign files, and --fresh deletes only the launcher’s files', () => {
+  test('a data directory with foreign files is rejected, and --fresh deletes only the launcher’s files', () => {
     writeFileSync(join(directory, 'thesis.txt'), '')
     expect(() => claimDirectory(directory)).toThrow(/thesis.txt/)
     writeRecord(directory, fresh)
@@ -164,24 +164,24 @@ describe('the data directory', () => {
     expect(existsSync(join(directory, 'thesis.txt'))).toBe(true)
   })
 
-  test('fails with a clear error if it can’t be created', needs(linux), () => {
+  test('the launcher fails with a clear error if it can’t create the data directory', needs(linux), () => {
     expect(() => claimDirectory('/proc/souk')).toThrow(/can't create the directory \/proc\/souk: ENOENT/)
   })
 
-  test('with nodes but without cluster.json is refused', () => {
+  test('a data directory with nodes but without cluster.json is refused', () => {
     mkdirSync(join(directory, 'n1'))
     expect(() => claimDirectory(directory)).toThrow(/no cluster.json/)
   })
 
   test.each(['', '{', '[]', 'null', '{"format":"souk-cluster-1","nodes":["n1"]}'])(
-    'damaged record %j',
+    'a cluster.json with the content %j is reported as damaged',
     (text) => {
       writeFileSync(getClusterFiles(directory).record, text)
       expect(() => readRecord(directory)).toThrow(/damaged/)
     },
   )
 
-  test('stores --base-port and --eligible', () => {
+  test('the launcher stores --base-port and --eligible', () => {
     const record = withMoreNodes({ ...fresh, basePort: 9000, eligible: 3 }, 5)
     writeRecord(directory, record)
     expect(readRecord(directory)).toEqual(record)
@@ -192,7 +192,7 @@ describe('the data directory', () => {
     expect(() => applyOptions(directory, record, { basePort: null, eligible: 4 })).toThrow(/--eligible 3/)
   })
 
-  test('stores --currency, and refuses another later', () => {
+  test('the launcher stores --currency, and refuses a different one later', () => {
     const record = newRecord(parseOptions(['--currency', 'eur'], { SOUK_CURRENCY: 'GBP' }))
     expect(record.currency).toBe('EUR')
     expect(fresh.currency).toBe('USD')
@@ -201,13 +201,13 @@ describe('the data directory', () => {
     expect(() => checkCurrency(directory, record.currency, 'USD')).toThrow(/sells in EUR.*can't be changed/)
   })
 
-  test('accepts a new --eligible only if no existing node is affected', () => {
+  test('the launcher accepts a new --eligible only if no existing node is affected', () => {
     const record = withMoreNodes(fresh, 3)
     expect(applyOptions(directory, record, { basePort: null, eligible: 3 }).eligible).toBe(3)
     expect(() => applyOptions(directory, record, { basePort: null, eligible: 2 })).toThrow(CliError)
   })
 
-  test('never reuses the index of a removed node', () => {
+  test('the launcher never reuses the index of a removed node', () => {
     const three = withMoreNodes(fresh, 3)
     const two = { ...three, nodes: three.nodes.filter((index) => index !== 3) }
     expect(withMoreNodes(two, 1).nodes).toEqual([1, 2, 4])
@@ -220,7 +220,7 @@ describe("a node's arguments", () => {
   const flags = (index: number, state = record): string =>
     nodeArguments(directory, state, getNode(directory, state, index)).join(' ')
 
-  test('are accepted by souk start', () => {
+  test('`souk start` accepts the arguments that the launcher passes', () => {
     expect(flags(2)).toBe(
       `--name n2 --data ${directory}/n2 --http 127.0.0.1:9002 --p2p 127.0.0.1:10002 ` +
         '--shop 127.0.0.1:9000 --public-url http://127.0.0.1:9000 ' +
@@ -231,7 +231,7 @@ describe("a node's arguments", () => {
     expect(flags(3)).toMatch(/--not-eligible$/)
   })
 
-  test('are stable across starts, and refused when all nodes have lost their data', () => {
+  test('a node gets the same arguments at every start, and is not started if all nodes have lost their data', () => {
     const first = flags(2)
     const begun = { ...record, initialised: true }
     expect(() => flags(2, begun)).toThrow(/the cluster is lost/)
@@ -247,7 +247,7 @@ describe("a node's arguments", () => {
 describe('the state of a process', () => {
   const local = (): ReturnType<typeof getNode> => getNode(directory, fresh, 1)
 
-  test('is stopped without a pid file, and dead with a stale one', () => {
+  test('a node counts as stopped without a pid file, and as dead with a stale pid file', () => {
     expect(processState(local())).toEqual({ kind: 'stopped' })
     for (const text of ['4194304999', 'nonsense', '']) {
       writeFileSync(local().pidFile, text)
@@ -255,7 +255,7 @@ describe('the state of a process', () => {
     }
   })
 
-  test('is dead if another program has reused the pid', () => {
+  test('a node counts as dead if another program has reused its pid', () => {
     writeFileSync(local().pidFile, `${process.pid}\n`)
     expect(processState(local())).toEqual({ kind: 'dead' })
   })
@@ -271,7 +271,7 @@ describe('the status', () => {
     view: seen,
   })
 
-  test('uses the highest term, and ignores a primary whose process has exited', () => {
+  test('the launcher’s status uses the view with the highest Raft term, and ignores a primary whose process has exited', () => {
     const both = [node(1, 'ready', view(3, 'n1')), node(2, 'ready', view(4, 'n2'))]
     expect(pickLatestView(both).primary).toBe('n2')
     expect(pickLatestView([node(1, 'ready', view(4, null)), node(2, 'ready', view(4, 'n2'))]).primary).toBe(
@@ -296,7 +296,7 @@ describe('the status', () => {
 
 describe('the dependency check', () => {
   const entry = { version: '1.0.0', integrity: 'sha512-a' }
-  test('compares installed packages with the lockfile', () => {
+  test('the launcher compares the installed packages with the lockfile', () => {
     const wanted = { packages: { '': {}, a: entry, other: { ...entry, optional: true } } }
     expect(lockDifference(wanted, { packages: { a: entry } })).toBeNull()
     expect(lockDifference(wanted, {})).toBe('a is missing')
@@ -306,7 +306,7 @@ describe('the dependency check', () => {
 })
 
 describe('the lock', () => {
-  test('is exclusive, and is released after success or failure', async () => {
+  test('the launcher’s lock is exclusive, and is released after success or failure', async () => {
     const order: string[] = []
     let release = (): void => {}
     const held = new Promise<void>((resolve) => (release = resolve))
@@ -329,7 +329,7 @@ test('node paths and ports derive from the directory, base port and index', () =
   expect(second).toMatchObject({ name: 'n2', httpPort: 8082, p2pPort: 9082, url: 'http://127.0.0.1:8082' })
 })
 
-test('variables that do not reach the nodes are reported', async () => {
+test('the launcher warns about SOUK_* variables that will have no effect on the nodes', async () => {
   const env = { SOUK_CURENCY: 'EUR', SOUK_CURRENCY: 'EUR', SOUK_PUBLIC_URL: 'https://shop.example' }
   expect(await listIgnoredVariables(env, ['n1'])).toEqual([
     expect.stringContaining('SOUK_CURENCY is ignored'),
@@ -339,12 +339,12 @@ test('variables that do not reach the nodes are reported', async () => {
   expect(await listIgnoredVariables({ SOUK_CURRENCY: 'EUR' }, [])).toEqual([])
 })
 
-test('lifts the per-IP shopper limit unless a trusted proxy is configured', () => {
+test('the launcher lifts the per-IP shopper limit unless a trusted proxy is configured', () => {
   expect(nodeEnvironment({})).toEqual({ SOUK_SHOPPERS_PER_ADDRESS: '1000000', SOUK_STOP_DELAY: '0s' })
   expect(nodeEnvironment({ SOUK_TRUSTED_PROXY: '127.0.0.1' })).not.toHaveProperty('SOUK_SHOPPERS_PER_ADDRESS')
 })
 
-test('passes the merchant’s secret files to the nodes, unless a variable sets the same secret', () => {
+test('the launcher passes the merchant’s secret files to the nodes, unless a variable sets the same secret', () => {
   expect(merchantArguments(directory, {})).toEqual([])
   const smtp = join(directory, 'smtp-url')
   const stripe = join(directory, 'stripe-key')
@@ -359,11 +359,11 @@ describe('the readiness of a running node', () => {
   const probe = (port: number, timeoutMs = 20_000) =>
     probeReadiness({ url: `http://127.0.0.1:${port}` }, timeoutMs)
 
-  test('is busy if it accepts the connection and does not respond in time', async () => {
+  test('a node counts as busy if it accepts the connection and does not respond in time', async () => {
     expect(await probe(await startServer(() => undefined), 20)).toBe('busy')
   })
 
-  test('is starting while its port is closed', async () => {
+  test('a node counts as starting while its port is closed', async () => {
     const unusedPort = 4
     expect(await probe(unusedPort)).toBe('starting')
   })
@@ -371,8 +371,11 @@ describe('the readiness of a running node', () => {
   test.each([
     { status: 200, readiness: 'ready' },
     { status: 503, readiness: 'unready' },
-  ])('is $readiness if it responds with $status', async ({ status, readiness }) => {
-    const port = await startServer((_request, response) => response.writeHead(status).end())
-    expect(await probe(port)).toBe(readiness)
-  })
+  ])(
+    'a node counts as $readiness if its readiness probe responds with $status',
+    async ({ status, readiness }) => {
+      const port = await startServer((_request, response) => response.writeHead(status).end())
+      expect(await probe(port)).toBe(readiness)
+    },
+  )
 })

@@ -17,7 +17,7 @@ const rows: Row[] = parse(csv, { columns: true })
 const products = rows.filter((row) => row.Title !== '')
 
 describe('the sample catalog', () => {
-  test('has a few hundred products in a dozen categories, a few of them drafts', () => {
+  test('the sample catalog has a few hundred products in a dozen categories, a few of them drafts', () => {
     expect(products.length).toBe(300)
     expect(new Set(products.map((row) => row.Handle)).size).toBe(products.length)
     expect(new Set(products.map((row) => row.Type)).size).toBe(12)
@@ -26,14 +26,14 @@ describe('the sample catalog', () => {
     expect(drafts.every((row) => row.Published === 'FALSE')).toBe(true)
   })
 
-  test('gives every variant a unique SKU and a price', () => {
+  test('the sample catalog gives every variant a unique SKU and a price', () => {
     expect(new Set(rows.map((row) => row['Variant SKU'])).size).toBe(rows.length)
     expect(
       rows.filter((row) => !/^\d+\.\d\d$/.test(row['Variant Price']) || row['Variant Price'] === '0.00'),
     ).toEqual([])
   })
 
-  test('gives every product a unique description', () => {
+  test('the sample catalog gives every product a unique description', () => {
     expect(new Set(products.map((row) => row['Body (HTML)'])).size).toBe(products.length)
   })
 })

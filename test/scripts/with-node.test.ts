@@ -72,7 +72,7 @@ function createMachine(programs: { readonly [name: string]: string }) {
 }
 
 describe('the order of preference', () => {
-  test('the system’s Node.js comes first, even after another was installed', async () => {
+  test('a usable system Node.js is preferred, even after with-node has installed its own', async () => {
     const { add, runNode, calls } = createMachine({ node: usableNode('system'), micromamba: conda, npm })
     expect(await runNode()).toEqual({ code: 0, stdout: 'system\n', stderr: '' })
     expect(calls()).toEqual([])
@@ -82,16 +82,21 @@ describe('the order of preference', () => {
     expect((await runNode()).stdout).toBe('system\n')
   })
 
-  test.each(['micromamba', 'mamba', 'conda'])('%s installs from conda-forge alone, once', async (tool) => {
-    const { runNode, calls } = createMachine({ node: unusableNode, [tool]: conda, npm })
-    const first = await runNode()
-    expect(first).toMatchObject({ code: 0, stdout: 'conda-forge\n' })
-    expect(first.stderr).toMatch(/^unusable\nsouk: installing conda-forge's Node.js .*\n$/)
-    expect(await runNode()).toEqual({ code: 0, stdout: 'conda-forge\n', stderr: '' })
-    expect(calls()).toEqual([expect.stringMatching(/ --override-channels --channel conda-forge nodejs=26$/)])
-  })
+  test.each(['micromamba', 'mamba', 'conda'])(
+    'with %s, Node.js is installed only once, and only from conda-forge',
+    async (tool) => {
+      const { runNode, calls } = createMachine({ node: unusableNode, [tool]: conda, npm })
+      const first = await runNode()
+      expect(first).toMatchObject({ code: 0, stdout: 'conda-forge\n' })
+      expect(first.stderr).toMatch(/^unusable\nsouk: installing conda-forge's Node.js .*\n$/)
+      expect(await runNode()).toEqual({ code: 0, stdout: 'conda-forge\n', stderr: '' })
+      expect(calls()).toEqual([
+        expect.stringMatching(/ --override-channels --channel conda-forge nodejs=26$/),
+      ])
+    },
+  )
 
-  test('the copy from npm comes last, with a line that says so', async () => {
+  test('Node.js is installed from npm only as a last resort, with a message that says so', async () => {
     const { runNode, calls } = createMachine({ node: unusableNode, npm })
     const { stdout, stderr } = await runNode()
     expect(stdout).toBe('npm\n')
@@ -102,23 +107,23 @@ describe('the order of preference', () => {
   test.each([
     ['fails', `${conda}; exit 1`],
     ['installs an unusable Node.js', `${conda}; echo 'exit 1' >"$5/bin/node"`],
-  ])('npm takes over if conda %s', async (_, body) => {
+  ])('Node.js is installed from npm if conda %s', async (_, body) => {
     const { runNode } = createMachine({ node: unusableNode, conda: body, npm })
     expect(await runNode()).toMatchObject({ code: 0, stdout: 'npm\n' })
   })
 })
 
-describe('an installation', () => {
+describe('installing Node.js', () => {
   test.each([
     ['a download with another checksum', `${npm}; echo >>node.tgz`, /does not have the checksum .*\n$/],
     ['a failed download', 'exit 1', /no usable Node.js could be installed.*\n$/],
-  ])('leaves nothing behind after %s', async (_, body, message) => {
+  ])('installing Node.js leaves no files behind after %s', async (_, body, message) => {
     const { runNode, countEntries } = createMachine({ node: unusableNode, npm: body })
     expect(await runNode()).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(message) })
     expect(countEntries()).toBe(0)
   })
 
-  test('that was killed is not used, and the next one removes it', async () => {
+  test('a Node.js installation that was killed midway is not used, and the next installation removes it', async () => {
     const machine = createMachine({ node: unusableNode, conda: `${conda}; kill -KILL $PPID` })
     expect((await machine.runNode()).code).not.toBe(0)
     expect(machine.countEntries()).toBe(1)
@@ -128,7 +133,7 @@ describe('an installation', () => {
     expect(machine.countEntries()).toBe(2)
   })
 
-  test('is replaced when the pins change, or its files are gone', async () => {
+  test('the installed Node.js is replaced when the pinned version changes, or when its files are gone', async () => {
     const { runNode, pins, home, calls, countEntries } = createMachine({ conda })
     await runNode()
     fs.writeFileSync(pins, 'conda-forge nodejs=27\n')
@@ -139,7 +144,7 @@ describe('an installation', () => {
     expect((await runNode()).stdout).toBe('conda-forge\n')
   })
 
-  test('without flock, leaves a concurrent one alone, which then uses the first to finish', async () => {
+  test('without flock, two concurrent installations of Node.js don’t disturb each other, and the first to finish is used', async () => {
     const machine = createMachine({ conda: `${conda}; while [ -e "$FAKES/hold" ]; do sleep 0.01; done` })
     fs.rmSync(join(machine.env.PATH, 'flock'), { force: true })
     fs.writeFileSync(join(machine.fakes, 'hold'), '')
@@ -153,7 +158,7 @@ describe('an installation', () => {
     expect(machine.countEntries()).toBe(2)
   })
 
-  test('serves concurrent starts', async () => {
+  test('concurrent commands all get a working Node.js installation', async () => {
     const { runNode, countEntries, calls } = createMachine({ conda })
     const outcomes = await Promise.all([runNode(), runNode(), runNode()])
     expect(outcomes.map(({ stdout }) => stdout)).toEqual(Array(3).fill('conda-forge\n'))
@@ -161,7 +166,7 @@ describe('an installation', () => {
     expect(calls().length).toBeLessThanOrEqual(toolPaths.includes('flock') ? 1 : 3)
   })
 
-  test('that is impossible in the checkout is explained', async () => {
+  test('an error explains what to do if Node.js can’t be installed in the checkout', async () => {
     const { runNode, home, calls } = createMachine({ conda })
     // Permissions would not stop root.
     fs.writeFileSync(home, '')
@@ -170,7 +175,7 @@ describe('an installation', () => {
     expect(calls()).toEqual([])
   })
 
-  test('costs later commands no check, of it or of an old Node.js', async () => {
+  test('once Node.js is installed, later commands skip the compatibility check of both it and an outdated system Node.js', async () => {
     const { add, run, runNode, home, checkout, calls } = createMachine({ conda })
     await runNode()
     const record = 'case "$1" in *check.cjs) echo check >>"$FAKES/calls" ;; esac'
@@ -180,16 +185,19 @@ describe('an installation', () => {
     expect(calls()).not.toContain('check')
   })
 
-  test.each(['souk', 'launch-cluster.sh'])('is checked again by %s under NODE_OPTIONS', async (script) => {
-    const { run, runNode, home, env } = createMachine({ conda })
-    await runNode()
-    Object.assign(env, { NODE_OPTIONS: '--no-strip-types' })
-    writeProgram(join(home, fs.globSync('*/conda/bin/node', { cwd: home })[0]!), unusableNode)
-    expect(await run(script, 'status')).toEqual({ code: 1, stdout: '', stderr: 'unusable\n' })
-  })
+  test.each(['souk', 'launch-cluster.sh'])(
+    '%s checks the installed Node.js again if NODE_OPTIONS is set',
+    async (script) => {
+      const { run, runNode, home, env } = createMachine({ conda })
+      await runNode()
+      Object.assign(env, { NODE_OPTIONS: '--no-strip-types' })
+      writeProgram(join(home, fs.globSync('*/conda/bin/node', { cwd: home })[0]!), unusableNode)
+      expect(await run(script, 'status')).toEqual({ code: 1, stdout: '', stderr: 'unusable\n' })
+    },
+  )
 })
 
-test('without packages, souk says how to install them', async () => {
+test('if node_modules is missing, souk says how to install the packages', async () => {
   const { run, checkout, calls } = createMachine({ conda })
   fs.rmdirSync(join(checkout, 'node_modules'))
   const stderr = `souk: the packages are not installed. Run npm ci in ${checkout}.\n`
@@ -208,12 +216,12 @@ describe('the check', () => {
     ['full ICU', after('delete globalThis.Intl')],
     ['full ICU', after('Intl.NumberFormat.supportedLocalesOf = () => []')],
     ['ChaCha20-Poly1305', after("require('crypto').createCipheriv = () => assert.fail('unsupported')")],
-  ])('says in one sentence that Souk needs %s', async (what, args) => {
+  ])('the Node.js check says in one sentence that Souk needs %s', async (what, args) => {
     const stderr = expect.stringMatching(`^souk: can't use .*, because Souk needs .*${what}.*\\.\n$`)
     expect(await runProgram(process.execPath, args)).toEqual({ code: 1, stdout: '', stderr })
   })
 
-  test('accepts a Node.js without Temporal', async () => {
+  test('the Node.js check accepts a build without Temporal', async () => {
     const { code, stdout } = await runProgram(process.execPath, after('delete globalThis.Temporal'))
     expect(code).toBe(0)
     expect(stdout).toEqual(`${dirname(process.execPath)}\n`)
@@ -222,7 +230,7 @@ describe('the check', () => {
 
 describe('the launcher’s help', () => {
   test.each([['--help'], ['-h'], ['help'], ['--data', 'd', 'help'], ['up', '3', '--help']])(
-    'installs nothing: %s',
+    'printing the launcher’s help installs nothing: %s',
     async (...args) => {
       const { run, calls, countEntries } = createMachine({ node: unusableNode, conda, npm })
       const stdout = expect.stringMatching(/^usage: launch-cluster.sh/)
@@ -232,12 +240,12 @@ describe('the launcher’s help', () => {
     },
   )
 
-  test('is not what a directory named help asks for', async () => {
+  test('`--data help` names a directory, and does not print the launcher’s help', async () => {
     const { run } = createMachine({ node: usableNode('system') })
     expect((await run('launch-cluster.sh', '--data', 'help')).stdout).not.toContain('usage')
   })
 
-  test('describes exactly the options that exist', () => {
+  test('the launcher’s help describes exactly the options that exist', () => {
     const described = fs
       .readFileSync(join(root, 'scripts/cluster/usage.txt'), 'utf8')
       .match(/^ {2}--\S+( \S+)?/gm)

@@ -11,17 +11,17 @@ const eventTypes = application.events.flatMap(({ types }) => types)
 const draft = () => null
 
 // A node starts without a format, so that a feature can be taken out.
-test('the shipped features have the JSON of all events', () => {
+test('every event type has a feature that defines its JSON format', () => {
   const subjects = features.flatMap(({ events }) => events?.subject ?? [])
   const missing = eventTypes.filter((type) => !subjects.some((subject) => type.startsWith(`${subject}.`)))
   expect(missing).toEqual([])
 })
 
-test('the features list exactly the types of events that the modules append', () => {
+test('the features declare exactly the event types that the modules emit', () => {
   expect(featureParts.events.types).toEqual([...new Set(eventTypes)])
 })
 
-test('the node does not start with an e-mail about an unknown event', () => {
+test('the node does not start if a feature declares an e-mail for an unknown event type', () => {
   const mails = [{ on: 'order.payed', to: 'customer', draft }] as const
   expect(() => add({ mails })).toThrow('there is an event order.payed')
 })
@@ -34,11 +34,11 @@ test.each<[string, Partial<Feature>]>([
   ],
   ['e-mail about order.paid for the customer', { mails: [{ on: 'order.paid', to: 'customer', draft }] }],
   ['problem field cart', { problemFields: { cart: z.int().optional() } }],
-])('the node does not start with a second %s', (what, parts) => {
+])('the node does not start if two features declare the same %s', (what, parts) => {
   expect(() => add(parts)).toThrow(`the ${what} is declared only once`)
 })
 
-test('a declared e-mail subscribes its audience to the event, and only that audience', () => {
+test('declaring an e-mail for an event subscribes only its own audience (customer or merchant) to that event', () => {
   const { customer, merchant } = featureParts.mailedEvents
   const { mailedEvents } = add({ mails: [{ on: 'stock.sold-out', to: 'merchant', draft }] })
   expect(mailedEvents).toEqual({ customer, merchant: [...merchant, 'stock.sold-out'] })

@@ -27,20 +27,20 @@ test.each<[string, Partial<Feature>]>([
   ],
   ['the staff route /example is below /admin', { routes: [{ ...page, path: '/example' }] }],
   ['missing.css exists', { assets: [appendTo('shop.css', new URL('missing.css', import.meta.url))] }],
-])('the start checks that %s', (message, parts) => {
+])('an invalid feature fails at startup with the assertion “%s”', (message, parts) => {
   expect(() => add(parts)).toThrow(message)
 })
 
-test('each defined asset is listed by a feature', () => {
+test('every asset from defineAsset is listed by a feature', () => {
   const { assets } = combineFeatures(features)
   expect(definedAssets.filter((asset) => !assets.includes(asset))).toEqual([])
 })
 
-test('the start checks that the list has what a feature needs', () => {
+test('startup fails if a feature needs another feature that is not in the list', () => {
   expect(() => add({ needs: [{ routes: [] }] })).toThrow('the list has every feature that another one needs')
 })
 
-test('the parts of a slot are in the order of their positions, and then in that of the features', () => {
+test('the parts that features add to a slot are sorted by position, and then by the order of the features', () => {
   const slot = defineSlot<{ readonly name: string }>()
   const fills = [
     slot.fill({ name: 'first without' }),
@@ -65,11 +65,11 @@ test('an admin slot runs only the parts whose permission the staff member has', 
   expect(forFinances).not.toHaveBeenCalled()
 })
 
-test('a menu item has the permission of its page, and comes last without a position', () => {
+test('a menu item requires the same permission as its page, and comes last if it has no position', () => {
   expect(add({ routes: [page], menu: [item] }).menu.at(-1)).toEqual({ ...item, permission: 'settings:read' })
 })
 
-test('a public route needs a cost, and a public endpoint a tag', () => {
+test('a public route must declare a rate limit cost, and a public endpoint also an OpenAPI tag', () => {
   const spec = { summary: 'Example', responses: {}, handler: empty }
   const routes: Feature['routes'] = [
     // @ts-expect-error It has no options.
@@ -84,7 +84,7 @@ test('a public route needs a cost, and a public endpoint a tag', () => {
   expect(() => add({ routes: routes.slice(1, 2) })).toThrow('/api/b has a cost')
 })
 
-test('Cache-Control is that of the route, except for errors', async () => {
+test('a successful response has its route’s Cache-Control header, and an error has no-store', async () => {
   const { app } = await startShop()
   const read = async (path: string) => (await fetchFrom(app, path)).headers.get('cache-control')
   const paths = ['/sitemap.xml', '/sitemap.xml?page=0', '/api/home', '/cart']

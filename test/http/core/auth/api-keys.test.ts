@@ -25,7 +25,7 @@ const put = async (
 const createKey = async (app: TestNode, name: string, role: string): Promise<string> =>
   String((await put(app, name, { role })).json['key'])
 
-test('a secret is returned once, and again only for the same idempotency key, at any node', async () => {
+test('an API key’s secret is returned at its creation, and again only for a retry with the same idempotency key, at any node', async () => {
   const { apps } = await startShop({ nodes: 2 })
   const [one, other] = apps as [TestNode, TestNode]
   const again = { headers: { ...asAdmin, 'idempotency-key': 'mailer-1' } }
@@ -53,7 +53,7 @@ test('a secret is returned once, and again only for the same idempotency key, at
   expect(anew.json['key'] === made.json['key']).toBe(false)
 })
 
-test('a revocation applies at once on the receiving node and soon on all, also to open streams', async () => {
+test('revoking an API key takes effect at once on the receiving node and soon on all nodes, including open streams', async () => {
   const { apps } = await stockedShop({ nodes: 3 })
   const [one, other] = apps as [TestNode, TestNode]
   const token = await createKey(one, 'clerk', 'catalog')
@@ -93,7 +93,7 @@ test('a node partitioned from the primary rejects API keys, but accepts the admi
   await expect.poll(status, polling).toBe(200)
 })
 
-test('histories name the key regardless of Souk-Admin, and each day’s first use is recorded', async () => {
+test('a change made with an API key is attributed to the key despite a Souk-Admin header, and the key’s last use is recorded', async () => {
   const { app } = await stockedShop()
   const token = await createKey(app, 'Ada%20L.', 'catalog')
   const headers = { 'souk-admin': 'Somebody' }
@@ -115,7 +115,7 @@ test('histories name the key regardless of Souk-Admin, and each day’s first us
   await expect.poll(lastUse, polling).toMatch(/^\d{4}-\d\d-\d\d$/)
 })
 
-test('a key cannot create a more powerful key, or one with a misleading name', async () => {
+test('an API key cannot create a more powerful key, or a key with a misleading name', async () => {
   const { app } = await startShop()
   const now = app.node.clusterTime.nowMs()
   const soon = new Date(now + 3_600_000).toISOString()
@@ -134,7 +134,7 @@ test('a key cannot create a more powerful key, or one with a misleading name', a
   expect((await put(app, 'late', { role: 'reader', ends: '2020-01-01T00:00:00Z' })).status).toBe(400)
 })
 
-test('staff log in with their key, see what their role allows, and are told when it is invalid', async () => {
+test('staff who log in with an API key see only what its role allows, until the key is revoked', async () => {
   const { app } = await stockedShop()
   const clerk = new AdminClient(app)
   await clerk.post('/admin/login', { token: await createKey(app, 'Zo%C3%AB', 'catalog') })

@@ -23,7 +23,7 @@ async function start() {
   return { app, token, put, read: () => app.node.settings.read(brandSetting).value }
 }
 
-test('it can’t change or remove the name, language, logo, footer or a text about orders', async () => {
+test('the catalog role can’t change or remove the shop’s name, language, logo, footer or any text about orders', async () => {
   const { put, read } = await start()
   const changes: Brand[] = [
     { name: marker },
@@ -39,7 +39,7 @@ test('it can’t change or remove the name, language, logo, footer or a text abo
   expect(read()).toEqual(stored)
 })
 
-test('nothing that it can change shows on an order’s pages or in its emails', async () => {
+test('no branding that the catalog role can change appears on an order’s pages or in its emails', async () => {
   const { app, put } = await start()
   await configure(app)
   const keys = Object.keys(getBuiltInMessages('en')).filter(isCatalogText)
@@ -55,7 +55,7 @@ test('nothing that it can change shows on an order’s pages or in its emails', 
   expect(JSON.stringify(await readMails(app))).not.toContain(marker)
 })
 
-test('its form has only what it can change, and keeps the rest', async () => {
+test('the catalog role’s branding forms change only the permitted fields, and preserve the others', async () => {
   const { app, token, read } = await start()
   const clerk = new AdminClient(app)
   await clerk.post('/admin/login', { token })

@@ -15,12 +15,12 @@ test.for([
   '    password    ',
   'ｐａｓｓｗｏｒｄ１２３４',
   'grace.h@example.org',
-])('%s is refused', async (password) => {
+])('the easily guessed password “%s” is refused', async (password) => {
   await expect(requireUncommon(password, names)).rejects.toMatchObject({ code: 'invalid-request' })
 })
 
 test.for(['correct horse battery', '830174620951', 'тихий вечер у моря'])(
-  '%s is accepted',
+  'the uncommon password “%s” is accepted',
   async (password) => {
     await expect(requireUncommon(password, names)).resolves.toBeUndefined()
   },

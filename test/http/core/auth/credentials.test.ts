@@ -66,7 +66,7 @@ const revocations: [string, string[], (owner: Owner) => [path: string, request: 
   ['erasure', all, ({ email }) => ['/api/admin/erasures', { token: adminToken, json: { email } }]],
 ]
 
-test('each kind of revocation invalidates exactly its credentials on another node', async () => {
+test('each way of revoking a shopper’s credentials invalidates exactly the intended ones, also on another node', async () => {
   const [n1, n2] = (await stockedShop({ nodes: 2 })).apps as [TestNode, TestNode]
   for (const [name, expected, toRequest] of revocations) {
     const email = `${name}@example.org`
@@ -94,7 +94,7 @@ test('each kind of revocation invalidates exactly its credentials on another nod
   }
 })
 
-test('login, registration and reset revoke the guest’s token; a retry with it gets the cart', async () => {
+test('login, registration and password reset revoke the guest’s token, but a retry of the same request still succeeds', async () => {
   const [n1, n2] = (await stockedShop({ nodes: 2 })).apps as [TestNode, TestNode]
   const email = 'ada@example.org'
   const json = { email, password }

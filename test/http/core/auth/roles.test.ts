@@ -67,7 +67,7 @@ async function visit({ app, url }: TestNode, row: string, headers: object): Prom
     : 'admitted'
 }
 
-test('the table has exactly the routes that need a permission, and no other admin route is open', () => {
+test('roles.txt lists exactly the routes that need a permission, and only the login routes of the admin need none', () => {
   const declared = routes.flatMap(({ method, path, permission, isSensitive }) =>
     permission === undefined
       ? []
@@ -99,7 +99,7 @@ test('the table has exactly the routes that need a permission, and no other admi
   )
 })
 
-test('every route admits exactly the roles in the table, and nobody without credentials', async () => {
+test('every staff route admits exactly the roles that roles.txt lists, and nobody without credentials', async () => {
   const { app } = await startShop()
   // Logging out ends the session, so it comes last.
   const rows = table.toSorted(

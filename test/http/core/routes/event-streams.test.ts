@@ -53,7 +53,7 @@ async function open({ app, url }: TestNode, path: string, headers = {}): Promise
 const bearer = (token: string): { authorization: string } => ({ authorization: `Bearer ${token}` })
 
 describe('streams', () => {
-  test('send a keep-alive every 15 s, and close soon after their session ends', async () => {
+  test('event streams send a keep-alive every 15 s, and close soon after their session ends', async () => {
     vi.useFakeTimers()
     try {
       const streams = new StreamRegistry(computeIpLimits(1_000))
@@ -74,7 +74,7 @@ describe('streams', () => {
     }
   })
 
-  test('a slow consumer is disconnected', () => {
+  test('a client that reads its event stream too slowly is disconnected', () => {
     const streams = new StreamRegistry(computeIpLimits(1_000))
     const stream = streams.open(listener, nothing)
     const data = 'x'.repeat(streamQueueSizeBytesMax)
@@ -84,7 +84,7 @@ describe('streams', () => {
     expect(streams.size).toBe(0)
   })
 
-  test('a channel replays recent events, and returns null for ones that it no longer has', () => {
+  test('an event channel replays the events after a given id, or returns null if they are no longer buffered', () => {
     const channel = new Channel()
     const first = channel.newest
     for (let count = 0; count < replayEventsMax; count += 1) channel.publish('cart', String(count))
@@ -95,7 +95,7 @@ describe('streams', () => {
     for (const id of ['', 'x', `${first}9999`, first.replace('-', '-x')]) expect(channel.since(id)).toBeNull()
   })
 
-  test('a channel buffers fewer large events, but always the newest', () => {
+  test('an event channel buffers fewer events if they are large, but always buffers the newest', () => {
     const channel = new Channel()
     const data = 'x'.repeat(replayLengthMax / 2)
     const ids = [0, 1, 2, 3].map(() => {
@@ -107,7 +107,7 @@ describe('streams', () => {
     expect(channel.since(ids[3] as string)).toHaveLength(1)
   })
 
-  test('a channel is not evicted while its stream is opening', () => {
+  test('an event channel is not evicted while its stream is opening', () => {
     let nowMs = 0
     const channels = new ChannelRegistry(() => nowMs)
     const stop = vi.fn<() => void>()
@@ -119,7 +119,7 @@ describe('streams', () => {
     expect(stop).not.toHaveBeenCalled()
   })
 
-  test('idle channels are evicted after a while', () => {
+  test('event channels without listeners are evicted after a while', () => {
     let nowMs = 0
     const channels = new ChannelRegistry(() => nowMs)
     const stop = vi.fn<() => void>()
@@ -130,7 +130,7 @@ describe('streams', () => {
   })
 })
 
-test('a stream closes within a second of a logout at any node', async () => {
+test('a shopper’s event stream closes within a second of a logout at any node', async () => {
   const { apps } = await startShop({ nodes: 2 })
   const [n1, n2] = apps as [TestNode, TestNode]
   const { token } = await guest(n1)
@@ -146,7 +146,7 @@ test('a stream closes within a second of a logout at any node', async () => {
   expect(sessionCheckMs).toBeLessThan(1_000)
 })
 
-test('a stream continues when its user moves to another home server', async () => {
+test('a shopper’s event stream continues when the shopper moves to another home server', async () => {
   const { apps } = await stockedShop({ nodes: 2 })
   const [n1, n2] = apps as [TestNode, TestNode]
   const { token, home } = await guest(n1)
@@ -207,7 +207,7 @@ describe('events', () => {
     expect((await fetchFrom(app, '/api/cluster/events', { headers })).status).toBe(503)
   })
 
-  test('a user has a bounded number of streams, and HEAD opens none', async () => {
+  test('a user can open only a limited number of event streams, and a HEAD request opens none', async () => {
     const { app } = await stockedShop()
     const { token } = await guest(app)
     const headers = bearer(token)

@@ -45,7 +45,7 @@ async function atEachNode(path: string, options: TestRequest = {}): Promise<Test
 const statuses = (responses: readonly TestResponse[]): number[] => responses.map(({ status }) => status)
 
 describe('every node', () => {
-  test('serves a shopper, whichever node is the home server', async () => {
+  test('every node serves a shopper, whichever node is the shopper’s home server', async () => {
     expect(statuses(await atEachNode('/api/cart/items', { json: item }))).toEqual([200, 200, 200])
     for (const { json } of await atEachNode('/api/cart'))
       expect(json).toMatchObject({ user, items: [{ sku: 'LAMP', quantity: 3 }], home: { node: 'n2' } })
@@ -58,13 +58,13 @@ describe('every node', () => {
       expect(statuses(await atEachNode(path))).toEqual([200, 200, 200])
   })
 
-  test('finds the home server by the hint in the session token, without a lookup', async () => {
+  test('every node finds the shopper’s home server by the hint in the session token, without a lookup', async () => {
     shop.cluster.sent.length = 0
     await atEachNode('/api/cart')
     expect(shop.cluster.sent.filter(({ request }) => request.kind === 'home-lookup')).toEqual([])
   })
 
-  test('names the home server in error responses too', async () => {
+  test('every node names the shopper’s home server in error responses too', async () => {
     const unknown = { json: { sku: 'NOTHING', quantity: 1 } }
     expect(statuses(await atEachNode('/api/cart/items', unknown))).toEqual([404, 404, 404])
     expect(statuses(await atEachNode('/api/cart/items', { body: '{', type: 'application/json' }))).toEqual([
@@ -78,7 +78,7 @@ describe('every node', () => {
   })
 
   test.each(['GET /api/cart', 'PUT /api/cart/items/LAMP', 'POST /api/orders', 'GET /api/events'])(
-    'refuses %s without a session',
+    'every node refuses %s without a shopper’s session',
     async (endpoint) => {
       const [method = '', path = ''] = endpoint.split(' ')
       for (const app of shop.apps) {
@@ -91,14 +91,14 @@ describe('every node', () => {
     },
   )
 
-  test('does not process a request before it has the requested catalog version', async () => {
+  test('no node processes a request before it has the catalog version that the request asks for', async () => {
     const headers = { 'souk-catalog-version': '99' }
     for (const app of shop.apps)
       expect((await fetchFrom(app, '/api/cart/items', { token, json: item, headers })).status).toBe(503)
     for (const { node } of shop.apps) expect(node.carts.localView(user as UserId)).toBeNull()
   })
 
-  test('serves pages and forms without redirecting to another node', async () => {
+  test('every node serves pages and forms without redirecting to another node', async () => {
     const headers = { ...browser, cookie: `souk_session=${token}` }
     for (const app of shop.apps) {
       const added = await fetchFrom(app, '/cart/items', { body: 'sku=LAMP&quantity=1&key=k', type, headers })
@@ -114,14 +114,14 @@ describe('every node', () => {
 })
 
 describe('a session', () => {
-  test('is a host-only, HttpOnly cookie', async () => {
+  test('the session token is stored in a host-only, HttpOnly cookie', async () => {
     const { app: n1 } = shop
     const { headers } = await fetchFrom(n1, '/api/guests', { method: 'POST' })
     const [, ...attributes] = (headers.get('set-cookie') ?? '').split('; ')
     expect(attributes.toSorted()).toEqual(['HttpOnly', 'Max-Age=2592000', 'Path=/', 'SameSite=Lax'])
   })
 
-  test('is Secure when the shopper uses TLS', async () => {
+  test('the session cookie is Secure when the shopper uses TLS', async () => {
     const trustedProxies = new BlockList()
     trustedProxies.addAddress('10.0.0.1')
     const { app } = await startShop({ http: { trustedProxies } })
@@ -134,7 +134,7 @@ describe('a session', () => {
     expect(await cookieBy('http')).not.toContain('Secure')
   })
 
-  test('never appears in a URL', async () => {
+  test('the session token never appears in a URL', async () => {
     const headers = { ...browser, cookie: `souk_session=${token}` }
     const form = { body: 'sku=LAMP&quantity=1&key=k', type, headers }
     for (const app of shop.apps) {

@@ -9,7 +9,7 @@ import { placeGuestOrder } from '#test/http/admin-client.ts'
 import { invite } from '#test/http/staff.ts'
 import type { OrderId } from '#util/ids.ts'
 
-test('every page that a link opens redirects to a URL without the token', async () => {
+test('every page that is opened by a link with a secret token redirects to a URL without the token', async () => {
   const { app } = await stockedShop()
   const order = ['', '/pay', '/invoices/1', '/invoices/1/pdf'].map((page) => `/orders/o1${page}`)
   for (const path of [...order, '/new-password', '/verify-email', '/admin/new-password']) {
@@ -19,7 +19,7 @@ test('every page that a link opens redirects to a URL without the token', async 
   }
 })
 
-test('two orders stay open in two tabs, after a mail scanner has followed their links', async () => {
+test('two order links work in two tabs of one browser, even after a mail scanner has followed them', async () => {
   const { app } = await stockedShop()
   const links = new OrderLinks(signer, '', () => app.node.clusterTime.nowMs())
   const visitor = new Shopper(app)
@@ -33,7 +33,7 @@ test('two orders stay open in two tabs, after a mail scanner has followed their 
   for (const [name, path] of tabs) expect((await visitor.open(path)).text).toContain(name)
 })
 
-test('neither the URL nor the cookie opens the page alone', async () => {
+test('a page behind a secret link needs both the redirected URL and the cookie', async () => {
   const { app } = await stockedShop()
   const { token } = await invite(app, 'Ada', 'owner')
   const visitor = new Shopper(app)
@@ -42,7 +42,7 @@ test('neither the URL nor the cookie opens the page alone', async () => {
   expect((await visitor.open('/admin/new-password')).status).toBe(410)
 })
 
-test('links can’t fill a browser with cookies', async () => {
+test('opening many secret links leaves only a limited number and size of cookies in the browser', async () => {
   const visitor = new Shopper((await stockedShop()).app)
   for (let count = 0; count <= linksMax; count++) await visitor.open(`/verify-email?token=t${count}`)
   await visitor.open(`/verify-email?token=${'a'.repeat(2_001)}`)
@@ -51,7 +51,7 @@ test('links can’t fill a browser with cookies', async () => {
   expect(visitor.cookieHeader.match(/(?<==)\w/g)).toEqual(['b', 'c'])
 })
 
-test('a link opens while the cluster secret has several keys', async () => {
+test('a secret link works while the cluster secret has several signing keys', async () => {
   const sign = signer.sign.bind(signer)
   const formerKeys = ['a', 'b', 'c'].map((letter) => letter.repeat(43))
   const spy = vi.spyOn(signer, 'sign').mockImplementation((...given) => [...sign(...given), ...formerKeys])

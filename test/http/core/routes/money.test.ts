@@ -6,14 +6,14 @@ import { encode, inCurrency, moneyBody, moneyResponse } from '#http/core/routes/
 const yen = { code: 'JPY', digits: 0 }
 const body = z.compile(z.object({ fees: z.array(moneyBody) }))
 
-test('a response has the currency and only declared fields, and decodes to the same amounts', () => {
+test('encoding a response adds the currency to amounts and drops undeclared fields, and decoding returns the same amounts', () => {
   const stored = { fees: [500], token: 'internal' }
   const json = encode(z.object({ fees: z.array(moneyResponse) }), stored, yen)
   expect(json).toEqual({ fees: [{ amount: 500, currency: 'JPY', digits: 0 }] })
   expect(inCurrency(yen, () => body.parse(json))).toEqual({ fees: [500] })
 })
 
-test('another currency or other digits are errors of that field', () => {
+test('an amount with the wrong currency or number of decimals is reported as an error of that field', () => {
   const fees = [
     { amount: 1, currency: 'EUR', digits: 2 },
     { amount: 1, currency: 'JPY', digits: 2 },
@@ -25,7 +25,7 @@ test('another currency or other digits are errors of that field', () => {
   expect(() => inCurrency(yen, () => check(body, { fees }, 'body'))).toThrow(/^fees\.0\.currency: /)
 })
 
-test('no currency is left behind, even by a parse that throws', () => {
+test('inCurrency resets the active currency, even if parsing throws', () => {
   expect(() => inCurrency(yen, () => body.parse({}))).toThrow('fees')
   expect(() => moneyResponse.encode(1)).toThrow('a money codec runs only in')
 })

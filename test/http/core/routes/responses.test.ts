@@ -29,26 +29,29 @@ function respondWithList(work: () => void): Response {
 test.for([
   ['files', respondWithFile, `${numbers.join('\n')}\n`],
   ['lists', respondWithList, JSON.stringify({ items: numbers })],
-] as const)('eight %s with slow items share the time of a tick', async ([, respond, expected]) => {
-  const itemMs = 4
-  let nowMs = 0
-  const now = vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
-  const ticksMs = [0]
-  const startTick = (): void => {
-    ticksMs.push(0)
-    ticker = setImmediate(startTick)
-  }
-  let ticker = setImmediate(startTick)
-  onTestFinished(() => {
-    clearImmediate(ticker)
-    now.mockRestore()
-  })
-  const work = (): void => {
-    nowMs += itemMs
-    ticksMs[ticksMs.length - 1]! += itemMs
-  }
-  const texts = await Promise.all(Array.from({ length: 8 }, () => respond(work).text()))
-  expect(new Set(texts)).toEqual(new Set([expected]))
-  // In the first tick, each response may format one item before it sees that the time is up.
-  expect(Math.max(...ticksMs)).toBeLessThanOrEqual(8 * itemMs)
-})
+] as const)(
+  'eight concurrently streamed %s with slow items block the event loop for at most one item each',
+  async ([, respond, expected]) => {
+    const itemMs = 4
+    let nowMs = 0
+    const now = vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
+    const ticksMs = [0]
+    const startTick = (): void => {
+      ticksMs.push(0)
+      ticker = setImmediate(startTick)
+    }
+    let ticker = setImmediate(startTick)
+    onTestFinished(() => {
+      clearImmediate(ticker)
+      now.mockRestore()
+    })
+    const work = (): void => {
+      nowMs += itemMs
+      ticksMs[ticksMs.length - 1]! += itemMs
+    }
+    const texts = await Promise.all(Array.from({ length: 8 }, () => respond(work).text()))
+    expect(new Set(texts)).toEqual(new Set([expected]))
+    // In the first tick, each response may format one item before it sees that the time is up.
+    expect(Math.max(...ticksMs)).toBeLessThanOrEqual(8 * itemMs)
+  },
+)

@@ -91,7 +91,7 @@ async function readMetric(app: TestNode, name: string): Promise<number> {
   return Number(new RegExp(`^souk_http_cache_${name} (\\d+)$`, 'm').exec(text)?.[1])
 }
 
-test('after any changes, each cached response equals one that is rendered anew', async () => {
+test('after any sequence of changes, each cached response equals a freshly rendered one', async () => {
   const { app } = await stockedShop()
   const { port } = await listenLocally(app.app)
   const expectCurrent = async (): Promise<void> => {
@@ -114,7 +114,7 @@ test('after any changes, each cached response equals one that is rendered anew',
   expect(await readMetric(app, 'hits_total')).toBeGreaterThan(paths.length * changes.length)
 })
 
-test('a change renders only the pages that show it, and the others keep their ETags', async () => {
+test('after a change, only the cached pages that show it are rendered again, and the others keep their ETags', async () => {
   const { app } = await stockedShop()
   const pages = ['/products/shirt', '/products/lamp', '/products?q=linen', '/products?q=brass', '/products']
   const etags = new Map<string, string>()
@@ -144,7 +144,7 @@ test('a change renders only the pages that show it, and the others keep their ET
   expect(await listRendered()).toEqual(pages)
 })
 
-test('a shopper with an account gets the same pages as everybody, and the name in a cookie', async () => {
+test('a logged-in shopper gets the same cached pages as everybody else, and the account’s name travels in a cookie', async () => {
   const { app } = await stockedShop()
   const shopper = new Shopper(app)
   await shopper.post('/register', { name: 'Zoë <b>', email: 'zoe@example.org', password: 'correct horse' })
@@ -187,7 +187,7 @@ test('a crawler neither grows the cache beyond its limit nor evicts a page', asy
   expect(await readMetric(app, 'size_bytes')).toBeLessThanOrEqual(cacheSizeBytesMax)
 })
 
-test('drawings, which exist under any name and cost little, evict no page', async () => {
+test('requests for many generated placeholder images evict no page from the cache', async () => {
   const { app } = await stockedShop()
   await fetchFrom(app, '/products/shirt')
   // An entry takes at least 3,000 bytes, and a full cache admits it on its second request.
@@ -198,7 +198,7 @@ test('drawings, which exist under any name and cost little, evict no page', asyn
   expect(await readMetric(app, 'misses_total')).toBe(before)
 })
 
-test('hits are charged as files, and then to the budget of their route', async () => {
+test('a cache hit is charged to the rate limit for files, and to its route’s limit once that is used up', async () => {
   const once = { address: { perSecond: 1e-6, burst: 1 } }
   const { app } = await stockedShop({ http: { budgets: { search: once, files: once } } })
   const { port } = await listenLocally(app.app)
@@ -207,7 +207,7 @@ test('hits are charged as files, and then to the budget of their route', async (
   expect(statuses).toEqual([200, 200, 429])
 })
 
-test('a response for a long host is not cached, as its reads would keep the full URL in memory', async () => {
+test('a response for a very long Host is not cached, because the entry would keep the whole URL in memory', async () => {
   const { app } = await stockedShop()
   const response = await fetchFrom(
     app,
@@ -217,7 +217,7 @@ test('a response for a long host is not cached, as its reads would keep the full
   expect(await readMetric(app, 'size_bytes')).toBe(0)
 })
 
-test('a private page whose profile fails to load leaves the name in the cookie', async () => {
+test('the cookie with the account’s name is left unchanged if the shopper’s profile fails to load', async () => {
   const { app } = await stockedShop()
   const shopper = new Shopper(app)
   await shopper.post('/register', { name: 'Ada', email: 'ada@example.org', password: 'correct horse' })
@@ -226,7 +226,7 @@ test('a private page whose profile fails to load leaves the name in the cookie',
   expect(shopper.cookie('souk_account')).toBe('Ada')
 })
 
-test('rendering the list of collections is charged to the client', async () => {
+test('rendering the list of collections counts against the client’s rate limit', async () => {
   const { app } = await stockedShop()
   await put(app, 'collections/cheap', { title: 'Cheap', filter: { maxPrice: 2_000 } })
   await fetchFrom(app, '/collections')

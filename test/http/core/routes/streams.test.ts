@@ -35,7 +35,7 @@ function flood(streams: StreamRegistry, kind: StreamKind): number {
   }
 }
 
-test('each kind of client has its own limit', () => {
+test('each kind of client has its own limit of open event streams', () => {
   const streams = new StreamRegistry(limits)
   expect(flood(streams, 'visitor')).toEqual(streamsMax.visitor)
   expect(flood(streams, 'guest')).toEqual(streamsMax.guest)
@@ -49,7 +49,7 @@ test('each kind of client has its own limit', () => {
 test.each([
   ['visitor', limits.visitorStreams],
   ['guest', limits.streams],
-] as const)('one address has so many streams of a %s', (kind, max) => {
+] as const)('the number of %s event streams per IP address is limited', (kind, max) => {
   const streams = new StreamRegistry(limits)
   const opened = Array.from({ length: max }, () => open(streams, kind, 'one'))
   const refused = (): void => void open(streams, kind, 'one')

@@ -21,7 +21,7 @@ function fork({ host }: TestNode): void {
   host.stores.shop.transaction((tables) => forkTimeline(tables, { id, parent, members: [] }))
 }
 
-test('a cursor of a lost event returns the fork point, for both pages and streams', async () => {
+test('an event cursor that a restore has made invalid gets 410 with the last surviving event, in both lists and streams', async () => {
   const { app } = await stockedShop()
   const kept = String((await get(app, '/api/admin/events?after=latest')).json['next'])
   const lost = String(Number(kept) + 1)
@@ -35,7 +35,7 @@ test('a cursor of a lost event returns the fork point, for both pages and stream
   expect(json['items']).toMatchObject([{ type: 'shop.restored', data: { fork: kept } }])
 })
 
-test('an order’s ETag and a cursor of the order list are valid in one timeline only', async () => {
+test('an order’s ETag and a cursor of the order list become invalid after a restore', async () => {
   const { app } = await stockedShop()
   const path = `/api/admin/orders/${(await order(app))['id']}`
   await order(app)

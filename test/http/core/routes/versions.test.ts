@@ -23,7 +23,7 @@ class Visitor {
   }
 }
 
-test('a lagging node waits for the version last seen, and serves its own after a timeout', async () => {
+test('an admin page on a lagging node waits for the catalog version that the browser last saw, but only until a timeout', async () => {
   const { cluster, apps, app } = await startShop({ nodes: 3 })
   const { primary } = app.node.cluster.view()
   const other = apps.slice(1).find(({ host }) => host.name !== primary?.node) as TestNode

@@ -55,7 +55,7 @@ describe('passwords', () => {
     expect(await logOn('198.51.100.2')).toBe(200)
   })
 
-  test('different spellings of an e-mail count as one account', async () => {
+  test('failed logins with different Unicode spellings of an e-mail address count against the same account', async () => {
     const { app } = await shop()
     const wide = (text: string): string => text.replace('a', '\uff41')
     const statuses: number[] = []
@@ -67,7 +67,7 @@ describe('passwords', () => {
     expect(statuses.at(-1)).toBe(429)
   })
 
-  test('concurrent attempts do not bypass the limit, and unrelated errors count as no failure', async () => {
+  test('concurrent login attempts do not bypass the limit, and unrelated errors do not count as failed attempts', async () => {
     const { app, logOn } = await shop()
     const { users } = app.node
     const real = users.logIn.bind(users)
@@ -85,7 +85,7 @@ describe('the administrator token', () => {
   const guess = async (app: TestNode, from: string, token: string): Promise<number> =>
     (await fetchFrom(app, '/api/admin/orders', { token, from })).status
 
-  test('allows few guesses per minute by header or form, and warns once, without the token', async () => {
+  test('guesses of the admin token are limited per minute and IP address, and logged once without the token', async () => {
     const shop = await startShop()
     const { app } = shop
     const from = attackerIp(1)
@@ -108,14 +108,14 @@ describe('the administrator token', () => {
     expect(JSON.stringify(shop.logged)).not.toContain('a-wrong-token')
   })
 
-  test('retries with one outdated token do not count as guesses', async () => {
+  test('retries with the same outdated admin token do not count as guesses', async () => {
     const { app } = await startShop()
     for (let count = 0; count < 2 * adminGuessesMax; count += 1)
       expect(await guess(app, attackerIp(1), 'the-old-token')).toBe(401)
     expect(await guess(app, attackerIp(1), adminToken)).toBe(200)
   })
 
-  test('expired sessions do not count as guesses', async () => {
+  test('expired sessions do not count as guesses of the admin token', async () => {
     const { app } = await startShop()
     const { token } = await guest(app)
     const from = attackerIp(1)
@@ -141,7 +141,7 @@ describe('guests', () => {
     expect((await fetchFrom(app, '/api/guests', { method: 'POST', from: attackerIp(2) })).status).toBe(201)
   })
 
-  test('a client that only reads creates no guest', async () => {
+  test('a client that only reads pages gets no guest session', async () => {
     const { app } = await stockedShop()
     for (const path of [
       '/',

@@ -32,11 +32,11 @@ describe('the client IP address', () => {
     ['::1', '0:0:0:0::/56'],
     ['fe80::1%eth0', 'fe80:0:0:0::/56'],
     [undefined, 'unknown'],
-  ])('%s counts as %s', (address, expected) => {
+  ])('the client address %s is rate-limited as %s', (address, expected) => {
     expect(clients().resolve(from(address))).toBe(expected)
   })
 
-  test('IPv6 addresses count as one exactly when they share the first 56 bits', () => {
+  test('IPv6 addresses count as one client exactly when they share the first 56 bits', () => {
     const group = fc.integer({ min: 0, max: 2 }).map((value) => (value === 2 ? 'ab12' : String(value)))
     const address = fc.array(group, { minLength: 8, maxLength: 8 }).map((groups) => groups.join(':'))
     fc.assert(
@@ -81,7 +81,7 @@ describe('the client IP address', () => {
     ['http', false],
     ['https, http', true],
     ['gopher', true],
-  ])('X-Forwarded-Proto %s of a trusted proxy: secure is %s', (scheme, expected) => {
+  ])('X-Forwarded-Proto “%s” from a trusted proxy makes isSecure return %s', (scheme, expected) => {
     const headers = { 'x-forwarded-proto': scheme }
     expect(clients(proxies, true).isSecure(from('10.0.0.1', headers))).toBe(expected)
     expect(clients(proxies, true).isSecure(from('192.0.2.7', headers))).toBe(true)
@@ -98,13 +98,16 @@ test.each([
   'fd00::/129',
   '10.0.0.1,',
   '10.0.0.0/8/8',
-])('--trusted-proxy “%s” is refused', (text) => {
+])('the invalid --trusted-proxy value “%s” is refused', (text) => {
   expect(trustedProxies.safeParse(text).success).toBe(false)
 })
 
-test.each(['fe80::1%br-lan', 'fe80::%eth0.100/64'])('--trusted-proxy “%s” may name an interface', (text) => {
-  expect(trustedProxies.parse(text).check('fe80::1', 'ipv6')).toBe(true)
-})
+test.each(['fe80::1%br-lan', 'fe80::%eth0.100/64'])(
+  '--trusted-proxy accepts “%s”, an IPv6 address with an interface name',
+  (text) => {
+    expect(trustedProxies.parse(text).check('fe80::1', 'ipv6')).toBe(true)
+  },
+)
 
 describe('behind a TLS proxy', () => {
   let server: HttpServer
@@ -124,7 +127,7 @@ describe('behind a TLS proxy', () => {
       body: JSON.stringify(json),
     })
 
-  test('failed logins of one client do not lock others out, and cookies are Secure', async () => {
+  test('behind a TLS proxy, failed logins of one client do not lock others out, and cookies are Secure', async () => {
     await listen('127.0.0.1')
     const ada = { email: 'ada@example.org', password: 'correct horse' }
     const made = await post('/api/accounts', '192.0.2.1', ada)

@@ -5,7 +5,7 @@ import { defaultTimeouts } from '#http/core/limits.ts'
 import { ClientIpResolver } from '#http/core/server/client-ip.ts'
 import { ConnectionLimiter } from '#http/core/server/connection-limiter.ts'
 
-test('the write timeout starts at connection, also if the first response is one large write', () => {
+test('a client that never reads is disconnected only after the write timeout, even if its first response is one large write', () => {
   const quiet = (): void => undefined
   const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet }
   const clientIps = new ClientIpResolver(

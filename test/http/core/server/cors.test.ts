@@ -50,7 +50,7 @@ test.each([
   ['the administration, written in another way', origin, '/api/%61dmin/orders'],
   ['the cluster', origin, '/api/cluster'],
   ['pages', origin, '/cart'],
-])('CORS is denied for %s', async (_, from, path) => {
+])('CORS headers are withheld for a disallowed origin or path: %s', async (_, from, path) => {
   const response = await get(path, { method: 'OPTIONS', headers: { origin: from, ...preflight } })
   const read = await get(path, { headers: { origin: from } })
   for (const { headers } of [response, read]) expect(headers.has('access-control-allow-origin')).toBe(false)

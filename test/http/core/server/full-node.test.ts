@@ -40,7 +40,7 @@ function createNode(proxyAddress = proxy) {
   return { limiter, connect, warnings }
 }
 
-test('ten addresses with 1,000 connections each make room for everybody else, and the log names them', () => {
+test('at the connection limit, the node closes connections of the heaviest IP addresses to admit others, and logs those addresses', () => {
   const { limiter, connect, warnings } = createNode()
   const early = connect('198.51.100.1', 6)
   const fill = () => Array.from({ length: 10 }, (_, index) => connect(`192.0.2.${index}`, 1_000))
@@ -53,7 +53,7 @@ test('ten addresses with 1,000 connections each make room for everybody else, an
 })
 
 test.each(['127.0.0.1', '::1'])(
-  'the operator at %s keeps its connections beside a full proxy and a crowd',
+  'an operator at %s keeps their connections while a proxy and many clients fill the connection limit',
   (own) => {
     const { limiter, connect } = createNode()
     const ofProxy = connect(proxy, connectionsMax)
@@ -65,7 +65,7 @@ test.each(['127.0.0.1', '::1'])(
   },
 )
 
-test('a proxy on this machine can’t take the connections of the operator, who has the same address', () => {
+test('a proxy on localhost can’t take the connections that are reserved for operators on localhost', () => {
   const { connect } = createNode('127.0.0.1')
   const ofProxy = connect('127.0.0.1', connectionsMax + 100, { 'x-forwarded-for': '192.0.2.1' })
   const operator = connect('127.0.0.1', 101, {})

@@ -50,7 +50,7 @@ async function setUp(handler: (response: ServerResponse) => void): Promise<Setup
   return { closing, connections, port, send, close: async () => await closing.close(server) }
 }
 
-test('the next request on an open connection is served, with Connection: close', async () => {
+test('during a shutdown, the next request on an open connection is served with Connection: close', async () => {
   const { connections, send, close } = await setUp((response) => response.end('yes'))
   expect((await send('/one')).headers.connection).toBe('keep-alive')
   const closed = close()

@@ -32,7 +32,7 @@ async function start() {
   return { app, client, send, logIn, cookie, routes }
 }
 
-test('the storefront’s host redirects every admin page, and still takes bearer tokens', async () => {
+test('with --admin-url, the storefront’s host name redirects every admin page, but still serves the admin API', async () => {
   const { app, send, logIn, cookie, routes } = await start()
   for (const { method, path } of routes.filter((route) => route.path.startsWith('/admin'))) {
     const { headers } = await fetchFrom(app, `${publicUrl}${path}?a=1`, { method, headers: { cookie } })
@@ -48,7 +48,7 @@ test('the storefront’s host redirects every admin page, and still takes bearer
   expect(forwarded.headers['set-cookie']).toBeUndefined()
 })
 
-test('the admin’s host serves no snippet, not even from the cache', async () => {
+test('the admin’s host name redirects storefront pages, even cached ones, so the merchant’s scripts never run there', async () => {
   const { app, send } = await start()
   await putSnippets(app, [tracker])
   for (const path of ['/products/lamp', '/?q=a', '/snippets/confirmation', '/cart', '/unknown']) {
@@ -60,14 +60,14 @@ test('the admin’s host serves no snippet, not even from the cache', async () =
   expect((await send(`${adminUrl}/assets/souk.svg`)).status).toBe(200)
 })
 
-test('a form of the storefront is cross-origin for the admin', async () => {
+test('the admin rejects a form posted from the storefront’s host name as cross-origin', async () => {
   const { logIn } = await start()
   expect((await logIn(adminUrl, { origin: publicUrl })).status).toBe(403)
   expect((await logIn(adminUrl, { 'sec-fetch-site': 'same-site' })).status).toBe(403)
   expect((await logIn(adminUrl, { origin: adminUrl })).status).toBe(303)
 })
 
-test('over HTTPS, only cookies with the prefix __Host- count', async () => {
+test('over HTTPS, cookies without the prefix __Host- are ignored', async () => {
   const { app, send, cookie } = await start()
   const open = async (given: string) => (await send(`${adminUrl}/admin/products`, { cookie: given })).status
   expect(await open(`souk_admin=planted; ${cookie}`)).toBe(200)
@@ -79,7 +79,7 @@ test('over HTTPS, only cookies with the prefix __Host- count', async () => {
   for (const line of headers['set-cookie']!) expect(line).toMatch(/^__Host-souk_.*; Path=\/;.* Secure/)
 })
 
-test('an invitation leads to the admin’s host', async () => {
+test('a staff invitation links to the admin’s host name', async () => {
   const { app } = await start()
   const json = { name: 'Ada', email: 'ada@example.org', role: 'owner' }
   const { text } = await fetchFrom(app, staffPath, { headers: asAdmin, json })
@@ -89,7 +89,7 @@ test('an invitation leads to the admin’s host', async () => {
   expect((await fetchFrom(app, publicUrl + path)).headers.get('location')).toBe(adminUrl + path)
 })
 
-test('a script snippet gets a warning unless the admin has its own host', async () => {
+test('a merchant’s script snippet causes a security warning unless the admin has its own host name', async () => {
   const readWarnings = async (http: object): Promise<string> => {
     const { app } = await stockedShop({ http })
     await putSnippets(app, [tracker])

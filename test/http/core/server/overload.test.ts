@@ -36,7 +36,7 @@ describe('the load shedder', () => {
     for (let left = count; left > 0; left -= 1) expect(load.shouldShed('/api/cart')).toBe(false)
   }
 
-  test('admits requests within the budget of a tick, and resets at the next tick', async () => {
+  test('the load shedder admits requests until an event loop tick exceeds its time budget, and starts over at the next tick', async () => {
     find(tickRequestsMin)
     nowMs += tickBudgetMs
     expect(load.shouldShed('/api/cart')).toBe(false)
@@ -48,14 +48,14 @@ describe('the load shedder', () => {
     expect(load.shouldShed('/api/cart')).toBe(false)
   })
 
-  test('sheds nothing in a long tick with few requests', () => {
+  test('the load shedder rejects nothing in a long event loop tick that has only a few requests', () => {
     find(tickRequestsMin - 1)
     nowMs += 10 * tickBudgetMs
     expect(load.shouldShed('/api/cart')).toBe(false)
     expect(load.shouldShed('/api/cart')).toBe(true)
   })
 
-  test('limits the requests in flight', async () => {
+  test('the load shedder limits the number of requests in flight', async () => {
     const responses = Array.from({ length: requestsInFlightMax }, () => Promise.withResolvers<string>())
     const counted = responses.map(({ promise }) => load.count(promise))
     expect(load.inFlight).toEqual(requestsInFlightMax)
@@ -86,7 +86,7 @@ describe('the load shedder', () => {
     ['/api/products', true],
     ['/', true],
     ['', true],
-  ])('%s can be shed: %s', (url, canBe) => {
+  ])('an overloaded node may reject a request for “%s”: %s', (url, canBe) => {
     find(tickRequestsMin)
     nowMs += tickBudgetMs + 1
     expect(load.shouldShed(url)).toBe(canBe)
@@ -128,7 +128,7 @@ describe('an overloaded node', () => {
     vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 2 * tickBudgetMs))
   }
 
-  test('serves admitted requests and sheds the rest with 503, without closing the connection', async () => {
+  test('an overloaded node serves the admitted requests and rejects the rest with 503, without closing the connection', async () => {
     slowDown()
     const post =
       'POST /api/cart/items HTTP/1.1\r\nHost: shop.example\r\n' +
@@ -163,7 +163,7 @@ describe('an overloaded node', () => {
     expect(shop.logged.filter(({ message }) => message.includes('overloaded'))).toHaveLength(1)
   })
 
-  test('still serves cached responses', async () => {
+  test('an overloaded node still serves cached responses', async () => {
     const path = '/api/products/lamp'
     // A response is cached from its second request on.
     await pipelined(get(path), get(path), get(path, 'Connection: close'))

@@ -71,7 +71,7 @@ async function start({ nodes = 1, publicPaths = [], audience = 'everybody', ...h
 }
 
 describe('access at --https', needs(program('openssl')), () => {
-  test('operators’ paths need staff credentials, and stay open at --http', async () => {
+  test('operator paths such as /metrics need staff credentials on the --https port, but not on the --http port', async () => {
     const { app, statuses } = await start()
     const { token } = await guest(app)
     for (const [headers, status] of [
@@ -85,17 +85,20 @@ describe('access at --https', needs(program('openssl')), () => {
     expect((await fetchFrom(app, '/metrics')).status).toBe(200)
   })
 
-  test.each(Object.entries(groups))('--public-paths %s opens only that group', async (name, paths) => {
-    const { statuses } = await start({ publicPaths: [name] })
-    expect(await statuses()).toEqual(restricted.map((path) => (paths.includes(path) ? 200 : 401)))
-  })
+  test.each(Object.entries(groups))(
+    '--public-paths %s makes only that group of paths public',
+    async (name, paths) => {
+      const { statuses } = await start({ publicPaths: [name] })
+      expect(await statuses()).toEqual(restricted.map((path) => (paths.includes(path) ? 200 : 401)))
+    },
+  )
 
-  test('with --admin-http, the admin is not served', async () => {
+  test('with --admin-http, the --https port does not serve the admin', async () => {
     const { send } = await start({ audience: 'shoppers' })
     for (const path of ['/admin/login', '/metrics']) expect((await send(path, asAdmin)).status).toBe(404)
   })
 
-  test('a browser logs in and returns to the console, but its cookie can’t open the admin API', async () => {
+  test('a browser that logs in on the --https port can open the cluster console, but its cookie can’t open the admin API', async () => {
     const { send, statuses } = await start()
     expect((await send('/cluster', { accept: 'text/html' })).headers.location).toBe(
       '/admin/login?next=%2Fcluster',
@@ -123,20 +126,25 @@ describe('access at --https', needs(program('openssl')), () => {
     expect((await send('/api/cluster', asAdmin)).status).toBe(200)
   })
 
-  test.each(['the admin token', 'a person'])('the cluster’s event stream ends with %s', async (kind) => {
-    const { app, open } = await start()
-    const person = await hire(app, 'Pat', 'packer')
-    const { cookie } = (kind === 'a person' ? person.client : await AdminClient.at(app)).headers()
-    const socket = open(true)
-    socket.write(`GET /api/cluster/events HTTP/1.0\r\nAccept: text/event-stream\r\nCookie: ${cookie}\r\n\r\n`)
-    expect(String(await once(socket, 'data'))).toContain('200 OK')
-    if (kind === 'a person')
-      await fetchFrom(app, `${staffPath}/${person.id}`, { method: 'DELETE', headers: asAdmin })
-    else app.app.setAdminToken('another-token-of-the-administrator')
-    await until('the stream ends', () => socket.closed)
-  })
+  test.each(['the admin token', 'a person'])(
+    'the cluster’s event stream closes when its viewer, logged in as %s, loses access',
+    async (kind) => {
+      const { app, open } = await start()
+      const person = await hire(app, 'Pat', 'packer')
+      const { cookie } = (kind === 'a person' ? person.client : await AdminClient.at(app)).headers()
+      const socket = open(true)
+      socket.write(
+        `GET /api/cluster/events HTTP/1.0\r\nAccept: text/event-stream\r\nCookie: ${cookie}\r\n\r\n`,
+      )
+      expect(String(await once(socket, 'data'))).toContain('200 OK')
+      if (kind === 'a person')
+        await fetchFrom(app, `${staffPath}/${person.id}`, { method: 'DELETE', headers: asAdmin })
+      else app.app.setAdminToken('another-token-of-the-administrator')
+      await until('the stream ends', () => socket.closed)
+    },
+  )
 
-  test('shoppers see neither a node’s own URL nor why it is not ready', async () => {
+  test('the --https port reveals neither the node’s own URL nor why the node is not ready', async () => {
     const { app, send } = await start()
     const session = await send('/api/guests', {}, '')
     const authorization = `Bearer ${(JSON.parse(session.text) as { token: string }).token}`
@@ -152,7 +160,7 @@ describe('access at --https', needs(program('openssl')), () => {
     expect(JSON.parse((await send('/readyz')).text)).toMatchObject({ status: 503, detail: 'not ready' })
   })
 
-  test('the dashboard warns of the certificate weeks ahead, also beside a worse problem', async () => {
+  test('the dashboard warns weeks before the certificate expires, even while there is a more serious problem', async () => {
     const { cluster, app, send } = await start({ nodes: 3 })
     cluster.host('n3').kill()
     cluster.setClusterTime(340 * dayMs)
@@ -162,7 +170,7 @@ describe('access at --https', needs(program('openssl')), () => {
     )
   })
 
-  test('port 80 redirects to the public URL only', async () => {
+  test('port 80 redirects only to the shop’s public URL, whatever the request’s Host header and target', async () => {
     const { port } = await start()
     for (const [target, path] of [
       ['/a?b=%20', '/a?b=%20'],
@@ -179,7 +187,7 @@ describe('access at --https', needs(program('openssl')), () => {
 })
 
 describe('connections at --https', needs(program('openssl')), () => {
-  test('a client that is silent or slow before, during or after the handshake is disconnected', async () => {
+  test('a client that is silent or slow before, during or after the TLS handshake is disconnected', async () => {
     const { open } = await start({ timeouts: { ...defaultTimeouts, headersMs: 500, checkIntervalMs: 50 } })
     const sockets = [open(false), open(false), open(true)].map((socket) => socket.resume())
     // The header of a handshake record of 512 bytes.
@@ -222,7 +230,7 @@ describe('connections at --https', needs(program('openssl')), () => {
     expect(line.data).toMatchObject({ address: host })
   })
 
-  test('unfinished handshakes count against the limit of their address', async () => {
+  test('unfinished TLS handshakes count against the connection limit of their IP address', async () => {
     const { open, send } = await start({ shoppersPerAddress: 1 })
     const socket = open(false)
     await once(socket, 'connect')
@@ -232,13 +240,13 @@ describe('connections at --https', needs(program('openssl')), () => {
     await vi.waitFor(() => send('/healthz'), 20_000)
   })
 
-  test('handshakes have a rate limit', async () => {
+  test('TLS handshakes are rate-limited', async () => {
     const { send } = await start({ budgets: { handshakes: { address: { perSecond: 0.001, burst: 2 } } } })
     const results = await Promise.allSettled(Array.from({ length: 5 }, () => send('/healthz')))
     expect(new Set(results.map(({ status }) => status))).toEqual(new Set(['fulfilled', 'rejected']))
   })
 
-  test('a stopping node closes both ports at once, and finishes its requests', async () => {
+  test('a stopping node closes both public ports at once if another node serves, and finishes its open requests', async () => {
     const { app, open, port } = await start({ nodes: 3 })
     await until('another node is in service', () => app.node.portGate.hasPeerInService())
     const socket = open(true)
@@ -252,7 +260,7 @@ describe('connections at --https', needs(program('openssl')), () => {
     expect(await text(socket)).toMatch(/200 OK.*Connection: close/s)
   })
 
-  test('the only node serves until it has stopped, unless its storage fails', async () => {
+  test('a single node keeps its public ports open while it shuts down, but closes them if its storage fails', async () => {
     const { app, send, port } = await start()
     app.app.leave()
     for (const path of ['/', '/products']) expect((await send(path)).status).toBe(200)
@@ -260,7 +268,7 @@ describe('connections at --https', needs(program('openssl')), () => {
     await until('both are closed', async () => !(await isListening(port)) && !(await isListening(port + 1)))
   })
 
-  test('a port that is taken fails the start, and is retried later on', async () => {
+  test('a public port that is in use fails the node’s start, but is retried if it is taken later', async () => {
     const { app, port, listen, logged, send } = await start()
     await expect(listen()).rejects.toThrow('EADDRINUSE')
     const gate = vi.spyOn(app.node.portGate, 'isOpen', 'get').mockReturnValue(false)

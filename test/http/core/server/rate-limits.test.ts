@@ -68,7 +68,7 @@ describe('routes', () => {
         .map((route) => [toName(route), route.spec.cost]),
     )
 
-  test('every route declares a cost, or rejects clients without an API key', async () => {
+  test('every route either declares a rate limit cost or requires staff credentials', async () => {
     const { app } = await startShop()
     const routes = app.app.routes.map(toName)
     const routeCosts = listCosts(app)
@@ -85,7 +85,7 @@ describe('routes', () => {
     }
   })
 
-  test('all but health probes return 429 when the time budget is used up, as HTML for pages', async () => {
+  test('every route except the health probes returns 429 once the client’s time budget is used up', async () => {
     const address = { address: only(1) }
     const { app } = await startShop(
       withBudgets({ search: address, shop: address, files: address, system: address }),
@@ -110,7 +110,7 @@ describe('routes', () => {
     expect((await fetchFrom(app, '/cart', { from: '203.0.113.2' })).status).toBe(200)
   })
 
-  test('cached searches are limited too, without blocking the rest of the shop', async () => {
+  test('cached searches are rate-limited too, without blocking the client from the rest of the shop', async () => {
     const { app } = await stockedShop(withBudgets({ search: { address: only(1) } }))
     const { port } = await listenLocally(app.app)
     const status = (path: string): Promise<number | undefined> =>
@@ -124,7 +124,7 @@ describe('routes', () => {
     expect(await status('/cart')).toBe(200)
   })
 
-  test('a shopper’s cart changes are limited, and a reorder counts each line', async () => {
+  test('a shopper’s cart changes are rate-limited, and ordering again counts each line as a change', async () => {
     const { app } = await stockedShop(withBudgets({ cartChanges: { shopper: only(3) } }))
     const token = await newGuest(app)
     await addShirt(app, token)
@@ -138,7 +138,7 @@ describe('routes', () => {
 })
 
 describe('a flood of searches', () => {
-  test('from many IP addresses yields to the event loop after each slow search', async () => {
+  test('during a flood of searches from many IP addresses, the node yields to the event loop after each slow search', async () => {
     const { app } = await stockedShop()
     const { search } = app.node
     const products = search.products.bind(search)
@@ -176,7 +176,7 @@ describe('orders', () => {
     expect((await fetchFrom(app, '/api/admin/orders', { headers: asAdmin })).json['items']).toHaveLength(22)
   })
 
-  test('new guests share the budget of their IPv6 network, also behind a proxy', async () => {
+  test('new guests in one IPv6 network share its rate limit for orders, also behind a proxy', async () => {
     const http = { trustedProxies: trustedProxies.parse(from) }
     const { app } = await stockedShop(withBudgets({ orders: { address: only(2) } }, http))
     const statuses: number[] = []
@@ -187,7 +187,7 @@ describe('orders', () => {
     expect(statuses).toEqual([409, 409, 429, 409])
   })
 
-  test('a retry gets its outcome at any node, although the budget is used up', async () => {
+  test('retrying an order returns its outcome at any node, even after the rate limit for orders is used up', async () => {
     const { apps } = await stockedShop({ nodes: 2, ...withBudgets({ orders: { shopper: only(1) } }) })
     const [one, other] = apps as [TestNode, TestNode]
     const token = await newGuest(one)
@@ -203,7 +203,7 @@ describe('orders', () => {
     expect(new Set(placed.map(({ json }) => json['id'])).size).toBe(1)
   })
 
-  test('the checkout page keeps the form and its key', async () => {
+  test('a rate-limited checkout shows the form again with the shopper’s input and the same idempotency key', async () => {
     const { app } = await stockedShop(withBudgets({ orders: { shopper: only(1) } }))
     const token = await newGuest(app)
     await order(app, token, 'uses-it-up')
@@ -219,7 +219,7 @@ describe('orders', () => {
 describe.each([
   ['by default', 1_000],
   ['with the launcher', 1_000_000],
-])('the budgets %s', (_name, shoppers) => {
+])('the rate limits %s', (_name, shoppers) => {
   function newLimiter(): { limiter: RateLimiter; clock: { nowMs: number } } {
     const clock = { nowMs: 0 }
     return { limiter: new RateLimiter(computeBudgets(shoppers), silent, () => clock.nowMs), clock }
@@ -242,15 +242,15 @@ describe.each([
     return busyMs / clock.nowMs
   }
 
-  test('give a flood of slow searches a fifth of the event loop', () => {
+  test('the rate limits let a flood of slow searches from one IP address use only a fifth of the event loop’s time', () => {
     expect(floodShare([56])).toBeCloseTo(0.2, 1)
   })
 
-  test('limit fast searches by the number of shoppers, although the scheduler interrupts some', () => {
+  test('the rate limit for fast searches scales with --shoppers-per-address, even if the OS delays some of them', () => {
     expect(floodShare([0.5, 0.5, 0.5, 0.5, 7])).toBeCloseTo(shoppers === 1_000 ? 0.2 : 1, 1)
   })
 
-  test('limit reads of a cart with 500 lines, whose page has 800 kB', () => {
+  test('repeatedly reading an 800 kB page, such as a cart with 500 lines, uses up the rate limit', () => {
     const { limiter } = newLimiter()
     for (let count = 0; count < 200; count += 1) limiter.chargeResponse('shop', client, 800_000)
     expect(limiter.waitMs('shop', client)).toBeGreaterThan(0)
@@ -260,7 +260,7 @@ describe.each([
     ['orders', 100],
     ['cartChanges', 1_000],
     ['accountChanges', 50],
-  ] as const)('limit the %s of one shopper', (budget, burst) => {
+  ] as const)('the rate limit “%s” applies to each shopper separately', (budget, burst) => {
     const { limiter } = newLimiter()
     const shopper = { ...client, user: 'guest' as UserId }
     limiter.charge(budget, shopper, burst - 1)
@@ -270,7 +270,7 @@ describe.each([
     expect(limiter.waitMs(budget, { ...client, user: 'another' as UserId })).toBe(0)
   })
 
-  test('do not charge a client for a stall of the process', () => {
+  test('a stall of the process is not charged to a client’s rate limit', () => {
     const { limiter, clock } = newLimiter()
     limiter.measure('search', client, () => (clock.nowMs += 30_000))
     expect(limiter.waitMs('search', client)).toBe(0)

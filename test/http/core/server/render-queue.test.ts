@@ -36,14 +36,14 @@ describe('the render queue', () => {
     return { clock, queue, steps, request, flood }
   }
 
-  test('admits a request at once when it is idle again', async () => {
+  test('the render queue admits a request at once when it is idle again', async () => {
     const { queue, flood } = createBusyQueue()
     await flood('crawler', 2)
     for (let ticks = 0; ticks <= yieldTicks; ticks += 1) await setImmediate()
     expect(queue.enter('shopper', () => false)).toBeNull()
   })
 
-  test('lets work of several ticks finish between two pages', async () => {
+  test('the render queue leaves several event loop ticks to other work between two pages', async () => {
     const { steps, request, flood } = createBusyQueue()
     const first = request('crawler')
     const rest = flood('crawler', 20)
@@ -56,7 +56,7 @@ describe('the render queue', () => {
   test.each([
     [20, 5],
     [1_000, 25],
-  ])('after each %i ms of other work, renders %i pages', async (workMs, pages) => {
+  ])('after each %i ms of other work, the render queue renders %i pages', async (workMs, pages) => {
     const { clock, steps, flood } = createBusyQueue()
     const flooding = flood('crawler', 100)
     for (const slices of [1, 2, 3]) {
@@ -67,13 +67,13 @@ describe('the render queue', () => {
     await flooding
   })
 
-  test('serves clients in turn', async () => {
+  test('the render queue serves clients round robin', async () => {
     const { steps, flood } = createBusyQueue()
     await Promise.all([flood('crawler', 200), flood('shopper', 2)])
     expect(steps.slice(0, 5)).toEqual(['crawler', 'shopper', 'crawler', 'shopper', 'crawler'])
   })
 
-  test('when it is full, sheds the newest requests of the client that has the most', async () => {
+  test('a full render queue rejects the newest requests of the client that has the most', async () => {
     const { queue, request, flood } = createBusyQueue()
     const crawler = flood('crawler', waitingMax + 1)
     const shopper = request('shopper')
@@ -82,13 +82,13 @@ describe('the render queue', () => {
     expect((await crawler).slice(-3)).toEqual(['admitted', 'overloaded', 'overloaded'])
   })
 
-  test('is bounded however many clients there are', async () => {
+  test('the render queue stays within its size limit, however many clients there are', async () => {
     const { request } = createBusyQueue()
     const all = await Promise.all(Array.from({ length: waitingMax + 1 }, (_, client) => request(`${client}`)))
     expect(all.indexOf('overloaded')).toBe(waitingMax)
   })
 
-  test('sheds a request that has waited too long', async () => {
+  test('the render queue rejects a request that has waited too long', async () => {
     const { clock, request } = createBusyQueue()
     const waiting = request('shopper')
     clock.nowMs += waitMsMax + 1
@@ -102,7 +102,7 @@ describe('a crawled node', () => {
   const readMetric = async (app: TestNode, name: string): Promise<number> =>
     Number(new RegExp(`^souk_http_${name} (\\d+)`, 'm').exec((await fetchFrom(app, '/metrics')).text)?.[1])
 
-  test('defers pages, the sitemap and unknown URLs, but no cart, checkout, file or probe', async () => {
+  test('a busy node queues pages, the sitemap and unknown URLs, but not carts, checkouts, files or probes', async () => {
     const { app } = await stockedShop()
     const defers = async (path: string): Promise<boolean> => {
       const spy = vi.spyOn(RenderQueue.prototype, 'enter')
@@ -129,7 +129,7 @@ describe('a crawled node', () => {
     expect(new Set(searches.map(({ spec }) => spec.isDeferrable))).toEqual(new Set([true]))
   })
 
-  test('tells clients apart behind a proxy, by IPv6 site, and renders a page once', async () => {
+  test('a crawler that fills the render queue from one IPv6 /48 does not delay another client behind the same proxy', async () => {
     const { app } = await stockedShop({ http: { trustedProxies: trustedProxies.parse(proxy) } })
     const served: string[] = []
     const get = async (path: string, address: string) => {
@@ -155,7 +155,7 @@ describe('a crawled node', () => {
     expect((await readMetric(app, 'cache_misses_total')) - missesBefore).toBe(3)
   })
 
-  test('does not render the pipelined requests of a client that has left', async () => {
+  test('a busy node does not render the pipelined requests of a client that has disconnected', async () => {
     const { app } = await stockedShop()
     const { port } = await listenLocally(app.app)
     onTestFinished(() => app.app.close())

@@ -55,7 +55,7 @@ test('at level debug, each request is logged with its trace id and without perso
   expect(receivedAtHome).toHaveBeenCalledWith(atHome, 'served a forwarded request')
 })
 
-test('a cart addition needs no route search, no signature check and no Headers object', async () => {
+test('a repeated add-to-cart request skips the route search, the token’s signature check and creating a Headers object', async () => {
   const { app } = await stockedShop()
   const { port } = await listenLocally(app.app)
   const { token } = await guest(app)
@@ -110,11 +110,14 @@ test.each([
   ['no trace', false, `00-${'0'.repeat(32)}-00f067aa0ba902b7-01`],
   ['no parent', false, `00-${traceId}-0000000000000000-01`],
   ['two headers', false, `00-${traceId}-00f067aa0ba902b7-01, 00-${traceId}-00f067aa0ba902b7-01`],
-])('traceparent: %s', async (name, isGood, traceparent = name) => {
-  const shop = await startShop()
-  await debug(shop.app)
-  await fetchFrom(shop.app, '/healthz', { from, headers: { traceparent } })
-  const { trace } = findLines(shop).at(-1) as { trace: string }
-  expect(trace).toMatch(/^[0-9a-f]{32}$/)
-  expect(trace === traceId).toBe(isGood)
-})
+])(
+  'a request’s trace id is taken from its traceparent header only if that is valid: %s',
+  async (name, isGood, traceparent = name) => {
+    const shop = await startShop()
+    await debug(shop.app)
+    await fetchFrom(shop.app, '/healthz', { from, headers: { traceparent } })
+    const { trace } = findLines(shop).at(-1) as { trace: string }
+    expect(trace).toMatch(/^[0-9a-f]{32}$/)
+    expect(trace === traceId).toBe(isGood)
+  },
+)

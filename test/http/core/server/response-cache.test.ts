@@ -76,27 +76,30 @@ describe('the response cache', () => {
     '/api/products/lamp?x=1',
     '/api/products/',
     '/api/productsx',
-  ])('%s matches the router’s response on the first, second and third request', async (path) => {
-    const routed = await fetchFrom(app, path)
-    const own = new Set(['date', 'content-length'])
-    // The server adds these two to whatever the router or the cache returns.
-    const policy = routed.headers.get('content-security-policy')?.split('; ') ?? []
-    const expected = {
-      ...Object.fromEntries([...routed.headers].filter(([name]) => !own.has(name))),
-      'x-content-type-options': 'nosniff',
-      'content-security-policy': [...new Set(policy).add("frame-ancestors 'none'")].join('; '),
-    }
-    for (let time = 0; time < 3; time += 1) {
-      const { status, headers, text } = await get(path)
-      const { 'content-length': length, ...others } = headers
-      expect(status).toEqual(routed.status)
-      expect(text).toEqual(routed.text)
-      expect(Number(length)).toBe(Buffer.byteLength(routed.text))
-      expect(others).toEqual(expected)
-    }
-  })
+  ])(
+    'the cached response for %s equals the router’s response on the first, second and third request',
+    async (path) => {
+      const routed = await fetchFrom(app, path)
+      const own = new Set(['date', 'content-length'])
+      // The server adds these two to whatever the router or the cache returns.
+      const policy = routed.headers.get('content-security-policy')?.split('; ') ?? []
+      const expected = {
+        ...Object.fromEntries([...routed.headers].filter(([name]) => !own.has(name))),
+        'x-content-type-options': 'nosniff',
+        'content-security-policy': [...new Set(policy).add("frame-ancestors 'none'")].join('; '),
+      }
+      for (let time = 0; time < 3; time += 1) {
+        const { status, headers, text } = await get(path)
+        const { 'content-length': length, ...others } = headers
+        expect(status).toEqual(routed.status)
+        expect(text).toEqual(routed.text)
+        expect(Number(length)).toBe(Buffer.byteLength(routed.text))
+        expect(others).toEqual(expected)
+      }
+    },
+  )
 
-  test('serves conditional requests and leaves future versions and other methods to the router', async () => {
+  test('the response cache answers conditional requests, and leaves unknown catalog versions and other methods to the router', async () => {
     for (let time = 0; time < 3; time += 1) {
       const { headers } = await get('/api/products/lamp', { 'souk-catalog-version': '1' })
       expect((await get('/api/products/lamp', { 'if-none-match': String(headers['etag']) })).status).toBe(304)
@@ -107,7 +110,7 @@ describe('the response cache', () => {
     }
   })
 
-  test('is invalidated immediately by a catalog change', async () => {
+  test('a catalog change takes effect on cached responses immediately', async () => {
     const list = '/api/products?sort=price'
     for (let amount = 500; amount < 505; amount += 1) {
       for (let time = 0; time < 3; time += 1) await get(list)
@@ -118,7 +121,7 @@ describe('the response cache', () => {
     }
   })
 
-  test('counts toward the same route metric as the router', async () => {
+  test('a cache hit counts toward the same route metric as a request that the router serves', async () => {
     const count = async (): Promise<number> => {
       const { text } = await get('/metrics')
       const line = text

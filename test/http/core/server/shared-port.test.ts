@@ -60,7 +60,7 @@ async function probeMany(address: Address, count: number): Promise<string[]> {
 }
 
 describe('with SO_REUSEPORT', needs(linux), () => {
-  test('all ready nodes serve the port', async () => {
+  test('all ready nodes of a machine serve the shared port', async () => {
     const { apps, address, share } = await machine(true, 3)
     const [n1, , n3] = apps as [TestNode, TestNode, TestNode]
     const { cluster } = n3.node
@@ -100,7 +100,7 @@ test('close() resolves only when the port is closed, also on a second call', asy
 })
 
 describe('without SO_REUSEPORT', () => {
-  test('another node takes over when the listener stops, and logs it', async () => {
+  test('another node takes over the shared port when the listening node stops, and logs that', async () => {
     const { shop, apps, address, share } = await machine(false, 2)
     const [n1, n2] = apps as [TestNode, TestNode]
     await share(n1)
@@ -118,7 +118,7 @@ describe('without SO_REUSEPORT', () => {
     expect(pollIntervalMs).toBeLessThan(1_000)
   })
 
-  test('a foreign process on the port is logged once, and stops no node', async () => {
+  test('if another program holds the shared port, the nodes log that once and keep running', async () => {
     const { shop, apps, address, share } = await machine(canShare, 1)
     const foreignServer = createServer((_request, response) => response.end('hello')).listen(
       address.port,

@@ -98,7 +98,7 @@ async function deliver(clients: readonly { socket: Socket }[], chunk: string): P
   await untilMetric('received_bytes_total', sentBytes)
 }
 
-test('a trickling body does not count as a request in flight, and times out', async () => {
+test('a request whose body arrives very slowly does not count as in flight, and times out', async () => {
   await open({})
   const slow = Array.from({ length: 100 }, () => send(`${head('/api/session', 60_000)}{`))
   await untilMetric('bodies_coming', slow.length)
@@ -121,7 +121,7 @@ test('a trickling body does not count as a request in flight, and times out', as
   ])
 })
 
-test('an unfinished body of the maximum size does not count as a request in flight either', async () => {
+test('a request with an unfinished body of the maximum size does not count as in flight', async () => {
   await open({})
   const sizeBytes = 64 * 1024
   const chunked = head('/api/session', 0).replace('Content-Length: 0', 'Transfer-Encoding: chunked')
@@ -143,7 +143,7 @@ test('a body that arrives in two parts is read whole', async () => {
   expect(await response).toMatch(/^HTTP\/1.1 201 /)
 })
 
-test('pending bodies are limited per IP address; one that comes with its headers needs no slot', async () => {
+test('unfinished request bodies are limited per IP address, but a body that arrives with its headers is exempt', async () => {
   // The limit is half the number of shoppers.
   await open({ shoppersPerAddress: 4 })
   const slow = [send(head('/api/session', 9)), send(head('/api/session', 9))]

@@ -56,7 +56,7 @@ function listTexts(page: string): Set<string> {
   return texts
 }
 
-test('no admin page has English left in German', async () => {
+test('no admin page shows untranslated English text when the admin is in German', async () => {
   const { app, id } = await startPricedShop()
   const put = (path: string, json: object) =>
     fetchFrom(app, `/api/admin${path}`, { method: 'PUT', headers: asAdmin, json })
@@ -99,7 +99,7 @@ test('no admin page has English left in German', async () => {
   expect(count).toBeGreaterThan(50)
 })
 
-test('the language switch outranks the browser, and returns only to a page of the admin', async () => {
+test('the admin’s language switch overrides Accept-Language, and redirects only to admin pages', async () => {
   const { app } = await startShop()
   const clerk = await AdminClient.at(app)
   const page = '/admin/products?q=a%20b&status=draft'

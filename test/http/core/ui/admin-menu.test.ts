@@ -9,7 +9,7 @@ async function listLinks(client: AdminClient, path: string): Promise<string[]> {
   return Array.from(menu.matchAll(/<a href="([^"]*)"/g), ([, href = '']) => href.replace('/admin/', ''))
 }
 
-test('the menu has seven entries, the current one’s items, and only what the role may open', async () => {
+test('the admin menu shows its top-level entries and the items of the current one, limited to pages that the role may open', async () => {
   const { app } = await startShop()
   const owner = await AdminClient.at(app)
   expect(await listLinks(owner, '/admin/withdrawals')).toEqual(
@@ -24,7 +24,7 @@ test('the menu has seven entries, the current one’s items, and only what the r
   expect((await client.get('/admin/counts')).json).toEqual({})
 })
 
-test('no page waits for a count, and requests share one read of it', async () => {
+test('admin pages don’t wait for the menu’s counts, and concurrent requests share one read of each count', async () => {
   const { app } = await stockedShop()
   await placeGuestOrder(app, 'Ada')
   const clerk = await AdminClient.at(app)
@@ -41,7 +41,7 @@ test('no page waits for a count, and requests share one read of it', async () =>
   expect(countOpen).toHaveBeenCalledTimes(1)
 })
 
-test('the search finds customers for the roles that may read them', async () => {
+test('the admin search finds customers only for the roles that may read them', async () => {
   const { app } = await stockedShop()
   await placeGuestOrder(app, 'Ada')
   const finds = async (role: string) =>

@@ -16,7 +16,7 @@ describe('a description on a page', () => {
     '<ol start="3" type="a"><li>One<ul><li lang="de">Zwei</li></ul></li></ol>',
     '<h2>Care</h2><blockquote>Soft</blockquote><figure><figcaption>A</figcaption></figure>',
     `${'<div>'.repeat(60)}<b>deep</b>${'</div>'.repeat(60)}`,
-  ])('keeps %s', (markup) => {
+  ])('a product description keeps the supported HTML %s unchanged', (markup) => {
     expect(show(markup)).toEqual(markup)
     expect(findUnsupportedMarkup(markup)).toEqual([])
   })
@@ -44,7 +44,7 @@ describe('a description on a page', () => {
     ['\nTea & milk\r\n1 < 2\n\n\n&euro;3\n', 'Tea &amp; milk<br />1 &lt; 2<br /><br />€3'],
     ['<b>A</b>\nB\n<ul>\n<li>C</li></ul>\nD', '<b>A</b><br />B<ul>\n<li>C</li></ul>D'],
     ['<p>A\nB</p>\nC\nD', '<p>A\nB</p>\nC\nD'],
-  ])('rewrites %j', (markup, shown) => {
+  ])('a product description with the HTML %j is rewritten to supported markup', (markup, shown) => {
     expect(show(markup)).toBe(shown)
   })
 
@@ -58,7 +58,7 @@ describe('a description on a page', () => {
       `src="${own}/640.webp" srcset="${own}/160.webp 160w, ${own}/300.webp 300w" ` +
         'sizes="min(100vw, 44rem, 100px)" alt="" width="100" height="200"',
     ],
-  ])('loads the image %s lazily', (given, shown) => {
+  ])('a product description loads the image %s lazily', (given, shown) => {
     expect(show(`<img ${given}>`)).toBe(`<img ${shown} loading="lazy" />`)
     expect(findUnsupportedMarkup(`<img ${given}>`)).toEqual([])
   })
@@ -79,16 +79,16 @@ describe('a description on a page', () => {
     ['<form><input name="a">Text</form>', '<div>Text</div>', ['form', 'input']],
     ['<img src="images/a.png" alt="<Sizes>">', '&lt;Sizes&gt;', ['image with an unusable URL']],
     ['<!-- <iframe > --><meta charset="utf-8">a', 'a', []],
-  ])('names what it can’t show of %s', (markup, shown, names) => {
+  ])('the unsupported parts of the description %s are replaced and reported', (markup, shown, names) => {
     expect(show(markup).trim()).toEqual(shown)
     expect(findUnsupportedMarkup(markup)).toEqual(names)
   })
 
-  test('names markup that is shown as text because of its depth', () => {
+  test('a description that is nested too deeply to render is reported as unsupported', () => {
     expect(findUnsupportedMarkup('<b>'.repeat(600))).toEqual(['deeply nested markup'])
   })
 
-  test('never contains a script, a handler, a style or an id', () => {
+  test('a rendered description never contains a script, an event handler, a style or an id', () => {
     const tags = 'a img p table svg math script style iframe video noscript textarea form'.split(' ')
     const attributes = [
       '',
@@ -120,6 +120,6 @@ test.each([
   ['<b>Gr</b><mark>&uuml;n</mark>&nbsp;&#8211; 1 < 2', 'Grün – 1 < 2'],
   [`<style>${'p{}'.repeat(2_000)}</style><p title="a > b">Text</p>`, 'Text'],
   ['word '.repeat(50), `${'word '.repeat(32).trim()}…`],
-])('plain text keeps words apart and whole: case %#', (markup, text) => {
+])('converting HTML to plain text neither joins nor splits words: case %#', (markup, text) => {
   expect(plainText(markup)).toBe(text)
 })

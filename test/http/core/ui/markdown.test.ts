@@ -20,7 +20,7 @@ test.for([
     '<table><thead><tr><th>a</th></tr></thead><tbody><tr><td>1</td></tr></tbody></table>',
   ],
   ['a\n\n    **b**', '<p>a</p><p><strong>b</strong></p>'],
-] as const)('%j is formatted', ([typed, expected]) => {
+] as const)('the Markdown %j is converted to HTML', ([typed, expected]) => {
   expect(markdownToHtml(typed)?.replaceAll('\n', '')).toBe(expected)
 })
 
@@ -36,21 +36,21 @@ test.for([
   '[Color]: red',
   '[x](javascript:alert(1))',
   '![a](javascript:b)',
-])('%j stays text', (typed) => expect(markdownToHtml(typed)).toBe(`<p>${typed}</p>`))
+])('the text %j is not treated as Markdown', (typed) => expect(markdownToHtml(typed)).toBe(`<p>${typed}</p>`))
 
 test.for(['', 'A&nbsp;B', '<p>Sizes:<br>- S</p>\n<h3>*a*</h3>', '* a<br/>'])(
-  'the HTML %j is unchanged',
+  'the HTML %j is not converted as Markdown',
   (same) => {
     expect(markdownToHtml(same)).toBe(same)
   },
 )
 
-test('a stored text without tags is converted only once it is edited', () => {
+test('a stored plain text is converted as Markdown only after it has been edited', () => {
   expect(markdownToHtml('*a*\nb', '*a*\r\nb\n')).toBe('*a*\r\nb\n')
   expect(markdownToHtml('*b*', '*a*')).toBe('<p><em>b</em></p>')
 })
 
-test('converting the result again changes nothing', () => {
+test('converting the HTML output of the Markdown converter again changes nothing', () => {
   const unit = fc.constantFrom(...'a 1 . - * _ # > < & | ` [ ] ( ) ~'.split(' '), ' ', '    ', '\t', '\n')
   fc.assert(
     fc.property(fc.string({ unit, maxLength: 40, size: 'max' }), (typed) => {
@@ -64,7 +64,7 @@ test.for([
   ['characters', (count: number) => 'a'.repeat(count), 100_000],
   ['lines', (count: number) => 'a\n'.repeat(count - 1), 5_000],
   ['nested quotes', (count: number) => `${'>'.repeat(count)} a`, 49],
-] as const)('the number of %s has a limit', ([, create, max]) => {
+] as const)('the Markdown converter refuses a text with too many %s', ([, create, max]) => {
   expect(markdownToHtml(create(max))).toContain('a</p>')
   expect(markdownToHtml(create(max + 1))).toBeNull()
 })

@@ -3,20 +3,20 @@
 import { expect, test } from 'vitest'
 import { minifyScript, trimPico } from '#http/core/ui/assets/minify.ts'
 
-test('an unused selector goes, and those that share its rule or only mention it stay', () => {
+test('trimming the Pico stylesheet removes an unused selector, but not selectors that share its rule or only mention it', () => {
   const pico =
     'a{b:c}[type=reset],:is(p,[type=reset]),input:not([type=range]){d:e}@media print{.contrast{f:g}}'
   expect(trimPico(pico, '')).toBe('a{b:c}:is(p,[type=reset]),input:not([type=range]){d:e}')
 })
 
-test('the root keeps the custom properties that a style reads and that Souk does not override', () => {
+test('trimming the Pico stylesheet keeps only the root’s custom properties that are read and not overridden', () => {
   const others = 'a{--pico-c:5;top:var(--pico-a) var(--pico-c)}'
   const pico = `:root{--pico-a:1;--pico-b:url("x;y");--pico-c:3;--pico-d:4}${others}`
   const own = ':root:root{--pico-c:0}p{top:var(--pico-d)}'
   expect(trimPico(pico, own)).toBe(`:root{--pico-a:1;--pico-d:4}${others}`)
 })
 
-test('a script loses its types, and line breaks that end no comment', () => {
+test('minifying a script removes type comments and line breaks, except line breaks that end a comment', () => {
   const script = [
     '/** @param {string} id */',
     'export const find = (id) =>',

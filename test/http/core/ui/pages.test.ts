@@ -22,7 +22,7 @@ function readCookie(headers: Headers): string {
 }
 
 describe('storefront', () => {
-  test('browsing: products, categories, search; no inline script', async () => {
+  test('the storefront lists and searches published products, without any inline script', async () => {
     const { get } = await shop()
     const { text, headers } = await get('/')
     expect(text).toContain('Linen Shirt')
@@ -39,7 +39,7 @@ describe('storefront', () => {
     expect((await get('/?limit=1')).text).toContain('class="next"')
   })
 
-  test('filtering: facet counts, a price range, and clearing filters', async () => {
+  test('the product list shows facet counts, and filters by a price range that can be cleared', async () => {
     const { get } = await shop()
     const all = (await get('/products')).text
     expect(all).toMatch(/href="\/products\?category=[^"]+"[^>]*>\s*<span>[^<]+<\/span><small>1<\/small>/)
@@ -81,7 +81,7 @@ describe('storefront', () => {
     expect((await fetchFrom(app, '/cart/items', { json: {}, headers: browser })).status).toBe(415)
   })
 
-  test('register, log out, log in: the cart is merged, and redirects stay within the shop', async () => {
+  test('the storefront’s forms register, log out and log in a shopper, keeping the cart and never redirecting to another site', async () => {
     const { post, app } = await shop()
     await post('/cart/items', 'sku=LAMP&quantity=1&key=a')
     const made = await post(
@@ -141,7 +141,7 @@ describe('storefront', () => {
     expect((await post('/login', 'email=ada%40example.org&password=battery+staple', '')).status).toBe(401)
   })
 
-  test('assets have an ETag and a long cache lifetime; placeholders are generated from names', async () => {
+  test('assets have an ETag and a long cache lifetime, and placeholder images are generated safely for any name', async () => {
     const { get, app } = await shop()
     for (const name of ['shop.css', 'admin.css', 'shop.js', 'worker.js', 'cluster.js', 'souk.svg']) {
       const { status, headers } = await get(`/assets/${name}`)
@@ -174,7 +174,7 @@ describe('admin and console', () => {
     expect((await fetchFrom(app, '/api/admin/products', { headers: { cookie } })).status).toBe(401)
   })
 
-  test('lists, imports, exports', async () => {
+  test('the admin lists, imports and exports products', async () => {
     const { look, app, cookie } = await adminSession()
     expect((await look('/admin/products')).text).toContain('Not Yet')
     const drafts = (await look('/admin/products?status=draft&q=')).text
@@ -199,7 +199,7 @@ describe('admin and console', () => {
     expect((await app.app.fetch(new Request(`${app.url}/admin/import`, broken))).status).toBe(400)
   })
 
-  test('ships orders', async () => {
+  test('the admin ships an order, and refuses to ship it twice', async () => {
     const { look, app, cookie, post, token } = await adminSession()
     await post('/cart/items', 'sku=LAMP&quantity=1&key=a')
     await fetchFrom(app, '/api/orders', { token, json: { hash: '*' }, headers: { 'idempotency-key': 'k' } })

@@ -86,7 +86,7 @@ test.each(pagePaths)(
   },
 )
 
-test('no link in the storefront or within the admin leads to another stylesheet', () => {
+test('there are only four stylesheets, so navigating within the storefront or the admin loads no new one', () => {
   // An invoice is a document to print. The styles of snippets are on every page at which a visitor lands.
   const names = definedAssets.map(({ name }) => name).filter((name) => name.endsWith('.css'))
   expect(names.toSorted()).toEqual(['admin.css', 'invoice.css', 'shop.css', 'snippets.css'])

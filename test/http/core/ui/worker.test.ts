@@ -62,28 +62,31 @@ async function startWorker(deadCount: number) {
 
 const never = new Promise<Response>(() => {})
 
-test.each([5, 4, 1])('a page is requested again if %i of five probes get no response', async (deadCount) => {
-  const get = await startWorker(deadCount)
-  expect(await get('navigate', never)).toMatchObject({ text: 'copy', waitMs: 3_500 })
-})
+test.each([5, 4, 1])(
+  'the service worker requests a slow page again if %i of its five connection probes get no response',
+  async (deadCount) => {
+    const get = await startWorker(deadCount)
+    expect(await get('navigate', never)).toMatchObject({ text: 'copy', waitMs: 3_500 })
+  },
+)
 
-test('a page is requested again if only its own connection is dead', async () => {
+test('the service worker requests a page again after a timeout if all probes succeed but the page never arrives', async () => {
   const get = await startWorker(0)
   expect(await get('navigate', never)).toMatchObject({ text: 'copy', waitMs: 17_000 })
 })
 
-test('a slow page of a node that responds to all probes is not requested again', async () => {
+test('the service worker does not request a slow page again if the node responds to all probes', async () => {
   const get = await startWorker(0)
   const slow = new Promise<Response>((resolve) => setTimeout(() => resolve(respond('slow')), 10_000))
   expect(await get('navigate', slow)).toMatchObject({ text: 'slow', waitMs: 10_000 })
 })
 
-test('a request is aborted once its copy has a response', async () => {
+test('the service worker aborts a stalled request once its second attempt has a response', async () => {
   const get = await startWorker(6)
   expect(await get('cors')).toMatchObject({ text: 'copy', waitMs: 3_500, openCount: 0 })
 })
 
-test('an image gets the response that the previous page has fetched for it, once', async () => {
+test('the service worker reuses a prefetched image response once, on the next page', async () => {
   const get = await startWorker(0)
   const early = await get('cors', undefined, { keepalive: true })
   expect(early).toMatchObject({ text: 'copy', fetchCount: 1 })

@@ -11,7 +11,7 @@ function person(name: string, role: Person['role'], joinedAt: string | null): Pe
   return { id: name, name, email: `${name}@shop.test`, role, joinedAt, ...rest }
 }
 
-test('the test alert goes to the owners and added addresses, and only then is its step done', async () => {
+test('the test alert goes to the owners and the extra addresses, and completes its setup step only if all e-mails are accepted', async () => {
   const { app, cluster } = await startShop()
   const { network } = cluster
   const clerk = await AdminClient.at(app)
@@ -55,7 +55,7 @@ test('the test alert goes to the owners and added addresses, and only then is it
   expect(await readStep()).toBe('done')
 })
 
-test('/statusz fails on a trouble that the other probes tolerate, and does not name it', async () => {
+test('/statusz fails on a health problem that the other probes tolerate, without revealing which problem', async () => {
   const { app, cluster } = await startShop({ nodes: 3 })
   const probe = async (path: string): Promise<number> => (await fetchFrom(app, path)).status
   await expect.poll(() => probe('/statusz')).toBe(200)

@@ -7,7 +7,7 @@ import { asAdmin, fetchFrom, startShop, stock } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { SimBucket } from '#test/sim/machines/bucket.ts'
 
-test('the dashboard shows a failing bucket with its copy’s age, also beside a worse problem', async () => {
+test('the dashboard warns of a failing backup bucket with the age of the last backup, even while there is a more serious problem', async () => {
   const bucket = new SimBucket()
   const { app, cluster } = await startShop({ nodes: 3, backup: { bucket } })
   await until('the shop is copied', () => isCopied(cluster))
@@ -23,7 +23,7 @@ test('the dashboard shows a failing bucket with its copy’s age, also beside a 
   expect(await findWarnings()).toHaveLength(1)
 })
 
-test('polling with an API key writes nothing to the bucket', async () => {
+test('reading the API with an API key causes no upload to the backup bucket', async () => {
   const bucket = new SimBucket()
   const { app, cluster } = await startShop({ backup: { bucket } })
   const request = { method: 'PUT', headers: asAdmin, json: { role: 'orders' } }

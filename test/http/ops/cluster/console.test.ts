@@ -30,7 +30,7 @@ async function operator(app: TestNode): Promise<{
   return { cookie, post: async (at, body = '') => await fetchFrom(app, at, { headers, type: form, body }) }
 }
 
-test("shows a health problem with its remedy in the headline, the node's card and the events", async () => {
+test('the cluster console shows a health problem and its remedy in the headline, the node’s card and the events', async () => {
   const { cluster, app } = await startShop({ nodes: 3 })
   const well = await page(app)
   expect(well).toMatch(/<h1>The cluster is healthy\.<\/h1>/)
@@ -82,7 +82,7 @@ test('an operator makes another member the primary, after a confirmation', async
   await vi.waitFor(() => expect(cluster.primary?.name).toBe(next), waitTimeoutMs)
 })
 
-test('an action on a member needs the admin token and a confirmation', async () => {
+test('a console action on a cluster member needs the admin token and a confirmation', async () => {
   const { app } = await startShop({ nodes: 2 })
   const drain = '/admin/cluster/n2/drain'
   const anonymous = await fetchFrom(app, drain, { type: form, body: '', headers: browser })

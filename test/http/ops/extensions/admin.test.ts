@@ -23,7 +23,7 @@ function declareNotes(souk: Souk, fields: Fields) {
   souk.page('/notes', (shop) => ({ json: shop.list(notes) }))
 }
 
-test('admin pages check the login, the role and the origin, and are in the staff’s language', async () => {
+test('an extension’s admin pages check the login, the role and the origin, and use the staff member’s language', async () => {
   let calls = 0
   const extension = await install((souk) => {
     declareNotes(souk, {})
@@ -51,7 +51,7 @@ test('admin pages check the login, the role and the origin, and are in the staff
   expect(done.text).toContain('Hallo &lt;b&gt;')
 })
 
-test('a write is checked, compares revisions, and from a public route is not audited', async () => {
+test('an extension’s write from a public route is validated and checked for conflicts, but not recorded in the audit log', async () => {
   const extension = await install((souk) => {
     const fields = { id, count: { type: 'number', max: 9, label: 'Count' } } as const
     const counters = souk.defineRecords({ name: 'counters', idField: 'id', countMax: 1, fields })
@@ -77,7 +77,7 @@ test('a write is checked, compares revisions, and from a public route is not aud
   expect(json['items']).toEqual([])
 })
 
-test('the records that a new version rejects are reported, until staff correct or delete them', async () => {
+test('records that are invalid for a new version of an extension are reported until staff correct or delete them', async () => {
   const text = { type: 'text', label: 'Text' } as const
   const older = await install((souk) => declareNotes(souk, { text }))
   const newer = await install((souk) => declareNotes(souk, { text: { ...text, lengthMax: 3 }, by: text }))

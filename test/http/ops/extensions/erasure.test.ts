@@ -42,7 +42,7 @@ async function start() {
   return { app, staff, buy }
 }
 
-test('an erasure takes it from orders and events, and from every file once invoices expire', async () => {
+test('erasing a customer removes an extension’s data from orders and events, and from the database files once the invoices expire', async () => {
   const { app, staff, buy } = await start()
   const { id } = await buy()
   const metadata = { 'test.added': 'zq-staff' }
@@ -77,7 +77,7 @@ test('an erasure takes it from orders and events, and from every file once invoi
   await expect.poll(() => findTexts(readFiles())).toEqual([])
 })
 
-test('the lookup hides a pickup point, whose postal code would open the invoice', async () => {
+test('the order lookup hides an extension’s pickup point, because its postal code would grant access to the invoice', async () => {
   const { app, buy } = await start()
   const { id, number, token } = await buy()
   expect((await fetchFrom(app, `/orders/${id}`, { token })).text).toContain('zq-name')

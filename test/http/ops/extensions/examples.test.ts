@@ -31,7 +31,7 @@ async function startBlog() {
   return { app, clerk, edit, read: async (path: string) => (await fetchFrom(app, path)).text }
 }
 
-test('a post appears on the cached pages, in the feed and in the audit log, and follows edits', async () => {
+test('a post of the blog example appears on the cached pages, in the feed and in the audit log, and edits update them', async () => {
   const { app, clerk, edit, read } = await startBlog()
   const paths = ['/blog', '/blog/feed.xml', '/products/lamp', '/sitemap.xml']
   const listLinking = async (handle: string) => {
@@ -64,13 +64,13 @@ test('a post appears on the cached pages, in the feed and in the audit log, and 
   expect(json['items']!.at(-1)).toMatchObject({ action: 'blog:posts.created', actor: { name: 'Zoë' } })
 })
 
-test('the feed has no control characters, which XML forbids', async () => {
+test('the blog example’s feed has no control characters, which XML forbids', async () => {
   const { clerk, read } = await startBlog()
   await clerk.post(`${posts}/new`, { ...post, title: 'Tea\vtime', teaser: 'At\ffive' })
   expect(await read('/blog/feed.xml')).toMatch(/Tea time.*At five/s)
 })
 
-test('a scheduled post appears on its day, and a cover is stored as an image of the shop', async () => {
+test('a scheduled post of the blog example appears on its day, with its uploaded cover image', async () => {
   const { app, clerk, read } = await startBlog()
   // A simulated clock may start just before midnight, so tomorrow can begin during the test.
   const day = new Date(app.node.clusterTime.calendarMs() + 2 * dayMs).toISOString().slice(0, 10)
@@ -90,7 +90,7 @@ test('a scheduled post appears on its day, and a cover is stored as an image of 
   expect((await fetchFrom(app, src)).status).toBe(200)
 })
 
-test('the code of the guide is a store finder with settings', async () => {
+test('the example code in the extension guide runs as a store finder with a settings page', async () => {
   const guide = readFileSync(new URL('../../../../docs/extending/extensions.md', import.meta.url), 'utf8')
   const [finder = '', ...additions] = guide.match(/(?<=```ts\n).*?(?=```)/gs)!
   const source = stripTypeScriptTypes(finder.replace('  souk.style(', `${additions.join('')}\n$&`))
@@ -114,7 +114,7 @@ test('the code of the guide is a store finder with settings', async () => {
   expect((await clerk.get('/admin/ext/stores/settings')).text).toContain('value="5"')
 })
 
-test('the code of the other guides offers a courier, and mails a link that ends with its order', async () => {
+test('the example code in the checkout and shopper guides offers a courier, and mails a link that stops working when the order is canceled', async () => {
   const blocks = ['checkout', 'shoppers'].flatMap((name) => {
     const guide = readFileSync(new URL(`../../../../docs/extending/${name}.md`, import.meta.url), 'utf8')
     return guide.match(/(?<=```ts\n).*?(?=```)/gs)!

@@ -30,7 +30,7 @@ function createSlots(check: () => void): Required<Slots> {
   }
 }
 
-test('every page appears without a part that throws, and gets it back afterwards', async () => {
+test('every page renders without an extension’s part while that part throws, and includes it again once it works', async () => {
   let check: () => void = fail
   const extension = await install((souk) => souk.fill(createSlots(() => check())))
   const { app } = await stockedShop({ extensions: [[extension]] })
@@ -57,7 +57,7 @@ test('every page appears without a part that throws, and gets it back afterwards
   )
 })
 
-test('a part that never answers delays few pages, and one that returns a promise none', async () => {
+test('an extension’s part is skipped after a few timeouts, and a promise from a synchronous part delays no page', async () => {
   let calls = 0
   const never = new Promise<never>(() => {})
   const extension = await install((souk) => {
@@ -77,7 +77,7 @@ test('a part that never answers delays few pages, and one that returns a promise
     expect((await clerk.get('/admin')).text, attempt).toContain('is back')
 })
 
-test('a route that fails is a 500 without its reason, and null is a 404', async () => {
+test('an extension’s route returns 500 without details if it fails, and 404 if it returns null', async () => {
   const extension = await install((souk) => {
     souk.page('/a/throws', fail)
     souk.page('/a/forgets', () => undefined as never)

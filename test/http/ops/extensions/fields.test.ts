@@ -29,7 +29,7 @@ function setup(souk: Souk): void {
   souk.fill({ order: (_shop, { lines, fields }) => `read ${lines[0]?.fields['ink']} ${fields['agrees']}` })
 }
 
-test('the gift example reaches the pages, the slip, the e-mails and the API, across an edit', async () => {
+test('the gift example’s fields appear on the order’s pages, packing slip, e-mails and API, even after the order is edited', async () => {
   const app = await mailingShop({ extensions: [[await installExport(gift)]] })
   await callAdmin(app, 'PUT', 'products/shirt', { ...shirt, tags: ['gift'] })
   const shopper = new Shopper(app)
@@ -63,7 +63,7 @@ test('the gift example reaches the pages, the slip, the e-mails and the API, acr
     for (const part of ['Name tag: Bo', 'Gift message', 'Enjoy &lt;it&gt;']) expect(text).toContain(part)
 })
 
-test('e-mails repeat a typed link only after a payment, also for an edit and an exchange', async () => {
+test('order e-mails include a link typed by the shopper only after the order is paid, also for an edit or an exchange', async () => {
   const app = await mailingShop({ extensions: [[await install(setup)]] })
   const buyer = await newBuyer(app, { metadata: { ...ink, 'test.text': 'Zzz', 'Win at': 'spam.example' } })
   const id = String((await buyer.order({ metadata: agreed })).json['id'])
@@ -92,13 +92,16 @@ test.for([
   ['ann@example.com', false],
   ['192.0.2.1', false],
   ['+1 (202) 555-0100', false],
-] as const)('the print %s is in the confirmation of an unpaid order: %s', async ([print, isShown]) => {
-  const app = await mailingShop()
-  await (await newBuyer(app, { metadata: { print } })).order({})
-  expect((await readMails(app))[0]!.text.includes(`: ${print}`)).toBe(isShown)
-})
+] as const)(
+  'the shopper’s text “%s” is shown in the confirmation e-mail of an unpaid order: %s',
+  async ([print, isShown]) => {
+    const app = await mailingShop()
+    await (await newBuyer(app, { metadata: { print } })).order({})
+    expect((await readMails(app))[0]!.text.includes(`: ${print}`)).toBe(isShown)
+  },
+)
 
-test('every way in refuses an invalid value', async () => {
+test('every endpoint and form refuses an invalid value for an extension’s field', async () => {
   const { app } = await stockedShop({ extensions: [[await install(setup)]] })
   const buyer = await newBuyer(app, { metadata: ink })
   const wrong = {
@@ -145,7 +148,7 @@ test('every way in refuses an invalid value', async () => {
   expect((await readMails(app))[0]!.text).toMatch(/Agreed\W+Yes/)
 })
 
-test('a line from before its field applied can’t be ordered, and the shopper learns why', async () => {
+test('a cart line that lacks a newly required field can’t be ordered, and the shopper is told why', async () => {
   const { app } = await stockedShop({ extensions: [[await install(setup)]] })
   const buyer = await newBuyer(app, { sku: 'LAMP' })
   const shopper = new Shopper(app)
@@ -161,7 +164,7 @@ test('a line from before its field applied can’t be ordered, and the shopper l
   expect((await shopper.send('/cart/change', { remove: 'true' })).text).toContain('Your cart is empty')
 })
 
-test('a form that repeats an order of unknown outcome sends its fields again', async () => {
+test('resubmitting the checkout after a lost response sends the extension’s fields again', async () => {
   const { app } = await stockedShop({ extensions: [[await installExport(gift)]] })
   const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1' })
@@ -176,7 +179,7 @@ test('a form that repeats an order of unknown outcome sends its fields again', a
   expect((await shopper.send('/checkout')).text).toContain('Gift message: Enjoy')
 })
 
-test('a line keeps its fields when its home server fails', async () => {
+test('a cart line keeps an extension’s fields when the shopper’s home server fails', async () => {
   const loaded = [await install(setup)]
   const { app, apps, cluster } = await stockedShop({ nodes: 3, extensions: [loaded, loaded, loaded] })
   const buyer = await newBuyer(app, { metadata: ink })

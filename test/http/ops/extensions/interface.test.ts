@@ -42,7 +42,7 @@ const frozen = {
   ShopEvent: 'id type timestamp data',
 }
 
-test('the interface keeps its names', async () => {
+test('the type and member names of the extension interface don’t change', async () => {
   expect(Object.fromEntries(Object.keys(frozen).map((type) => [type, listMembers(type)]))).toEqual(frozen)
   expect(typings.match(/(?<=^export type )\w+/gm)!.join(' ')).toBe(
     'Extension Souk Shop WritableShop Batch Text Html Content Field Fields Values Summary Stored ' +
@@ -56,7 +56,7 @@ test('the interface keeps its names', async () => {
   expect(given).toBe(frozen.Souk)
 })
 
-test('the typings have no values, and import only those of gateways', () => {
+test('the typings for extensions export only types, and import only the types of payment gateways', () => {
   expect(typings.match(/^(import|export) (?!type ).*/gm)).toBeNull()
   expect(typings.match(/(?<= from ').+(?=')/g)).toEqual(['./shop/payments/gateway.ts'])
 })
@@ -119,13 +119,13 @@ test.for<[string, (souk: Souk) => unknown]>([
   ['Unrecognized key: "checkout"', (souk) => souk.fill({ checkout: nothing } as object)],
   ['permission', (souk) => souk.adminRoute('GET', '/a', {} as never, nothing)],
   ['menu item', (souk) => souk.adminRoute('GET', '/a/:id', { permission: 'system', menu }, nothing)],
-])('a declaration is refused: %s', async ([reason, setup]) => {
+])('an extension with an invalid declaration is refused with the error “%s”', async ([reason, setup]) => {
   const other = await install((souk) => souk.page('/blog', nothing), 'other')
   await expect(installExport({ apiVersion: 1, name: 'test', setup }, [other])).rejects.toThrow(reason)
 })
 
 test.for(['.a { color: red', '.a { color: red };', '.a {} /* b', '.a { content: " }', '.a { top: calc(1 }'])(
-  'CSS that would change the rules after it is refused: %s',
+  'an extension’s unclosed CSS, which would swallow the rules after it, is refused: %s',
   async (css) => {
     await install((souk) => souk.style(String.raw`.a\{ { content: "}" /* ' */; mask: url(/*) } /* ( */`))
     await expect(install((souk) => souk.style(css))).rejects.toThrow('style: ')
@@ -141,13 +141,16 @@ test.for<[string, unknown]>([
   ['lowercase letters', { apiVersion: 1, name: 'a:b' }],
   ['another extension has the name other', { apiVersion: 1, name: 'other' }],
   ['the gateway cash is declared twice', { apiVersion: 1, name: 'a', gateways }],
-])('a module is refused: %s', async ([reason, exported]) => {
-  const other = await installExport({ apiVersion: 1, name: 'other', gateways })
-  expect(other.gateways).toMatchObject([{ id: 'cash' }])
-  await expect(installExport(exported, [other])).rejects.toThrow(reason)
-})
+])(
+  'an extension with an invalid default export is refused with the error “%s”',
+  async ([reason, exported]) => {
+    const other = await installExport({ apiVersion: 1, name: 'other', gateways })
+    expect(other.gateways).toMatchObject([{ id: 'cash' }])
+    await expect(installExport(exported, [other])).rejects.toThrow(reason)
+  },
+)
 
-test('a gateway runs in its extension’s scope, and Souk’s requests for it do not', async () => {
+test('errors in an extension’s payment gateway are attributed to the extension, but errors in Souk’s fetch on its behalf are not', async () => {
   const culprits: (string | null)[] = []
   const note = (): void => void culprits.push(findCulprit([], 'an error without a stack'))
   const create = (host: GatewayHost) => {
@@ -162,7 +165,7 @@ test('a gateway runs in its extension’s scope, and Souk’s requests for it do
   expect(culprits).toEqual(['acme', null, 'acme', null])
 })
 
-test('two extensions can give their lists the same name, and declare nothing after setup', async () => {
+test('two extensions can use the same name for a record list, and neither can declare anything after its setup', async () => {
   let kept: Souk | undefined
   const setup = (souk: Souk): void => void (kept = souk).defineRecords({ ...list, name: 'pages' })
   const installed = [await install(setup, 'one'), await install(setup, 'two')]

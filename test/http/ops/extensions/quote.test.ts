@@ -30,7 +30,7 @@ async function start(first: QuoteHook, options?: Parameters<Souk['quote']>[1], m
   return { ...shop, hook, buyer: await newBuyer(shop.app) }
 }
 
-test('an order has its quoted total or is refused, and no client can bring its own rate', async () => {
+test('an order with an extension’s shipping rate is placed only at the quoted total, and a client can’t supply its own rate', async () => {
   const { buyer, hook } = await start((_shop, { address }) => ({
     shipping: [{ ...air, price: address.postalCode === '12207' ? 700 : 900 }],
   }))
@@ -64,7 +64,7 @@ test('an order has its quoted total or is refused, and no client can bring its o
   expect((await buyer.order({ ...byAir, hash }, 'key')).json['id']).toBe(placed['id'])
 })
 
-test('an address in free text does not hide its destination from the hook', async () => {
+test('an order with only a free-text address is refused, so it can’t bypass a quote hook’s check of the destination', async () => {
   const { app, buyer } = await start((_shop, { address }) =>
     address.region === 'HI' ? { refusal: 'Not to Hawaii.' } : null,
   )
@@ -76,7 +76,7 @@ test('an address in free text does not hide its destination from the hook', asyn
   expect(text).toContain('contact.postalCode')
 })
 
-test('a cart that grows while the hook runs does not get the rate of the smaller one', async () => {
+test('an order is refused if the cart grows while an extension’s quote hook is pricing it', async () => {
   const { buyer, hook } = await start(() => null)
   hook.mockImplementationOnce(async () => {
     await buyer.add({ quantity: 50 })
@@ -85,7 +85,7 @@ test('a cart that grows while the hook runs does not get the rate of the smaller
   expect((await buyer.order(byAir)).json['type']).toBe('/problems/cart-changed')
 })
 
-test('a hook that fails leaves the merchant’s rates, is a trouble, and never ships free', async () => {
+test('if an extension’s quote hook fails, the merchant’s rates apply, a health problem is reported, and nothing ships for free', async () => {
   const { app, buyer, hook } = await start(() => Promise.reject(new Error('down')))
   const prices = [-1, 0.5, NaN, null, undefined, '7', 2 ** 60].map((price) => ({
     shipping: [{ ...air, price }],
@@ -122,7 +122,7 @@ test('a hook that fails leaves the merchant’s rates, is a trouble, and never s
   expect((await buyer.order()).json).toMatchObject({ total: { amount: 5_600 } })
 })
 
-test('an extension can refuse instead, and a form asks its hook once', async () => {
+test('with refusalOnFailure, a failing quote hook refuses the order, and each checkout submission calls the hook only once', async () => {
   const { app, buyer, hook } = await start(() => Promise.reject(new Error('down')), {
     refusalOnFailure: 'Call us.',
   })
@@ -146,37 +146,40 @@ test('an extension can refuse instead, and a form asks its hook once', async () 
 test.for([
   { pricesIncludeTax: false, shirt: 4_900, lamp: 12_999 },
   { pricesIncludeTax: true, shirt: 4_455, lamp: 11_817 },
-])('an exemption and a rate outlast an edit: %j', async ({ pricesIncludeTax, shirt, lamp }) => {
-  const { app, buyer } = await start(() => ({
-    shipping: [air],
-    replacesRates: true,
-    taxExemption: { note: 'Resale' },
-  }))
-  const shippingRates = [
-    shippingRate('Standard', 500),
-    shippingRate('Collect', 0, { pickup: { instructions: '' } }),
-  ]
-  await configure(app.node, { pricesIncludeTax, shippingRates })
-  await putCode(app.node, 'SHIP', { value: { type: 'free-shipping' } })
-  expect(await buyer.quote({ discountCode: 'SHIP' })).toMatchObject({ total: { amount: shirt } })
-  expect(await buyer.quote({ shippingMethod: 'Collect' })).toMatchObject({
-    taxes: [{ rate: '10' }, { rate: '0' }],
-  })
-  const { json } = await buyer.order()
-  expect(json).toMatchObject({ total: { amount: shirt + 700 } })
-  const id = String(json['id'])
-  const edited = await editOrder(
-    app,
-    id,
-    ['SHIRT-S', 'LAMP'].map((sku) => ({ sku, quantity: 1 })),
-  )
-  expect(edited.json).toMatchObject({ total: { amount: shirt + lamp + 700 }, shipping: { code: 'air' } })
-  expect(edited.text).toContain('Resale')
-  const moved = await callAdmin(app, 'PUT', `orders/${id}/contact`, { ...contact, postalCode: '12208' })
-  expect(moved.text).toContain('only for the previous address')
-})
+])(
+  'a tax exemption and a shipping rate from a quote hook survive an edit of the order: %j',
+  async ({ pricesIncludeTax, shirt, lamp }) => {
+    const { app, buyer } = await start(() => ({
+      shipping: [air],
+      replacesRates: true,
+      taxExemption: { note: 'Resale' },
+    }))
+    const shippingRates = [
+      shippingRate('Standard', 500),
+      shippingRate('Collect', 0, { pickup: { instructions: '' } }),
+    ]
+    await configure(app.node, { pricesIncludeTax, shippingRates })
+    await putCode(app.node, 'SHIP', { value: { type: 'free-shipping' } })
+    expect(await buyer.quote({ discountCode: 'SHIP' })).toMatchObject({ total: { amount: shirt } })
+    expect(await buyer.quote({ shippingMethod: 'Collect' })).toMatchObject({
+      taxes: [{ rate: '10' }, { rate: '0' }],
+    })
+    const { json } = await buyer.order()
+    expect(json).toMatchObject({ total: { amount: shirt + 700 } })
+    const id = String(json['id'])
+    const edited = await editOrder(
+      app,
+      id,
+      ['SHIRT-S', 'LAMP'].map((sku) => ({ sku, quantity: 1 })),
+    )
+    expect(edited.json).toMatchObject({ total: { amount: shirt + lamp + 700 }, shipping: { code: 'air' } })
+    expect(edited.text).toContain('Resale')
+    const moved = await callAdmin(app, 'PUT', `orders/${id}/contact`, { ...contact, postalCode: '12208' })
+    expect(moved.text).toContain('only for the previous address')
+  },
+)
 
-test('a pending order keeps its offer, and nodes without the extension place it', async () => {
+test('a pending order keeps an extension’s shipping rate, even if nodes without the extension place it', async () => {
   const { apps, cluster, buyer } = await start(() => ({ shipping: [air] }), {}, { nodes: 3 })
   const home = cluster.host(buyer.home)
   const other = apps.findLast(({ host }) => host !== home)!
@@ -197,7 +200,7 @@ test('a pending order keeps its offer, and nodes without the extension place it'
     .toMatchObject({ status: 'placed', total: { amount: 6_090 }, shipping: { code: 'air' } })
 })
 
-test('without fields and hooks, an order does not read its cart first', async () => {
+test('without extension fields or quote hooks, placing an order makes no extra read of the cart', async () => {
   const { app } = await stockedShop()
   const buyer = await newBuyer(app)
   const view = vi.spyOn(app.node.carts, 'view')
@@ -205,7 +208,7 @@ test('without fields and hooks, an order does not read its cart first', async ()
   expect(view).not.toHaveBeenCalled()
 })
 
-test('the live rates example sells a pickup point, and falls back while its carrier is down', async () => {
+test('the live rates example offers a pickup point, and falls back to the merchant’s rates while the carrier is down', async () => {
   const carrier = createCarrier().listen(0, '127.0.0.1')
   onTestFinished(() => void carrier.close())
   await once(carrier, 'listening')

@@ -39,7 +39,7 @@ async function start(http: ShopOptions['http'] = {}) {
   return { ...shop, put }
 }
 
-test('writes have a rate limit by their number and size, whatever the method', async () => {
+test('writes from an extension’s public route are rate-limited by their number and size, whatever the HTTP method', async () => {
   const budgets = { extensionWrites: { address: { perSecond: 0.001, burst: 5 } } }
   const { app } = await start({ budgets })
   const like = async (options: object) => (await fetchFrom(app, '/reviews/like', options)).status
@@ -54,7 +54,7 @@ test('writes have a rate limit by their number and size, whatever the method', a
   }).toEqual({ afterMany: 429, afterLarge: 429, withKey: 200, other: 200, read: 200 })
 })
 
-test('a text can’t name an image, which a restore would then miss', async () => {
+test('a visitor can’t store a new image path in an extension’s text field, because a restore would fail on the missing image', async () => {
   const { put } = await start()
   expect({
     text: await put({ text: image }),
@@ -64,7 +64,7 @@ test('a text can’t name an image, which a restore would then miss', async () =
   }).toEqual({ text: 400, richText: 400, field: 200, known: 200 })
 })
 
-test('a write refuses a summary, and an id that the admin could not open', async () => {
+test('an extension can’t write a record that omits its rich text field, or that has the id “..”', async () => {
   const { put } = await start()
   expect(await put({ about: 'Long' })).toBe(200)
   expect({ summary: await put({ about: undefined }), dots: await put({ id: '..' }) }).toEqual({
@@ -73,26 +73,26 @@ test('a write refuses a summary, and an id that the admin could not open', async
   })
 })
 
-test('an id that is no string is refused', async () => {
+test('looking up an extension’s record by an id that is not a string gets 400', async () => {
   const { app } = await start()
   for (const json of [5, { a: 1 }]) expect((await fetchFrom(app, '/reviews/find', { json })).status).toBe(400)
 })
 
-test('a token for the extension is no failed login of staff', async () => {
+test('a bearer token sent to an extension’s route does not count as a failed staff login', async () => {
   const { app, logged } = await start()
   const { status, text } = await fetchFrom(app, '/reviews/token', { token: 'of-the-erp' })
   expect({ status, logged }).toEqual({ status: 200, logged: [] })
   expect(text).toContain('Bearer of-the-erp')
 })
 
-test('a redirect may have any letters', async () => {
+test('an extension’s redirect may contain non-ASCII letters', async () => {
   const { app } = await start()
   const city = encodeURIComponent('Łódź Süd')
   const { headers } = await fetchFrom(app, `/reviews/near?city=${city}`)
   expect(headers.get('location')).toBe(`/reviews?city=${city}`)
 })
 
-test('a failure is logged only by the node, which throttles it', async () => {
+test('a failure of an extension’s route is counted, but not logged a second time by the HTTP layer', async () => {
   const { app, logged } = await start()
   for (const accept of ['text/html', '*/*']) {
     const { status, text } = await fetchFrom(app, '/reviews', { body: '{', headers: { accept } })

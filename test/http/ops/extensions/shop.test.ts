@@ -34,7 +34,7 @@ async function start(more: (souk: Souk) => void = () => {}, http: ShopOptions['h
   return { app, ofEvent: shops[0]!, ofVisitor: shops[1]!, ofOther: shops[2]! }
 }
 
-test('an order has no address once its customer is erased, and is never read without a quorum', async () => {
+test('shop.order omits the e-mail address of an erased customer, and fails if no quorum confirmed the read', async () => {
   const { app, ofEvent: shop } = await start()
   const placed = await order(app)
   await callAdmin(app, 'POST', 'erasures', { email: contact.email })
@@ -43,7 +43,7 @@ test('an order has no address once its customer is erased, and is never read wit
   await expect(shop.order(placed.id)).rejects.toMatchObject({ code: 'no-primary' })
 })
 
-test('the API has the declared role, and its changes and those of a handler are audited', async () => {
+test('shop.api is limited to the extension’s declared role, and the extension’s changes appear in the audit log', async () => {
   const addNote = (souk: Souk): void => {
     const notes = souk.defineRecords({
       name: 'notes',
@@ -92,7 +92,7 @@ test('the API has the declared role, and its changes and those of a handler are 
   await expect(ofOther.api('GET', '/api/products')).rejects.toThrow('needs a `role`')
 })
 
-test('only an e-mail to a buyer that no visitor causes is exempt, and a copy queues none', async () => {
+test('shop.mail treats an e-mail as part of a purchase only if it goes to the buyer of a paid order and no visitor triggered it', async () => {
   const budgets = { extensionWrites: { address: { perSecond: 0.001, burst: 5 } } }
   const { app, ofEvent, ofVisitor } = await start(undefined, { budgets })
   const queue = vi.spyOn(app.node.mail, 'queue')
@@ -128,7 +128,7 @@ test('only an e-mail to a buyer that no visitor causes is exempt, and a copy que
   expect(await send(ofEvent)).toBe(false)
 })
 
-test('a token opens a download only for its extension, its purpose and its time', async () => {
+test('a token from shop.sign is valid only for its own extension and purpose, and only until it expires', async () => {
   const { app, ofEvent, ofOther } = await start((souk) =>
     souk.route('GET', '/files', (shop, { query }) => {
       const filename = shop.verify('file', query['token'])
@@ -156,7 +156,7 @@ test('a token opens a download only for its extension, its purpose and its time'
   expect((await open(token)).status).toBe(404)
 })
 
-test('a sensitive admin route and form ask for a fresh login', async () => {
+test('an extension’s sensitive admin route or form asks staff to log in again if their login is not recent', async () => {
   const { app } = await start((souk) => {
     for (const isSensitive of [true, false])
       souk.adminRoute('POST', `/${isSensitive}`, { permission: 'system', isSensitive }, () => ({

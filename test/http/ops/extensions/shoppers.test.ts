@@ -16,7 +16,7 @@ import { callAdmin, newBuyer } from './buyer.ts'
 
 const { email } = contact
 
-test('a buyer reviews, staff publish, and a node without the extension exports and erases', async () => {
+test('the reviews example lets a buyer write a review that staff publish, and a node without the extension can export and erase it', async () => {
   const { app, apps } = await stockedShop({ nodes: 2, extensions: [[await installExport(reviews)]] })
   const order = String((await (await newBuyer(app)).order()).json['id'])
   const shopper = new Shopper(app)
@@ -69,7 +69,7 @@ test('a buyer reviews, staff publish, and a node without the extension exports a
   await expect.poll(() => read('/products/shirt')).not.toContain('Countess')
 })
 
-test('writes for different products neither conflict nor drop each other’s pages', async () => {
+test('an extension’s writes for different products don’t conflict, and don’t invalidate the cached pages of other products', async () => {
   const rendered: string[] = []
   const extension = await install((souk) => {
     const fields = {
@@ -104,7 +104,7 @@ test('writes for different products neither conflict nor drop each other’s pag
   expect(await visit()).toEqual(['shirt'])
 })
 
-test('the back-in-stock example mails those who have confirmed once, and forgets them', async () => {
+test('the back-in-stock example sends one e-mail to each shopper who has confirmed, and then deletes their request', async () => {
   const extension = await installExport(backInStock)
   const app = await mailingShop({ extensions: [[extension]] })
   const { node } = app

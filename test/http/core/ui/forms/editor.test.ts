@@ -30,7 +30,7 @@ test('saving and deleting redirect to a confirmation, and deleting twice succeed
   expect((await clerk.get(path)).status).toBe(404)
 })
 
-test('a stale form overwrites only after showing its conflict, which invalid input can’t skip', async () => {
+test('a form with an outdated revision overwrites the record only after it has shown the conflict, even if its input was invalid at first', async () => {
   const { clerk, form, readLimit } = await openForm()
   await clerk.post(path, { ...form, usesMax: '1' })
   expect((await clerk.post(`${path}/delete`, form)).text).toContain('Someone else changed this code')
@@ -44,7 +44,7 @@ test('a stale form overwrites only after showing its conflict, which invalid inp
   expect(await readLimit()).toBe(2)
 })
 
-test('the form of a deleted record becomes that of a new one', async () => {
+test('saving a record that somebody has deleted shows the input in the form for a new record', async () => {
   const { clerk, form, readLimit } = await openForm()
   await clerk.post(`${path}/delete`, form)
   const gone = await clerk.post(path, { ...form, usesMax: '2' })
@@ -59,17 +59,20 @@ test.each([
   [invalidField('usesMax', 'too few'), 400, 'id="usesMax-error">Too few.'],
   [invalidField('code', 'it is reserved'), 400, 'role="alert">Not saved. It is reserved.'],
   [new SoukError('no-primary', 'an election'), 503, 'No changes were made'],
-])('a failed save keeps what was typed, and says why (%s)', async (error, status, message) => {
-  const { app, clerk, form } = await openForm()
-  vi.spyOn(app.node.discounts, 'put').mockRejectedValue(error)
-  const typed = { ...form, usesMax: '2' }
-  const failed = await clerk.post(path, typed)
-  expect(failed.status).toEqual(status)
-  expect(readFields(failed)).toEqual(typed)
-  expect(failed.text).toContain(message)
-})
+])(
+  'a failed save shows the form again with the typed input and the reason (%s)',
+  async (error, status, message) => {
+    const { app, clerk, form } = await openForm()
+    vi.spyOn(app.node.discounts, 'put').mockRejectedValue(error)
+    const typed = { ...form, usesMax: '2' }
+    const failed = await clerk.post(path, typed)
+    expect(failed.status).toEqual(status)
+    expect(readFields(failed)).toEqual(typed)
+    expect(failed.text).toContain(message)
+  },
+)
 
-test('a form without a revision is stale', async () => {
+test('a form submitted without a revision is rejected as a conflict', async () => {
   const { clerk, form } = await openForm()
   for (const target of [path, `${path}/delete`])
     expect((await clerk.post(target, { ...form, revision: '' })).status).toBe(412)

@@ -19,7 +19,7 @@ const seller = input
   .optional()
 
 test.each(['en', 'de', 'de-CH', 'fr', 'en-IN', 'ar-EG'])(
-  'an untouched form keeps its values in %s',
+  'submitting a form unchanged preserves its values in the locale %s',
   (locale) => {
     const records = fc.record({
       price: fc.option(fc.oneof(fc.nat(999_999), fc.nat(priceAmountMax))),
@@ -67,11 +67,11 @@ test.each([
   ['b', input.radios('Type', [['a', 'A']]), 'Choose an option.'],
   [' ', input.text('Name', { missing: 'Fehlt.' }), 'Fehlt.'],
   ['ada@', input.email('E-Mail', { invalid: 'Ungültig.' }), 'Ungültig.'],
-])('“%s” gets an error', (text, value, error) => {
+])('the invalid input “%s” gets a specific error message', (text, value, error) => {
   expect(parseInputs({ value }, { value: text })).toStrictEqual(new Invalid({ value: error }))
 })
 
-test('only an optional input can be null, and an optional group is either empty or complete', () => {
+test('only an optional input can be null, and an optional group of inputs must be either empty or complete', () => {
   const inputs = { days: input.integer('Days', 1, 9), seller }
   expectTypeOf<InputValues<typeof inputs>>().toEqualTypeOf<{
     days: number
@@ -83,7 +83,7 @@ test('only an optional input can be null, and an optional group is either empty 
   )
 })
 
-test('a field error belongs to the outermost input in its path, unless that has no control', () => {
+test('a server-side field error is shown at the outermost input named in its path, unless that input has no control', () => {
   const inputs = { name: input.text('Name', { errorPath: /^handle/ }), seller, code: input.fixed('A') }
   const paths = ['rates.2.name', 'seller.name', 'handle', 'code', 'surname']
   expect(paths.map((path) => findControl(inputs, path))).toEqual([

@@ -22,10 +22,13 @@ test.each([
   ['ja', 0, { '1,000': 1_000, '１０００': 1_000, '1500.00': 1_500 }],
   ['ar-KW', 3, { '1.250': 1_250, '1,250.500': 1_250_500, '١٫٢٥٠': 1_250, '0,250': 250 }],
   ['fr-TN', 3, { '1,250': 1_250, '1 250': 1_250_000 }],
-])('%s reads amounts with %i digits', (locale, digits, amounts) => {
-  const read = Object.keys(amounts).map((typed) => [typed, readAmount(typed, locale, digits)])
-  expect(Object.fromEntries(read)).toEqual(amounts)
-})
+])(
+  'in the locale %s, typed amounts are parsed for a currency with %i decimals',
+  (locale, digits, amounts) => {
+    const read = Object.keys(amounts).map((typed) => [typed, readAmount(typed, locale, digits)])
+    expect(Object.fromEntries(read)).toEqual(amounts)
+  },
+)
 
 test.each([
   ['de-DE', 2, ['1,000', '1,299', '12.34.56', '1.29,90', '49 90', '-1', '1e3', '', ',', '0,001']],
@@ -34,11 +37,14 @@ test.each([
   ['ja', 0, ['1.000', '10,50']],
   ['ar-KW', 3, ['1,250']],
   ['de-DE', 3, ['1.250']],
-])('%s refuses amounts with %i digits that have no or two readings', (locale, digits, texts) => {
-  expect(texts.filter((typed) => typeof readAmount(typed, locale, digits) === 'number')).toEqual([])
-})
+])(
+  'in the locale %s, malformed or ambiguous amounts are refused for a currency with %i decimals',
+  (locale, digits, texts) => {
+    expect(texts.filter((typed) => typeof readAmount(typed, locale, digits) === 'number')).toEqual([])
+  },
+)
 
-test('an amount is read back as the form wrote it, and never misread as another locale writes it', () => {
+test('an amount in the shop’s locale is parsed exactly, and one in another locale’s notation is parsed exactly or refused', () => {
   const locales = fc.constantFrom(
     'en',
     'en-IN',
@@ -72,7 +78,7 @@ test('an amount is read back as the form wrote it, and never misread as another 
   )
 })
 
-test('other numbers follow the locale, and a percentage has no thousands', () => {
+test('decimal numbers are parsed by the locale, and a percentage never has a thousands separator', () => {
   expect(['1.500', '1,500', '-2,5', 'x'].map((text) => readDecimal(text, 'de'))).toEqual([
     '1500',
     '1.500',
@@ -95,7 +101,7 @@ test.each([
   ['en', '8,9', ['8', '9']],
   ['en', '7.5,8, 9', ['7.5', '8', '9']],
   ['en', 'Red, dark | Blue', ['Red, dark', 'Blue']],
-])('in %s, the option values %s are %j', (locale, text, values) => {
+])('in the locale %s, the typed option values “%s” are split into %j', (locale, text, values) => {
   expect(splitValues(text, locale)).toEqual(values)
 })
 

@@ -90,7 +90,7 @@ test('the form adds, edits and deletes a record, and keeps the fields that it ha
   })
 })
 
-test('both lists have pages, and the limit is named', async () => {
+test('records are paginated in both the admin and the API, and adding too many names the limit', async () => {
   const { send, clerk } = await start()
   for (let at = 0; at < 60; at += 1) await send('PUT', `/g${at}`, { text: '' })
   expect((await clerk.post('/admin/guides/new', { title: 'More', text: 'x' })).text).toContain(

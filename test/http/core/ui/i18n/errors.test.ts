@@ -24,11 +24,11 @@ test('a message is translated, and keeps its values', () => {
 })
 
 test.each(['Categories', 'the price is missing', '$& {title}', 'x'.repeat(1_000)])(
-  'a merchant’s text is never translated or expanded (%#)',
+  'a merchant’s text inside an error message is never translated or treated as a template (%#)',
   (title) => expect(inGerman(notInCatalog(title))).toBe(`${title} ist nicht im Katalog`),
 )
 
-test('a value that is a message is translated too', () => {
+test('an error message that is nested in another as a value is translated too', () => {
   const hold = ['cancelled', 'paid'].map(nested)
   expect(inGerman(withValues('the order is on hold: {hold}', { hold }))).toBe(
     'die Bestellung ist gesperrt: storniert, bezahlt',
@@ -44,11 +44,11 @@ test.each([
   ['unknown', 'the moon is in the way'],
   ['already translated', 'Nicht gespeichert: Der Preis fehlt.'],
   ['finished English', 'Lamp is not in the catalog'],
-])('a message that is %s stays as it is', (_kind, message) => {
+])('translating an error message that is %s leaves it unchanged', (_kind, message) => {
   expect(inGerman(message)).toBe(message)
 })
 
-test('in English, and outside the admin, a message is English', () => {
+test('error messages stay in English in the English admin and outside the admin', () => {
   const message = notInCatalog('Lamp')
   expect(withAdminLanguage('en', () => translateMessage(message))).toBe('Lamp is not in the catalog')
   expect(translateMessage(message)).toBe('Lamp is not in the catalog')
@@ -65,12 +65,12 @@ test('an error from another node is English in the API, and German in the admin'
   expect(getFieldErrors(error).map(({ message }) => inGerman(message))).toEqual(['Lamp ist nicht im Katalog'])
 })
 
-test('the stored result of a rejected command keeps the id and values', () => {
+test('the stored result of a rejected command preserves the error message’s id and values for translation', () => {
   const { result } = failed('conflict', notInCatalog('Lamp'))
   expect(commandResultSchema.parse(viaJson(result))).toMatchObject({ message: notInCatalog('Lamp') })
 })
 
-test('a zod issue keeps the id and values', async () => {
+test('a Zod validation error preserves the message’s id and values, so it can be translated', async () => {
   const schema = z.object({ variant: z.string().refine(() => false, toIssue(notInCatalog('Lamp'))) })
   const error: unknown = await Promise.try(() => check(schema, { variant: '' }, 'body')).catch(
     (thrown: unknown) => thrown,
@@ -89,6 +89,6 @@ test.each([
   ['with a null value', { id: '{a}', values: { a: null } }],
   ['with a NUL', notInCatalog('\0')],
   ['nested too deeply', deep],
-])('a message from another node is rejected if it is %s', (_kind, message) => {
+])('an error message received from another node fails validation if it is %s', (_kind, message) => {
   expect(messageSchema.safeParse(message).success).toBe(false)
 })

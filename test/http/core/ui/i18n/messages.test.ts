@@ -12,7 +12,7 @@ test('every language has every message, with the same placeholders', () => {
   }
 })
 
-test('the check names missing, unknown and broken messages', () => {
+test('the check of a language file reports missing, unknown and invalid messages', () => {
   const { 'frame.cart': _, ...others } = en
   const messages = { ...others, 'frame.search': '{', 'problem.number': 'No number', 'frame.none': 'None' }
   expect(listLanguageProblems(messages).map((problem) => problem.split(':')[0])).toEqual([
@@ -23,7 +23,7 @@ test('the check names missing, unknown and broken messages', () => {
   ])
 })
 
-test('texts claim a locale only if Souk speaks its language, or the merchant has translated them', () => {
+test('pages and e-mails declare the shop’s locale as their language only if Souk or the merchant has translated them', () => {
   const frame = Object.fromEntries(Object.entries(en).filter(([key]) => key.startsWith('frame.')))
   expect(new I18n('fr-CA', () => 2).languages).toEqual({ page: 'fr-CA', mail: 'fr-CA', document: 'fr-CA' })
   expect(new I18n('pl', () => 2, { 'frame.cart': 'Koszyk' }).languages.page).toBe('en')
@@ -39,7 +39,7 @@ test('money and dates follow the locale, and overrides replace built-in messages
   expect(new I18n('pl', () => 2).t('frame.cart')).toBe('Cart')
 })
 
-test('amounts have the digits of the shop, whatever the runtime assumes for the currency', () => {
+test('amounts use the shop’s stored number of decimals, whatever the runtime assumes for the currency', () => {
   const money = (digits: number): string => new I18n('en', () => digits).money(499_050, 'HUF')
   expect([0, 2].map((digits) => money(digits).slice(4))).toEqual(['499,050', '4,990.50'])
 })

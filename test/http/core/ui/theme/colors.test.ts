@@ -47,7 +47,7 @@ test('text has enough contrast on every background, for any colors, in light and
   )
 })
 
-test('a color with enough contrast is left unchanged', () => {
+test('a theme color with enough contrast is left unchanged', () => {
   expect(computePalette({ accent: '#1c5d57', paper: '#ffffff' })).toMatchObject({
     fill: '#1c5d57',
     accent: '#1c5d57',
@@ -55,7 +55,7 @@ test('a color with enough contrast is left unchanged', () => {
   })
 })
 
-test('each color that the palette changes is pointed out, and no preset has one', () => {
+test('each theme color that is adjusted for contrast is reported, and no preset needs an adjustment', () => {
   const found = listAdjustments({ accent: '#FFCC00', paper: '#ffffff', ink: '#999999' })
   expect(found.map(({ use, contrast }) => `${use} ${contrast}`)).toEqual([
     'ink 2.8',

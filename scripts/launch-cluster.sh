@@ -46,10 +46,10 @@ install() {
   if command -v flock >/dev/null; then flock 9; fi
   if ! installed; then
     echo "launch-cluster: installing packages (npm ci); this happens once and takes a minute" >&2
-    # A distribution's npm may run only on that distribution's Node.js.
+    # Run npm with the original PATH, because a distribution's npm may need that distribution's Node.js.
     (cd -- "$root" && PATH=$system_path npm ci --loglevel=error 9<&- >&2) ||
       fail "npm ci failed; its messages are above."
-    # npm ci may have deleted the `node` whose path bash remembers.
+    # Clear bash's cache of command paths, because npm ci may have deleted the `node` that it remembers.
     hash -r
     installed || fail "npm ci ran, but node_modules still does not match package-lock.json."
   fi

@@ -46,7 +46,7 @@ function createIntent(doc: CartDocument, changes: Partial<OrderIntent> = {}): Or
 }
 
 describe('isUpToDate', () => {
-  test('requires both the content hash and the lineage to match', () => {
+  test('a replica is up to date only if both its content hash and its document id match the incoming document', () => {
     const doc = create()
     const before = doc.contentHash()
     const delta = doc.edit(add(2), writer).update as Uint8Array
@@ -64,7 +64,7 @@ describe('isUpToDate', () => {
 })
 
 describe('edits', () => {
-  test('a retry is a no-op, even if its entry is removed or reserved', () => {
+  test('retrying an edit with the same idempotency key changes nothing, even if the item has since been ordered or removed', () => {
     const doc = create()
     const key = keyed('K', add(2))
     assert.ok(doc.edit(add(2), writer, key).update)
@@ -117,7 +117,7 @@ describe('edits', () => {
 })
 
 describe('merge', () => {
-  test('a delta with a gap, or of another lineage, needs the full state and changes nothing', () => {
+  test('a delta is not applied, and the full state is requested, if an earlier delta is missing or the document id differs', () => {
     const doc = create()
     doc.edit(add(1), writer)
     const peer = copy(doc, 2)
@@ -132,7 +132,7 @@ describe('merge', () => {
     assert.equal(doc.contentHash(), peer.contentHash())
   })
 
-  test('reports additions per variant, and ignores duplicates', () => {
+  test('a merge reports the quantity added per variant, and merging the same update again changes nothing', () => {
     const doc = create()
     doc.edit(add(1), writer)
     const peer = copy(doc, 2)
@@ -150,7 +150,7 @@ describe('merge', () => {
     assert.deepEqual(doc.merge(peer.encode()), nothing)
   })
 
-  test('an empty document adopts the lineage of a non-empty one', () => {
+  test('an empty cart adopts the document id of a non-empty cart that it merges', () => {
     const doc = create('document-1')
     doc.edit(add(1), writer)
     const fresh = create('document-9', 3)
@@ -165,7 +165,7 @@ describe('merge', () => {
     assert.equal(fresh.contentHash(), doc.contentHash())
   })
 
-  test('does not reuse a Yjs client id that the state contains', () => {
+  test('a loaded cart does not write under a Yjs client id that its stored state already contains', () => {
     const doc = create('document-1', 7)
     doc.edit(add(1), writer)
     const one = copy(doc, 7)
@@ -177,7 +177,7 @@ describe('merge', () => {
     assert.deepEqual(quantities(other), { tea: 3 })
   })
 
-  test('rejects a lineage with another generation, a delta loaded as a state, and v2 bytes', () => {
+  test('a cart rejects inconsistent frames: a delta loaded as a full state, a wrong compaction count, or Yjs v2 bytes', () => {
     const doc = create()
     const update = doc.edit(add(1), writer).update
     assert.ok(update)
@@ -190,7 +190,7 @@ describe('merge', () => {
 })
 
 describe('orders', () => {
-  test('two different intents for one order id are both kept; only the tags of the order are sold', () => {
+  test('if two replicas record different checkouts under one order id, only the entries that the placed order lists are sold', () => {
     const doc = create()
     doc.edit(add(1), writer)
     const peer = copy(doc, 2)
@@ -209,7 +209,7 @@ describe('orders', () => {
     assert.equal(doc.recordOutcome(id, { status: 'placed', tags: sold.tags }), null)
   })
 
-  test('an intent that the shopper did not agree to reserves nothing', () => {
+  test('a checkout reserves no items if the cart had changed since the shopper saw it', () => {
     const doc = create()
     doc.edit(add(1), writer)
     doc.addIntent(createIntent(doc, { verdict: 'cart-changed' }))
@@ -217,7 +217,7 @@ describe('orders', () => {
     assert.equal(doc.pendingIntents().length, 1)
   })
 
-  test('reserved entries are listed as ordering, and return when the order is cancelled', () => {
+  test('the items of a pending order are listed separately, and return to the cart when the order is canceled', () => {
     const doc = create()
     doc.edit(add(3), writer)
     const intent = createIntent(doc, { note: 'please', contact: { name: 'Ada' } })
@@ -249,7 +249,7 @@ describe('orders', () => {
     }
   })
 
-  test('remembers the entries of an order until compaction', () => {
+  test('a cart can list the entries that an order bought until the cart is compacted', () => {
     const doc = create()
     doc.edit({ kind: 'set', variant, quantity: 4 }, writer)
     doc.edit(add(1), writer)
@@ -260,7 +260,7 @@ describe('orders', () => {
     assert.deepEqual(doc.compact({ clientId: 3, documentId: 'document-2', hour: 1 }).ordered(), [])
   })
 
-  test('a sale may arrive before its entry, and again after compaction', () => {
+  test('a sold entry stays out of the cart even if the sale arrives before the entry, or again after compaction', () => {
     const doc = create()
     const peer = copy(doc, 2)
     const update = peer.edit(add(1), otherWriter).update
@@ -276,8 +276,8 @@ describe('orders', () => {
   })
 })
 
-describe('lineages', () => {
-  test('does not reuse a dot whose entry was dropped because of its tag’s tombstone', () => {
+describe('compaction, and merging different documents', () => {
+  test('a writer does not reuse the id of an entry that a merge dropped because another replica had removed its retry', () => {
     const doc = create('document-1', 1)
     const other = create('document-2', 2)
     doc.edit(add(1), writer, keyed('K', add(1)))
@@ -288,7 +288,7 @@ describe('lineages', () => {
     assert.deepEqual(doc.checkout().dots, [`${writer}.2`])
   })
 
-  test('retains the tombstone of an idempotency key for 24 full hours across compactions', () => {
+  test('compaction remembers the idempotency key of a removed entry for 24 full hours', () => {
     const key = keyed('K', add(1))
     let doc = create()
     doc.edit(add(1), writer, key)
@@ -301,7 +301,7 @@ describe('lineages', () => {
     assert.ok(doc.edit(add(1), writer, key).update)
   })
 
-  test('retains the last 200 key tombstones, however many fall in one hour and across reloads', () => {
+  test('compaction remembers the idempotency keys of the last 200 removed entries, even within one hour and across reloads', () => {
     let doc = create()
     const requests: { edit: CartEdit; key: ReturnType<typeof keyed> }[] = []
     for (let count = 0; count < 1_000; count += 1) {
@@ -322,7 +322,7 @@ describe('lineages', () => {
     assert.ok(remembered.length < 450, `bounded: ${remembered.length}`)
   })
 
-  test('accepts a delayed dot after compaction, even if a later dot of its writer was seen', () => {
+  test('an entry that arrives after compaction is accepted, even if a later entry of the same writer arrived before it', () => {
     const doc = create()
     const first = copy(doc, 2)
     const gap = first.edit(add(1), otherWriter).update
@@ -336,7 +336,7 @@ describe('lineages', () => {
     assert.deepEqual(quantities(rebased), { milk: 2, tea: 1 })
   })
 
-  test('merges a guest’s cart, including late additions but not removed entries', () => {
+  test('merging a guest’s cart into an account again brings in new additions, but not items that the account has removed', () => {
     const cart = create('guest-cart', 1)
     const account = create('account-cart', 2)
     const guestWriter = writerId(guest, 'one', 0)
@@ -354,7 +354,7 @@ describe('lineages', () => {
     assert.deepEqual(quantities(rebased), { milk: 2, tea: 5 })
   })
 
-  test('concurrent logins forward a guest’s cart to the same account on all replicas', () => {
+  test('if concurrent logins merge a guest’s cart into two accounts, all replicas agree on which account it now belongs to', () => {
     const cart = create()
     const twin = copy(cart, 2)
     const lower = `a${'0'.repeat(32)}` as UserId
@@ -370,7 +370,7 @@ describe('lineages', () => {
 })
 
 describe('derived values', () => {
-  test('are computed once, and again after each change', () => {
+  test('a cart caches its visible entries and content hash, and recomputes them after each change', () => {
     const doc = create()
     doc.edit(add(1), otherWriter)
     const checkout = doc.checkout()
@@ -388,7 +388,7 @@ describe('derived values', () => {
     assert.deepEqual(doc.checkout().tags, [])
   })
 
-  test('a cart that may have had an order says so, even after compaction', () => {
+  test('mayHaveOrders is true once an entry was reserved or sold, and stays true after compaction', () => {
     const doc = create()
     doc.edit(add(1), writer)
     doc.edit({ kind: 'clear' }, writer)
@@ -402,7 +402,7 @@ describe('derived values', () => {
   })
 })
 
-test('a truncated update is rejected, although the memory after it holds the rest', () => {
+test('a truncated update is rejected, even if the rest of its bytes follow it in the underlying buffer', () => {
   const frame = decodeFrame(create().edit(add(1), writer).update as Uint8Array)
   for (let length = 0; length < frame.update.length; length += 1)
     assert.throws(() => checkUpdate(frame.update.subarray(0, length)), hasCode('invalid-request'))

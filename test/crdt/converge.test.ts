@@ -30,10 +30,10 @@ function checkConvergence(replicasMin: number, replicasMax: number, stepsMax: nu
   fc.assert(property, { numRuns: cases(250) })
 }
 
-test('two or three replicas of an account and two of a guest agree with the model', () => {
+test('under random edits and merges, two or three replicas of an account’s cart and two of a guest’s match a reference model', () => {
   checkConvergence(2, 3, 80)
 })
 
-test('four to seven replicas of an account and two of a guest agree with the model', () => {
+test('under random edits and merges, four to seven replicas of an account’s cart and two of a guest’s match a reference model', () => {
   checkConvergence(4, 7, 140)
 })

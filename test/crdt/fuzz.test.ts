@@ -13,7 +13,7 @@ import { decodeFrames, generator, mutate, sampleCart } from './malformed.ts'
 const updates = cases(100_000)
 const user = `a${'2'.repeat(32)}` as UserId
 
-test(`${updates} malformed updates change nothing that was recorded and never crash`, () => {
+test(`${updates} randomly corrupted updates never crash a cart or change the operations that it has recorded`, () => {
   const draw = generator(seed)
   const { doc, next } = sampleCart(user)
   const state = Buffer.from(doc.encode())
@@ -55,7 +55,7 @@ test(`${updates} malformed updates change nothing that was recorded and never cr
     assert.ok(count > updates / 200, `${kind} is reached: ${JSON.stringify(counts)}`)
 })
 
-test('rejects eight bytes that claim 33 million structs, without allocating them', () => {
+test('a cart rejects an eight-byte update that claims 33 million Yjs structs, without allocating them', () => {
   const { doc } = sampleCart(user)
   const update = new Uint8Array([1, 0xff, 0xff, 0xff, 0x0f, 1, 0, 8])
   const frame = encodeFrame({
@@ -78,7 +78,7 @@ test('rejects an oversized update before decoding it', () => {
   )
 })
 
-test('rejects a peer’s deletion or overwritten value', () => {
+test('a cart rejects a peer’s update that deletes or overwrites a recorded operation', () => {
   const { doc } = sampleCart(user)
   const frame = decodeFrame(doc.encode())
   for (const act of [

@@ -83,7 +83,7 @@ function order(doc: CartDocument, id: OrderId): void {
 
 const reloads = cases(1_000, 300)
 
-test(`${10 * reloads} edits, ${reloads} reloads and 100 orders end below 32 kB`, () => {
+test(`after ${10 * reloads} edits, ${reloads} reloads and 100 orders, a compacted cart is smaller than 32 kB`, () => {
   const { doc, rebases, peakSizeBytes } = simulateEdits(10 * reloads, reloads, 100)
   const rested = doc.compact({ clientId: 1, documentId: 'at-rest-0000', hour: 100 })
   const figures = `at rest ${rested.sizeBytes()}, peak ${peakSizeBytes}, rebases ${rebases}`
@@ -113,7 +113,7 @@ test('a large cart accepts edits indefinitely, and is not full once emptied', ()
   for (const variant of variants) change({ kind: 'add', variant, quantity: 1 })
 })
 
-test('replicas stay as small as the compacting home server, even when a few edits behind', () => {
+test('replicas that merge the home server’s compacted cart stay small, even if they are a few edits behind', () => {
   const writer = writerId(user, 'home', 0)
   let home = CartDocument.create({ clientId: 1, documentId: 'home-document' })
   const replicas = [2, 3].map((clientId) => CartDocument.load(home.encode(), { clientId }))

@@ -22,7 +22,7 @@ test('an empty cart knows its encoded size', () => {
   expect(document.sizeBytes()).toBe(document.encode().byteLength)
 })
 
-test('only a complete state of plain edits has a hash', () => {
+test('a new cart’s hash is computed without loading it only from a full state that has no gaps and no order', () => {
   const { document, deltas } = createCart()
   expect(computeHashAfterEdit(null, document.encode())).toBe(document.contentHash())
   const [first, second] = deltas as [Uint8Array, Uint8Array]
@@ -31,7 +31,7 @@ test('only a complete state of plain edits has a hash', () => {
   for (const bytes of [first, withGap, withIntent]) expect(computeHashAfterEdit(null, bytes)).toBeNull()
 })
 
-test('a malformed state that has a hash loads with that hash', () => {
+test('if a hash can be computed for a corrupted cart without loading it, then the cart loads and has that hash', () => {
   const frame = decodeFrame(createCart().document.encode())
   const draw = generator(seed)
   const hashed = Array.from({ length: cases(10_000) }, () => mutate(frame, draw)).flatMap((bytes) => {

@@ -15,13 +15,13 @@ async function map(items: readonly number[]) {
   return { outcome, steps }
 }
 
-test('an item starts when another has ended, and the results keep the order of the items', async () => {
+test('mapConcurrently starts an item whenever another has ended, and returns the results in the order of the items', async () => {
   expect(await map([9, 1, 2])).toEqual({
     outcome: [-9, -1, -2],
     steps: ['start 9', 'start 1', 'end 1', 'start 2', 'end 2', 'end 9'],
   })
 })
 
-test('a failure starts no further item, and is thrown when the running ones have ended', async () => {
+test('after a failure, mapConcurrently starts no further item, and throws once the running items have ended', async () => {
   expect(await map([3, 0, 1])).toEqual({ outcome: 'Error: failed', steps: ['start 3', 'start 0', 'end 3'] })
 })

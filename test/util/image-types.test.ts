@@ -15,11 +15,14 @@ const check = (start: string, type: string, name = ''): string | null => {
   return mismatch && formatMessage(mismatch)
 }
 
-test.each(Object.entries(starts))('a file of the type %s passes only as that', (subtype, start) => {
-  expect(Object.keys(starts).filter((other) => check(start, `image/${other}`) === null)).toEqual([subtype])
-})
+test.each(Object.entries(starts))(
+  'a file with the content of a %s image is accepted only with that content type',
+  (subtype, start) => {
+    expect(Object.keys(starts).filter((other) => check(start, `image/${other}`) === null)).toEqual([subtype])
+  },
+)
 
-test('the name counts too, and the error says what it should be', () => {
+test('a file whose extension does not match its content is rejected, and the error names the right extension', () => {
   expect(check(starts.jpeg, '', 'Photo.JPG')).toBeNull()
   expect(check(starts.webp, 'image/webp', 'photo.jpg')).toMatch(/the format WebP,.* end in \.webp$/)
   expect(check('<p>A page</p>', 'image/svg+xml', 'logo.svg')).toContain('not a supported image')

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { KeyedMutex } from '#util/keyed-mutex.ts'
 
-test('grants a key in FIFO order, also after an error, and does not block other keys', async () => {
+test('the mutex grants a key in FIFO order, also after an error, and does not block other keys', async () => {
   const mutex = new KeyedMutex<string>()
   const granted: string[] = []
   const fail = async (key: string, name: string): Promise<void> => {
@@ -19,7 +19,7 @@ test('grants a key in FIFO order, also after an error, and does not block other 
   expect(mutex.isLocked('a')).toBe(false)
 })
 
-test('a second release does not unlock the next holder', async () => {
+test('releasing a lock twice does not release the next holder’s lock', async () => {
   const mutex = new KeyedMutex<string>()
   const first = await mutex.lock('a')
   const second = mutex.lock('a')

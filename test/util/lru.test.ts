@@ -53,7 +53,7 @@ test('deletes an entry regardless of when it was used', () => {
   expect(map.size).toBe(0)
 })
 
-test('counts an entry by its weight', () => {
+test('an entry with a weight counts as that many entries toward the size limit', () => {
   const entries = fc.array(fc.tuple(fc.nat(30), fc.integer({ min: 1, max: 200 })), { maxLength: 200 })
   fc.assert(
     fc.property(entries, (added) => {
@@ -69,7 +69,7 @@ test('counts an entry by its weight', () => {
   )
 })
 
-test('evicts the entries that were not used between two sweeps, unless they are pinned', () => {
+test('evictUnused evicts the entries that were not used since its previous call, unless they are pinned', () => {
   const keys = ['read', 'written', 'peeked', 'pinned']
   const map = new LruMap<string, number>(100, (key) => key === 'pinned')
   for (const key of keys) map.set(key, 1)

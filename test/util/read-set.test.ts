@@ -17,7 +17,7 @@ function createTable() {
   return { table, read, put }
 }
 
-test('is valid until something that it has read changes, also if that was missing', () => {
+test('a recorded set of reads stays valid until one of the values changes, including a value that was missing', () => {
   const { table, read, put } = createTable()
   const reads = new ReadSet()
   reads.record(() => [read('a'), read('a')])
@@ -38,7 +38,7 @@ test('is valid until something that it has read changes, also if that was missin
   expect(reads.isUnchanged()).toBe(false)
 })
 
-test('always repeats the reads of a source without a version', () => {
+test('verifying a recorded set of reads always repeats the reads of a source that has no version', () => {
   const { table, read, put } = createTable()
   table.version = null
   const reads = new ReadSet()
@@ -50,7 +50,7 @@ test('always repeats the reads of a source without a version', () => {
   expect(reads.verify()).toBe(false)
 })
 
-test('stops recording when the computation throws', () => {
+test('reads are no longer recorded after the computation has thrown', () => {
   const { read } = createTable()
   const reads = new ReadSet()
   expect(() => reads.record(() => JSON.parse('') as unknown)).toThrow(SyntaxError)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { RecentMax } from '#util/recent-max.ts'
 
-test('the maximum lasts while it is observed, and for one or two windows afterward', () => {
+test('RecentMax remembers a maximum for one to two windows after it was last observed', () => {
   let nowMs = 5
   const max = new RecentMax(10, () => nowMs)
   const after = (passedMs: number, ...said: number[]): number => {

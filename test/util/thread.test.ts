@@ -12,7 +12,7 @@ function createThread(): Thread<TestRequest, number> {
   return thread
 }
 
-test('errors keep their class and fields, and a closed thread ends after its calls', async () => {
+test('errors from a worker thread keep their class and fields, and a closed thread finishes its pending calls before it ends', async () => {
   const thread = createThread()
   const [id, expected, storage, bug] = await Promise.all(
     (['id', 'expected', 'storage', 'bug'] as const).map((request) =>
@@ -28,7 +28,7 @@ test('errors keep their class and fields, and a closed thread ends after its cal
   expect(thread.isRunning).toBe(false)
 })
 
-test('an exit or an abort fails the call, and the next one starts a thread', async () => {
+test('a call fails if its worker thread exits or the call is aborted, and the next call starts a new thread', async () => {
   const thread = createThread()
   await expect(thread.call('exit')).rejects.toMatchObject({ code: 'internal' })
   const id = await thread.call('id')
@@ -36,7 +36,7 @@ test('an exit or an abort fails the call, and the next one starts a thread', asy
   expect(await thread.call('id')).toBeGreaterThan(id)
 })
 
-test('the process exits with its code while a thread is in native code', async () => {
+test('exitProcess exits with the given code even while a worker thread is busy in native code', async () => {
   // The thread says that it has begun, and then blocks on the standard input, which stays open.
   const work = `import { spawnSync } from 'node:child_process'
     spawnSync('sh', ['-c', 'echo; read line'], { stdio: 'inherit' })`

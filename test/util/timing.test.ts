@@ -17,7 +17,7 @@ test('periodic timers align with the shared 200 ms grid, close to their due time
   )
 })
 
-test('intervals shorter than the grid are not aligned', () => {
+test('timer intervals shorter than 200 ms are not aligned to the shared grid', () => {
   fc.assert(
     fc.property(wall, fc.integer({ min: 1, max: 199 }), (wallMs, intervalMs) => {
       expect(alignedDelayMs(clockAt(wallMs), intervalMs)).toBe(intervalMs)
@@ -58,15 +58,15 @@ test.for([
   expect((await runTasks('a', 250, stepMs)).map(({ length }) => length)).toEqual(expected)
 })
 
-test('long tasks take turns, so that their slices do not add up in a tick', async () => {
+test('long tasks take turns, so that one event loop iteration does not run a full time slice of each', async () => {
   expect((await runTasks('abc', 6, 5)).join(' ')).toBe('aa aa bb cc aa bb cc bb cc')
 })
 
-test('short slices share a tick', async () => {
+test('several short time slices run in the same event loop iteration', async () => {
   expect((await runTasks('abc', 200, 0)).map(({ length }) => length)).toEqual([100, 300, 200])
 })
 
-test('a watermark wait ends when the target is reached or on timeout, and leaks no waiter', async () => {
+test('waiting for a Watermark ends when the target is reached or on timeout, and leaves no waiter behind', async () => {
   const timers = new Set<() => void>()
   const timer = (_delayMs: number, fire: () => void) => {
     timers.add(fire)

@@ -22,7 +22,7 @@ function listener(scheduler: Scheduler) {
   return { announcer, receive }
 }
 
-test('a primary whose lease starts just after its election is announced at once', async () => {
+test('a new primary sends its announcement without waiting for the next interval, even if its lease starts just after the election', async () => {
   const scheduler = new Scheduler()
   let isPrimary = false
   const published: string[] = []
@@ -46,7 +46,7 @@ test('a primary whose lease starts just after its election is announced at once'
   expect(published).toEqual(['announcement'])
 })
 
-test('the announced primary expires, but the announced voters stay until replaced', async () => {
+test('when the primary’s announcement expires, a node forgets the primary but keeps the announced list of voters', async () => {
   const scheduler = new Scheduler()
   const { announcer, receive } = listener(scheduler)
   expect(receive(3, 7, ['a', 'b', 'c'])).toBe('accept')

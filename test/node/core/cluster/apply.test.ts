@@ -38,7 +38,7 @@ describe('members', () => {
     expect(shop.shop.currency.code()).toBe('USD')
   })
 
-  test('a join sets the list version to its log index, and is idempotent', () => {
+  test('a join sets the member list’s version to the join’s log index, and repeating the join changes nothing', () => {
     const shop = createStateMachine()
     const first = join(shop, 'n2')
     expect(first.membersChanged).toBe(true)
@@ -66,7 +66,7 @@ describe('members', () => {
     expect(shop.shop.members.all()[1]).toMatchObject(expected)
   })
 
-  test('a member’s name cannot be taken without permission, even by another member', () => {
+  test('a node cannot join under another member’s name unless an operator has marked that member as replaceable', () => {
     const shop = createStateMachine()
     join(shop, 'n2')
     join(shop, 'n3')
@@ -78,7 +78,7 @@ describe('members', () => {
     expect(names(shop)).toEqual(['n1=idn1', 'n2=idn2', 'n3=idn3'])
   })
 
-  test('a wiped node replaces its record and inherits eligibility, and its old id is banned', () => {
+  test('a wiped node that rejoins under its old name inherits its eligibility to vote, and its old id is banned', () => {
     const shop = createStateMachine()
     join(shop, 'n2')
     shop.run({ kind: 'member.update', id: id('idn2'), eligible: false })
@@ -108,7 +108,7 @@ describe('members', () => {
     expect(join(shop, 'n2').result).toMatchObject({ ok: false, code: 'forbidden' })
   })
 
-  test('retiring a member needs confirmation only if one eligible member would remain', () => {
+  test('making a member ineligible to vote needs confirmation only if just one eligible member would remain', () => {
     const shop = createStateMachine()
     const retire = (memberId: string, confirmed = false) =>
       shop.run({ kind: 'member.retire', id: id(memberId), confirmed }).result
@@ -129,7 +129,7 @@ describe('members', () => {
     expect(retire('idn1', true)).toMatchObject({ ok: false, code: 'conflict' })
   })
 
-  test('member.declare replaces the record except operator settings, and its zone affects placement', () => {
+  test('a member that declares a new zone and address keeps the operator’s settings, and users are placed by its new zone', () => {
     const shop = createStateMachine()
     const declare = (more: object) =>
       shop.run({ kind: 'member.declare', member: { ...memberJoin('n2'), ...more } })
@@ -155,7 +155,7 @@ describe('members', () => {
   })
 })
 
-test('a member’s weight survives its restart, and is reset when the operator sets its capacity', () => {
+test('a member’s weight, which overload has lowered, survives its restart and is reset when the operator sets its capacity', () => {
   const shop = createStateMachine()
   join(shop, 'n2')
   const shareOf = () => shop.shop.members.all()[1]?.weight
@@ -194,7 +194,7 @@ describe('feature levels', () => {
     return voter
   }
 
-  test('the level rises only by finalization, and only when every member has it', () => {
+  test('the cluster’s feature level rises only when an upgrade is finalized, which requires every member to have the new level', () => {
     const voter = createUpgraded('idn1')
     expect(voter.run(finalize).result).toMatchObject({
       message: 'n2 runs Souk 1.0.0; upgrade or remove it first',
@@ -210,22 +210,25 @@ describe('feature levels', () => {
   test.for([
     ['gets another release', { kind: 'member.update', id: id('idn2'), release: '2.0.1' }],
     ['joins', { kind: 'member.declare', member: { ...memberJoin('n3'), ...next } }],
-  ] as const)('the wait starts again when a member %s', ([, change]) => {
-    const voter = createUpgraded('idn1', 'idn2')
-    const { upgradedAtMs } = voter.shop.clusterLevel()!
-    voter.run({ kind: 'member.update', id: id('idn1'), draining: true })
-    expect(voter.shop.clusterLevel()?.upgradedAtMs).toBe(upgradedAtMs)
-    voter.run(change)
-    expect(voter.run({ ...finalize, upgradedAtMs }).result).toMatchObject({ code: 'conflict' })
-  })
+  ] as const)(
+    'the waiting period before an upgrade is finalized starts again when a member %s',
+    ([, change]) => {
+      const voter = createUpgraded('idn1', 'idn2')
+      const { upgradedAtMs } = voter.shop.clusterLevel()!
+      voter.run({ kind: 'member.update', id: id('idn1'), draining: true })
+      expect(voter.shop.clusterLevel()?.upgradedAtMs).toBe(upgradedAtMs)
+      voter.run(change)
+      expect(voter.run({ ...finalize, upgradedAtMs }).result).toMatchObject({ code: 'conflict' })
+    },
+  )
 
-  test('the wait starts when the last member of the old release is removed', () => {
+  test('the waiting period before an upgrade is finalized starts when the last member with the old release is removed', () => {
     const voter = createUpgraded('idn1')
     voter.run({ kind: 'member.remove', id: id('idn2') })
     expect(voter.shop.clusterLevel()?.upgradedAtMs).toBe(voter.shop.clusterTimeMs())
   })
 
-  test('a node joins only with a release that has the cluster’s level, or any later one', () => {
+  test('a node can join only if its release has at least the cluster’s feature level', () => {
     const voter = createUpgraded('idn1', 'idn2')
     expect(join(voter, 'n3', 'idn3', { level: next.level + 1 }).result.ok).toBe(true)
     expect(join(voter, 'n3', 'idn3').result.ok).toBe(true)

@@ -20,7 +20,7 @@ function pullAll(revisions: readonly number[], pageSize: number): number[][] {
   return pages
 }
 
-test('a page never splits the rows of one log entry', () => {
+test('a page of replicated changes never splits the rows of one log entry', () => {
   expect(pullAll([1, 4, 7, 7, 7, 9], 3)).toEqual([[1, 4], [7, 7, 7], [9]])
 })
 

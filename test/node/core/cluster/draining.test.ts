@@ -21,7 +21,7 @@ async function createGuestsAt(node: Host, count: number): Promise<UserId[]> {
 }
 
 describe('a home server whose disk is full', () => {
-  test('loses no change: a new home server applies it to the full cart', async () => {
+  test('does not lose a cart change: a new home server applies the change to the complete cart', async () => {
     cluster = await stockedCluster(3)
     const home = cluster.host('n1')
     const [user] = (await createGuestsAt(home, 1)) as [UserId]
@@ -35,7 +35,7 @@ describe('a home server whose disk is full', () => {
     for (const at of cluster.hosts) expect(await cluster.findHome(user, at)).toBe(node)
   })
 
-  test('moves idle users away, and gets no users until there is space', async () => {
+  test('hands its users to other members, and gets no new users until it has space again', async () => {
     cluster = await stockedCluster(3)
     const home = cluster.host('n1')
     const users = await createGuestsAt(home, 5)

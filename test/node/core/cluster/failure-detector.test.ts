@@ -90,7 +90,7 @@ test('a restarted member’s heartbeats are accepted at once, though their numbe
   expect(view.failureDetector.lastSeenMs(other)).toBe(0)
 })
 
-test('duplicate heartbeats and heartbeats of an earlier incarnation are ignored', async () => {
+test('duplicate heartbeats, and heartbeats from before a member’s restart, are ignored', async () => {
   const view = new View()
   await view.life(1, 5)
   await view.life(2, 2)
@@ -109,7 +109,7 @@ test('a member is dead after three missed heartbeats', async () => {
   expect(view.failureDetector.alive(other)).toBe(false)
 })
 
-test('a member’s hand-off progress survives its restart', async () => {
+test('a member’s reported progress in moving users’ data is not reset when it restarts and reports 0', async () => {
   const view = new View()
   await view.life(1, 1)
   expect(view.failureDetector.get(other)).toMatchObject({ placedVersion: 0, handedOffVersion: 0 })
@@ -118,7 +118,7 @@ test('a member’s hand-off progress survives its restart', async () => {
   expect(view.failureDetector.get(other)).toMatchObject({ placedVersion: 7, handedOffVersion: 5 })
 })
 
-test('heartbeats cost a node no more with 20 members than with 10', async () => {
+test('a node’s heartbeat traffic is no higher with 20 members than with 10', async () => {
   // Every member receives every heartbeat, and all send at the same rate.
   const messagesAMinute = async (members: number): Promise<number> => {
     const view = new View(members)

@@ -6,7 +6,7 @@ const ping = z.object({ from: z.string() })
 const pong = z.object({})
 const color = fields(ping, { color: z.string() })
 
-test('fields extend only their own message, and a name can be used only once', () => {
+test('a module’s extra fields extend only the message that they were declared for, and duplicate field names are rejected', () => {
   expect(withFields(ping, [color]).parse({ from: 'a', color: 'red' })).toEqual({ from: 'a', color: 'red' })
   expect(withFields(ping, [color]).safeParse({ from: 'a' }).success).toBe(false)
   expect(withFields(pong, [color])).toBe(pong)
@@ -14,7 +14,7 @@ test('fields extend only their own message, and a name can be used only once', (
   expect(() => withFields(ping, [fields(ping, { from: z.int() })])).toThrow('from is defined twice')
 })
 
-test('a module supplies and checks the fields that it lists', () => {
+test('a module supplies the values of its extra message fields, and can refuse a received message by their values', () => {
   const messages = new MessageFields([color])
   messages.provide(
     color,

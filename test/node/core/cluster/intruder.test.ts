@@ -33,7 +33,7 @@ test('destructive messages from a non-member have no effect', async () => {
   expect(cluster.violations).toEqual([])
 })
 
-test('a node that long reaches only the intruder neither adopts nor spreads its member list', async () => {
+test('a node that reaches only a malicious non-member for a long time neither adopts nor spreads that peer’s member list', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const [cut, ...others] = cluster.hosts as [Host, ...Host[]]
   cluster.network.pause(cut.id)
@@ -78,7 +78,7 @@ test('a node that was offline while all members were replaced finds the new ones
   expect(cluster.violations).toEqual([])
 })
 
-test('a node that starts while only the intruder is up does not trust it', async () => {
+test('a node that starts while only a malicious non-member is up does not trust that peer', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const intruder = new Intruder(cluster, 1)
   await intruder.connect()
@@ -95,7 +95,7 @@ test('a node that starts while only the intruder is up does not trust it', async
   expect(cluster.violations).toEqual([])
 })
 
-test('a non-member’s forged rollback claim is rejected, and the node keeps running', async () => {
+test('a node keeps running when a non-member falsely claims that the node’s disk was rolled back', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const intruder = new Intruder(cluster, 1, { id: 'e'.repeat(32) as IncarnationId, age: 7 })
   await intruder.connect()

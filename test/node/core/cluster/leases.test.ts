@@ -38,7 +38,7 @@ function startContinuousChanges(cluster: SimulatedCluster, isRequested: (host: H
   return { stop, done: () => done }
 }
 
-test('no change fails during repeated primary transfers', async () => {
+test('no catalog change fails during repeated transfers of the primary role', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await threeVoters(cluster)
   const changes = startContinuousChanges(cluster, () => true)
@@ -55,7 +55,7 @@ test('no change fails during repeated primary transfers', async () => {
   expect(done).toBeGreaterThan(30)
 })
 
-test('no change fails during repeated graceful restarts of the primary', async () => {
+test('no catalog change fails during repeated graceful restarts of the primary', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await threeVoters(cluster)
   let stopping: Host | null = null
@@ -77,7 +77,7 @@ test('no change fails during repeated graceful restarts of the primary', async (
   expect(done).toBeGreaterThan(30)
 })
 
-test('a resumed primary never claims to be primary, whichever event it handles first', async () => {
+test('a paused primary that was replaced never claims to be primary when it resumes, even before it handles any timer or message', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const { primary, others } = await threeVoters(cluster)
   const life = primary.running

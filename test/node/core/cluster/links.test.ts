@@ -51,34 +51,37 @@ test.each([
   ['n1-n4', 'drop'],
   ['n2-n4', 'reject'],
   ['n1-n4 n2-n4 n3-n4', 'drop'],
-] as const)('with %s cut (%s), the shop works at both ends, without an election', async (links, mode) => {
-  const cluster = await startFive()
-  const { term } = cluster.host('n1').api.cluster.view()
-  const pairs = links.split(' ').map((link) => link.split(/[->]/).toSorted() as [string, string])
-  const [one, other] = pairs[0] as [string, string]
-  cutLinks(cluster, links, mode)
-  await expectOrderPlaced(cluster, other, other)
-  await waitForSentences(
-    cluster,
-    pairs.map((pair) => `The link between ${pair.join(' and ')} is cut.`),
-  )
-  await expectOrderPlaced(cluster, one, other)
-  await expectOrderPlaced(cluster, other, one)
-  await cluster.run(cluster.host(one).api.settings.write(counter, 1, 0))
-  const isEverywhere = (): boolean => cluster.up.every(({ api }) => api.settings.read(counter).value === 1)
-  expect(await cluster.until(isEverywhere, 1_000)).toBe(true)
-  expect(cluster.up.filter(({ api }) => !api.cluster.ready().ready)).toEqual([])
+] as const)(
+  'with the links %s cut (%s), orders succeed at the nodes on both ends, without an election',
+  async (links, mode) => {
+    const cluster = await startFive()
+    const { term } = cluster.host('n1').api.cluster.view()
+    const pairs = links.split(' ').map((link) => link.split(/[->]/).toSorted() as [string, string])
+    const [one, other] = pairs[0] as [string, string]
+    cutLinks(cluster, links, mode)
+    await expectOrderPlaced(cluster, other, other)
+    await waitForSentences(
+      cluster,
+      pairs.map((pair) => `The link between ${pair.join(' and ')} is cut.`),
+    )
+    await expectOrderPlaced(cluster, one, other)
+    await expectOrderPlaced(cluster, other, one)
+    await cluster.run(cluster.host(one).api.settings.write(counter, 1, 0))
+    const isEverywhere = (): boolean => cluster.up.every(({ api }) => api.settings.read(counter).value === 1)
+    expect(await cluster.until(isEverywhere, 1_000)).toBe(true)
+    expect(cluster.up.filter(({ api }) => !api.cluster.ready().ready)).toEqual([])
 
-  cluster.heal()
-  await waitForSentences(cluster, [])
-  const { table } = cluster.network.node(cluster.host(one).id)!
-  await cluster.waitFor('the circuit is closed', () =>
-    table.connections(cluster.host(other).id).every(({ relay }) => relay === null),
-  )
-  expect(cluster.up.map(({ api }) => api.cluster.view().term)).toEqual(cluster.up.map(() => term))
-})
+    cluster.heal()
+    await waitForSentences(cluster, [])
+    const { table } = cluster.network.node(cluster.host(one).id)!
+    await cluster.waitFor('the circuit is closed', () =>
+      table.connections(cluster.host(other).id).every(({ relay }) => relay === null),
+    )
+    expect(cluster.up.map(({ api }) => api.cluster.view().term)).toEqual(cluster.up.map(() => term))
+  },
+)
 
-test('another member takes over when the relay dies, and a restarted node finds a relay too', async () => {
+test('when the member that relays a cut link dies, another member relays it, and a restarted node finds a relay too', async () => {
   const cluster = await startFive()
   const primary = cluster.host('n1')
   const far = cluster.host('n4')
@@ -111,7 +114,7 @@ test('no link is reported as cut while a node is down or reconnecting', async ()
   expect([...said].filter((sentence) => sentence.endsWith('is cut.'))).toEqual([])
 })
 
-test('a node two relays away from the primary goes out of service until it has a route again', async () => {
+test('a node that could reach the primary only through two relays goes out of service until it has a route again', async () => {
   const cluster = await startFive()
   const far = cluster.host('n5')
   cutLinks(cluster, 'n5-n1 n5-n2 n5-n3 n4-n1')
@@ -126,7 +129,7 @@ test('a node two relays away from the primary goes out of service until it has a
   await cluster.waitFor('n5 is ready', () => far.api.cluster.ready().ready)
 })
 
-test('a partitioned minority stays in service, but does not treat its settings as current', async () => {
+test('nodes in a partitioned minority keep serving, but report that their settings may be out of date', async () => {
   const cluster = await startFive()
   cutLinks(cluster, 'n3-n1 n3-n2 n3-n4 n5-n1 n5-n2 n5-n4')
   await cluster.runFor(11_000)
@@ -136,7 +139,7 @@ test('a partitioned minority stays in service, but does not treat its settings a
   expect(cluster.up.filter(({ api }) => !api.cluster.ready().ready)).toEqual([])
 })
 
-test('a successor does not act externally while a primary that only looks dead has its lease', async () => {
+test('a new primary causes no external effects while the old primary, wrongly believed dead, still holds its lease', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await cluster.waitForVoters()
   const [old, witness, third] = cluster.hosts as [Host, Host, Host]

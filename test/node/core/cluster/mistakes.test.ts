@@ -5,7 +5,7 @@ import { changeCatalog, startCluster } from '#test/fixtures/simulated-cluster.ts
 import type { Host } from '#test/sim/machines/host.ts'
 import { dayMs } from '#util/durations.ts'
 
-test('a node rejected by a peer with the wrong secret serves again when that peer is gone', async () => {
+test('a node whose only reachable peer rejects it over a wrong secret serves again once that peer is gone', async () => {
   const cluster = await startCluster({ nodes: 3 })
   cluster.mayLog = /no member accepts this node/
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
@@ -49,7 +49,7 @@ test('a draining primary transfers leadership to a voter that can lead', async (
 })
 
 test.each([1, 2, 3, 4])(
-  'the genuine directory is accepted after a stale copy was rejected (seed %i)',
+  'after a node was rejected for starting from an old disk copy, it is accepted again with its current disk (seed %i)',
   async (seed) => {
     const cluster = await startCluster({ nodes: 3, seed })
     await cluster.waitFor('three voters', () => cluster.voters().length === 3)
@@ -76,7 +76,7 @@ test.each([1, 2, 3, 4])(
   },
 )
 
-test('a node that lost its rows neither expires nor revives data by its wrong clock', async () => {
+test('a node that has lost shop.db and has a wrong clock neither expires a guest’s data nor forgets a revoked session', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const { api } = (cluster.hosts[0] as Host).running
@@ -99,7 +99,7 @@ test('a node that lost its rows neither expires nor revives data by its wrong cl
   expect(holder.stores.local.assignments.get(user.id)?.user).toEqual(user.id)
 })
 
-test('a node restarted with flags that apply only at join time warns once', async () => {
+test('a node that is restarted with changed flags which only apply when joining warns once about each', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const [host] = cluster.hosts as [Host]
   await cluster.runFor(1_000)

@@ -45,7 +45,7 @@ const always = (percent: number) => () => percent
 const weight = (watching: LoadSimulation, name: string): number => watching.shares.get(id(name)) ?? 1
 
 describe('a member under sustained overload', () => {
-  test('loses 0.25 of its weight every two minutes, down to 0.25, and regains it after ten calm ones', () => {
+  test('loses 0.25 of its weight every two minutes down to 0.25, and regains a step after every ten minutes of low load', () => {
     const watching = new LoadSimulation()
     const others = { n2: always(30), n3: always(40) }
     watching.run(20 * minuteMs, { n1: always(98), ...others })
@@ -58,7 +58,7 @@ describe('a member under sustained overload', () => {
     expect(watching.changes.map((change) => change.weight)).toEqual([0.75, 0.5, 0.25, 0.5, 0.75, 1])
   })
 
-  test('keeps its weight when all are busy, when it is alone, and when the load is intermittent', () => {
+  test('keeps its weight if all members are busy, if it is the only member, or if the load is intermittent', () => {
     const watching = new LoadSimulation()
     watching.run(10 * minuteMs, { n1: always(99), n2: always(80), n3: always(85) })
     watching.run(10 * minuteMs, { n1: always(99) })
@@ -85,7 +85,7 @@ describe('a member under sustained overload', () => {
   })
 })
 
-test('a lower weight moves users like a lower capacity, and no more than necessary', () => {
+test('halving a member’s weight moves the same users as halving its capacity, and only users that it stored', () => {
   const members = ['n1', 'n2', 'n3', 'n4', 'n5'].map((name) => ({ id: id(name), capacity: 2 }))
   const spared = members.map((member) => (member.id === 'n1' ? { ...member, weight: 0.5 } : member))
   const smaller = members.map((member) => (member.id === 'n1' ? { ...member, capacity: 1 } : member))
@@ -99,7 +99,7 @@ test('a lower weight moves users like a lower capacity, and no more than necessa
   }
 })
 
-test('the primary commits the weight, and every node uses it for placement', async () => {
+test('the primary commits an overloaded member’s lower weight, and every node uses it to place users', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const busy = cluster.hosts.find((host) => host !== cluster.primary)

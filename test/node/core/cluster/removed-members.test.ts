@@ -72,7 +72,7 @@ async function guestWithPair(
   return { user: guest.user.id, pair, others }
 }
 
-test('two members removed while partitioned together hand off their acknowledged writes', async () => {
+test('two members that are removed during a partition send the cart changes that they accepted to the others when it heals', async () => {
   const cluster = await startCluster({ nodes: 5 })
   await cluster.waitFor('five voters', () => cluster.voters().length === 5)
   const sku = await getSku(cluster)

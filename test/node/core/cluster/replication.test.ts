@@ -7,7 +7,7 @@ import type { Host } from '#test/sim/machines/host.ts'
 import type { Clock } from '#util/clock.ts'
 import { LagTracker } from '#util/lag.ts'
 
-test('a replica is behind until it first catches up and when it stalls, not while it keeps up', () => {
+test('a replica counts as behind until it first catches up and whenever it stalls, but not while it follows with a short lag', () => {
   let nowMs = 0
   const lag = new LagTracker({ monotonicMs: () => nowMs } as Clock)
   const steps = [
@@ -29,7 +29,7 @@ test('a replica is behind until it first catches up and when it stalls, not whil
   ])
 })
 
-test('an item that only one member cannot get makes that member behind, and is not reported as lost', () => {
+test('an item that only one member cannot fetch is reported as still being copied, and not as lost', () => {
   const backlogs = [
     {
       kind: 'images',
@@ -50,7 +50,7 @@ test('an item that only one member cannot get makes that member behind, and is n
   ])
 })
 
-test('a voter that cannot store the log reports a log backlog, and each data kind has a metric', async () => {
+test('a voter whose log disk is full is reported as behind, and the lag metric has a value for each kind of data', async () => {
   const cluster = await stockedCluster(3)
   const primary = cluster.primary as Host
   const voter = cluster.hosts.find((host) => host !== primary) as Host
@@ -84,7 +84,7 @@ test('a voter that cannot store the log reports a log backlog, and each data kin
   await cluster.poll('all is well', () => primary.api.cluster.view().condition.state === 'well')
 })
 
-test('a removed member is settled only when the others have its carts', async () => {
+test('the status says to keep a removed member running until the other members have its carts', async () => {
   const cluster = await stockedCluster(4, { nodeConfig: { serverSetSize: 1, cartAcks: 1 } })
   const [first, leaving] = cluster.hosts as [Host, Host]
   const users = Array.from({ length: 150 }, () => cluster.findGuestWithServerSet(leaving.name))

@@ -37,7 +37,7 @@ async function remove(cluster: SimulatedCluster, host: Host, confirmed = false):
   host.kill({ dark: true })
 }
 
-test('grows from 1 to 3 to 5 voters and back, removing the primary too, while changes succeed', async () => {
+test('the cluster shrinks from five voters to one as members are removed, including the primary, and keeps accepting changes', async () => {
   const cluster = await startCluster({ nodes: 5 })
   await waitForVoters(cluster, 5)
   const counts = watchCounts(cluster)
@@ -54,7 +54,7 @@ test('grows from 1 to 3 to 5 voters and back, removing the primary too, while ch
   expect(cluster.violations.filter((text) => !text.includes('was removed from the cluster'))).toEqual([])
 })
 
-test('an action that leaves a single replica of the orders changes nothing until confirmed', async () => {
+test('an operator’s action that would leave only one voter changes nothing until it is confirmed', async () => {
   const cluster = await startCluster({ nodes: 2 })
   await waitForVoters(cluster, 2)
   const both = cluster.voters()
@@ -83,7 +83,7 @@ test('an action that leaves a single replica of the orders changes nothing until
   await waitForVoters(cluster, 2)
 })
 
-test('of two concurrent removals that would leave one replica, only one succeeds unconfirmed', async () => {
+test('of two concurrent, unconfirmed removals that together would leave one voter, only one succeeds', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await waitForVoters(cluster, 3)
   const [via, ...others] = cluster.hosts as [Host, Host, Host]
@@ -130,7 +130,7 @@ test('a caught-up third node becomes a voter even if one of the two voters dies 
   await cluster.run(changeCatalog(third))
 })
 
-test('a voter is not removed while its only replacement is dead, which the error names', async () => {
+test('a voter is not removed while the only member that could replace it is dead, and the error names that member', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await waitForVoters(cluster, 3)
   const primary = cluster.primary as Host
@@ -146,7 +146,7 @@ test('a voter is not removed while its only replacement is dead, which the error
   await cluster.run(changeCatalog(primary))
 })
 
-test('a voter is not removed just after another one has died undetected, and orders continue', async () => {
+test('removing a voter fails if another voter has just died unnoticed, and the cluster keeps committing', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await waitForVoters(cluster, 3)
   const primary = cluster.primary as Host
@@ -160,7 +160,7 @@ test('a voter is not removed just after another one has died undetected, and ord
   await cluster.run(changeCatalog(primary))
 })
 
-test('a voter is replaced before its removal, even as the only voter or on a repeated request', async () => {
+test('a voter’s removal completes only after another member has its vote, even if it is the only voter or the request is sent twice', async () => {
   const cluster = await startCluster({ nodes: 2, eligible: 1 })
   await waitForVoters(cluster, 1)
   const [only, other] = cluster.hosts as [Host, Host]
@@ -213,7 +213,7 @@ test('a voter is replaced only after it has been down for --replace-voter-after'
   })
 })
 
-test('neither a pause of the primary nor a failover restarts the wait for a dead voter', async () => {
+test('the wait before a dead voter is replaced does not start over when the primary pauses or fails over', async () => {
   const cluster = await startCluster({ nodes: 6 })
   await waitForVoters(cluster, 5)
   const voters = cluster.voters()
@@ -242,7 +242,7 @@ test('a dead voter stays a voter if there is no replacement', async () => {
   await cluster.run(changeCatalog(cluster.primary as Host))
 })
 
-test('a non-voter becomes a voter even if broadcasts arrive faster than a snapshot transfer', async () => {
+test('a non-voter becomes a voter even if new catalog versions keep arriving during its snapshot transfer', async () => {
   const limits = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
   const cluster = await startCluster({ nodes: 2, eligible: 1, limits })
   await waitForVoters(cluster, 1)

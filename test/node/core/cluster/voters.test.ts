@@ -75,7 +75,7 @@ function settle(
 }
 
 describe('voter selection', () => {
-  test('the target is every eligible member up to three, three of four, and five of five or more', () => {
+  test('the target number of voters is all eligible members up to three, three for four members, and five for five or more', () => {
     expect([1, 2, 3, 4, 5, 6, 25].map(targetVoterCount)).toEqual([1, 2, 3, 3, 5, 5, 5])
   })
 
@@ -86,7 +86,7 @@ describe('voter selection', () => {
     expect(settle([member('n1'), member('n2', dead)], config('n1 n2')).steps).toEqual([])
   })
 
-  test('the first learner waits for a second, so a new cluster of three does not rest at two voters', () => {
+  test('a sole voter briefly waits for a second learner before promoting the first, so that a new cluster does not stay at two voters', () => {
     const [one, two, three] = ['n1', 'n2', 'n3'].map((name) => member(name)) as [
       VoterCandidate,
       VoterCandidate,
@@ -102,7 +102,7 @@ describe('voter selection', () => {
     )
   })
 
-  test('two members become voters if the third is long dead, but wait if it is only briefly down', () => {
+  test('a sole voter promotes its one live learner if the other learner has long been dead, but waits if it is only briefly down', () => {
     const members = [member('n1'), member('n2'), member('n3', dead)]
     expect(settle(members, config('n1', 'n2 n3')).at.voters).toEqual(['n1', 'n2'])
     expect(settle([member('n1'), member('n2'), member('n3', away)], config('n1', 'n2 n3')).steps).toEqual([])
@@ -121,7 +121,7 @@ describe('voter selection', () => {
     expect(settle([member('n1'), leaving], config('n1 n2')).steps).toEqual(['remove: n1 | '])
   })
 
-  test('with two of five dead, a live voter is removed only after a dead one', () => {
+  test('with two of five voters dead, a dead voter is removed before a live ineligible one, so that a majority stays alive', () => {
     const members = [
       member('n1'),
       member('n2', away),
@@ -133,7 +133,7 @@ describe('voter selection', () => {
     expect(steps).toEqual(['remove: n1 n2 n4 n5 | ', 'remove: n1 n2 n5 | '])
   })
 
-  test('1 → 3: first two learners, then both are promoted back to back', () => {
+  test('to grow from one voter to three, two learners are added first, and then both are promoted back to back', () => {
     const { steps } = settle([member('n1'), member('n2'), member('n3')], config('n1'))
     expect(steps).toEqual([
       'learner: n1 | n2',
@@ -143,7 +143,7 @@ describe('voter selection', () => {
     ])
   })
 
-  test('1 → 3 starts only when two learners are caught up and alive', () => {
+  test('growing from one voter to three begins only when two learners are alive and caught up', () => {
     const slow = member('n3', { caughtUp: false })
     expect(formatDecision(decide([member('n1'), member('n2'), slow], config('n1', 'n2 n3')))).toBe('none')
     expect(
@@ -151,19 +151,19 @@ describe('voter selection', () => {
     ).toBe('none')
   })
 
-  test('3 → 5 in the same way', () => {
+  test('to grow from three voters to five, two learners are promoted back to back', () => {
     const members = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6'].map((name) => member(name))
     const { steps, at } = settle(members, config('n1 n2 n3'))
     expect(steps.slice(-2)).toEqual(['promote: n1 n2 n3 n4 | n5', 'promote: n1 n2 n3 n4 n5 | '])
     expect(at.voters).toHaveLength(5)
   })
 
-  test('four voters go back to three if there is no spare', () => {
+  test('four voters shrink to three if no other member can become the fifth', () => {
     const five = [member('n1'), member('n2', away), member('n3'), member('n4'), member('n5', away)]
     expect(formatDecision(decide(five, config('n1 n2 n3 n4')))).toBe('remove: n1 n3 n4 | ')
   })
 
-  test('deaths never reduce the number of voters', () => {
+  test('the number of voters is never reduced because voters have died', () => {
     const members = [member('n1'), member('n2', dead), member('n3', dead)]
     expect(formatDecision(decide(members, config('n1 n2 n3')))).toBe('none')
   })
@@ -179,12 +179,12 @@ describe('voter selection', () => {
     expect(settle(briefly, config('n1 n2 n3')).steps).toEqual([])
   })
 
-  test('if the dead voter returns after its replacement was promoted, 4 still becomes 3', () => {
+  test('four live voters shrink to three, as when a dead voter returns after its replacement was promoted', () => {
     const members = ['n1', 'n2', 'n3', 'n4'].map((name) => member(name))
     expect(settle(members, config('n1 n2 n3 n4')).at.voters).toHaveLength(3)
   })
 
-  test('the set shrinks when an operator removes a member or makes it ineligible', () => {
+  test('the number of voters shrinks when an operator removes a member or makes it ineligible', () => {
     expect(settle([member('n1'), member('n2')], config('n1 n2 n3')).steps).toEqual(['remove: n1 n2 | '])
     expect(settle([member('n1')], config('n1 n2')).steps).toEqual(['remove: n1 | '])
     const members = [member('n1'), member('n2'), member('n3', { eligible: false })]
@@ -193,7 +193,7 @@ describe('voter selection', () => {
     expect(settle(four, config('n1 n2 n3 n4 n5')).at.voters).toEqual(['n1', 'n2', 'n3'])
   })
 
-  test('a replacement is promoted first where possible', () => {
+  test('an ineligible voter is removed only after another member has been promoted in its place', () => {
     const members = [member('n1'), member('n2'), member('n3', { eligible: false }), member('n4')]
     expect(settle(members, config('n1 n2 n3')).steps).toEqual([
       'learner: n1 n2 n3 | n4',
@@ -202,7 +202,7 @@ describe('voter selection', () => {
     ])
   })
 
-  test('a member replaced under its name counts as removed, and its successor takes its place', () => {
+  test('a voter whose name a new node has taken over is removed, and the new node becomes a voter in its place', () => {
     const members = [member('n1'), member('n2'), member('n3again')]
     expect(settle(members, config('n1 n2 n3')).at.voters).toEqual(['n1', 'n2', 'n3again'])
   })
@@ -235,12 +235,15 @@ describe('voter selection', () => {
     ['a1 a2 a3 a4 b1 c1', 'a1 a2 a3 a4 b1', 'a1 a2 a3 b1 c1'],
     ['a1 a2 b1 c1', 'a1 a2 b1', 'a1 b1 c1'],
     ['a1 a2 a3 b1', 'a1 a2 a3', 'a1 a2 b1'],
-  ])('members %s with voters %s end with voters %s', (names, from, voters) => {
-    const members = names.split(' ').map((name) => member(name, { zone: name[0] as string }))
-    expect(settle(members, config(from), 'a1').at).toEqual(config(voters))
-  })
+  ])(
+    'voters spread over the zones a, b and c: with members %s, the voters %s become %s',
+    (names, from, voters) => {
+      const members = names.split(' ').map((name) => member(name, { zone: name[0] as string }))
+      expect(settle(members, config(from), 'a1').at).toEqual(config(voters))
+    },
+  )
 
-  test('a vote moves to another zone only while all voters are responsive', () => {
+  test('a voter is replaced to even out the zones only while all voters are responsive', () => {
     const members = ['a1', 'b1', 'b2', 'c1'].map((name) => member(name, { zone: name[0] as string }))
     const busy = members.map((one) => (one.id === 'b2' ? { ...one, ...away } : one))
     expect(settle(busy, config('a1 b1 b2'), 'a1').steps).toEqual([])
@@ -267,36 +270,39 @@ function unevenness(members: readonly VoterCandidate[], { voters }: RaftConfig):
  * For random clusters the decisions terminate, never at 4 voters, with two replicas where possible and with
  * balanced zones. Deaths alone never reduce the voter count.
  */
-test.each(Array.from({ length: 20 }, (_, block) => block))('random situations, block %i', (block) => {
-  for (let seed = block * 200; seed < block * 200 + 200; seed += 1) {
-    const random = randomFrom(seed)
-    const names = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7'].slice(0, 1 + Math.floor(random() * 7))
-    const operatorActs = random() < 0.5
-    const members = names
-      .filter((name) => name === 'n1' || !operatorActs || random() < 0.85)
-      .map((name) => {
-        const fate = random()
-        const life = name === 'n1' || fate < 0.6 ? {} : fate < 0.8 ? dead : away
-        const zone = ['a', 'b', 'c'][Math.floor(random() * 4)]
-        return member(name, { ...life, zone, eligible: !operatorActs || random() < 0.85 })
-      })
-    const voters = names.slice(0, 1 + Math.floor(random() * Math.min(5, names.length)))
-    const learners = names.filter((name) => !voters.includes(name) && random() < 0.3)
-    const before = config(voters.join(' '), learners.join(' '))
-    const { at, steps } = settle(members, before)
-    const why = `seed ${seed}: ${JSON.stringify({ members, before, at, steps })}`
-    const eligibleCount = members.filter(({ eligible }) => eligible).length
-    const liveCount = members.filter(({ eligible, alive }) => eligible && alive).length
-    if (eligibleCount > 0) assert.notEqual(at.voters.length, 4, why)
-    // A learner that has only just gone down is waited for.
-    const isWaiting = members.some(({ id, alive }) => !alive && at.learners.includes(id))
-    if (!isWaiting) assert(at.voters.length >= Math.min(liveCount, 3), why)
-    const isWhole = voters.length !== 4 && voters.length <= targetVoterCount(names.length)
-    if (!operatorActs && isWhole) assert(at.voters.length >= voters.length, why)
-    if (members.every(({ alive }) => alive) && eligibleCount > 0) {
-      assert.equal(at.voters.length, targetVoterCount(eligibleCount), why)
-      assert.deepEqual(at.learners, [], why)
-      assert(unevenness(members, at) < 2, why)
+test.each(Array.from({ length: 20 }, (_, block) => block))(
+  'from random members and failures, the set of voters settles at a valid size and spread (seed block %i)',
+  (block) => {
+    for (let seed = block * 200; seed < block * 200 + 200; seed += 1) {
+      const random = randomFrom(seed)
+      const names = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7'].slice(0, 1 + Math.floor(random() * 7))
+      const operatorActs = random() < 0.5
+      const members = names
+        .filter((name) => name === 'n1' || !operatorActs || random() < 0.85)
+        .map((name) => {
+          const fate = random()
+          const life = name === 'n1' || fate < 0.6 ? {} : fate < 0.8 ? dead : away
+          const zone = ['a', 'b', 'c'][Math.floor(random() * 4)]
+          return member(name, { ...life, zone, eligible: !operatorActs || random() < 0.85 })
+        })
+      const voters = names.slice(0, 1 + Math.floor(random() * Math.min(5, names.length)))
+      const learners = names.filter((name) => !voters.includes(name) && random() < 0.3)
+      const before = config(voters.join(' '), learners.join(' '))
+      const { at, steps } = settle(members, before)
+      const why = `seed ${seed}: ${JSON.stringify({ members, before, at, steps })}`
+      const eligibleCount = members.filter(({ eligible }) => eligible).length
+      const liveCount = members.filter(({ eligible, alive }) => eligible && alive).length
+      if (eligibleCount > 0) assert.notEqual(at.voters.length, 4, why)
+      // A learner that has only just gone down is waited for.
+      const isWaiting = members.some(({ id, alive }) => !alive && at.learners.includes(id))
+      if (!isWaiting) assert(at.voters.length >= Math.min(liveCount, 3), why)
+      const isWhole = voters.length !== 4 && voters.length <= targetVoterCount(names.length)
+      if (!operatorActs && isWhole) assert(at.voters.length >= voters.length, why)
+      if (members.every(({ alive }) => alive) && eligibleCount > 0) {
+        assert.equal(at.voters.length, targetVoterCount(eligibleCount), why)
+        assert.deepEqual(at.learners, [], why)
+        assert(unevenness(members, at) < 2, why)
+      }
     }
-  }
-})
+  },
+)

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { changeCatalog, startCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 
-test('a draining voter with the only complete log is elected, and yields once one catches up', async () => {
+test('a draining voter that has the only complete log is elected, and hands the primary role over once another voter has caught up', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const primary = cluster.primary as Host

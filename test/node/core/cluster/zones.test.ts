@@ -31,7 +31,7 @@ test('no zone has a majority of five voters, so the log survives the loss of the
   await cluster.changeCatalog(replace('lamp', { title: 'Lamp', variants: [variant('LAMP', 1_000)] }))
 })
 
-test('carts and votes follow a node that restarts in another zone', async () => {
+test('when a node restarts in another zone, every member learns its new zone, and each cart’s replicas still span two zones', async () => {
   const cluster = await startCluster({ nodes: 4, zones: 'aaab' })
   await cluster.waitForVoters()
   const users = Array.from({ length: 50 }, () => cluster.guest())

@@ -5,7 +5,7 @@ import { user } from '#test/fixtures/stores.ts'
 import type { ClusterTime } from '#util/clock.ts'
 import type { MemberId } from '#util/ids.ts'
 
-test('an assignment that arrives while the previous one is being written is persisted too', async () => {
+test('a home server assignment that arrives while the previous one is being written to disk is persisted too', async () => {
   const { scheduler, clock, local, commit } = slowDisk(100)
   const clusterTime = { nowMs: () => clock.wallMs() } as ClusterTime
   const sessions = new AssignmentStore(clusterTime, local, commit)

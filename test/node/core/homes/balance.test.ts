@@ -69,7 +69,7 @@ describe.each([
   ['equal', [1, 1, 1, 1, 1]],
   ['unequal', [2, 1, 1, 3, 1]],
 ])('with %s capacities', (_name, capacities) => {
-  test(`${guests} guests come through random nodes; a node is killed and replaced`, async () => {
+  test(`${guests} guests are spread evenly over the members, also after a node is killed and replaced`, async () => {
     cluster = await stockedCluster(5, { capacities })
     const users = Array.from({ length: guests }, () => cluster.guest())
     await forEach(users, (user) => anyNode().parts.homes.assign(user))
@@ -100,7 +100,7 @@ describe.each([
   })
 })
 
-describe('a member that was drained and is back', () => {
+describe('a member that returns to service after being drained', () => {
   const usersCount = 79
   const usersOf = (name: string): number => {
     const { id, parts } = cluster.host(name)
@@ -128,7 +128,7 @@ describe('a member that was drained and is back', () => {
     ['as busy as the others', 40],
     // One load step above the other two, which is common for a node that has just started.
     ['a little busier', 55],
-  ])('gets its share though it is %s', async (_how, loadPercent) => {
+  ])('gets its share of the active users when it is %s', async (_how, loadPercent) => {
     const users = await arriveAndDrain(1)
     for (const name of ['n2', 'n3']) cluster.host(name).loadPercent = 45
     cluster.host('n1').loadPercent = loadPercent
@@ -138,7 +138,7 @@ describe('a member that was drained and is back', () => {
     expect(Math.max(...counts) - Math.min(...counts), `users: ${counts.join(', ')}`).toBeLessThan(4)
   })
 
-  test('gets no users while its CPU is much busier', async () => {
+  test('gets no users while its CPU is much busier than the other members’', async () => {
     const users = await arriveAndDrain(1)
     cluster.host('n1').loadPercent = 60
     await cluster.setDraining(cluster.host('n1'), false)
@@ -149,7 +149,7 @@ describe('a member that was drained and is back', () => {
     expect(usersOf('n1')).toBeGreaterThan(20)
   })
 
-  test('gets no idle users, who cause no load', async () => {
+  test('is not given idle users, because they cause no load', async () => {
     await arriveAndDrain(1)
     await cluster.runFor(10_000)
     const moves = cluster.totals().get('migrations_total')

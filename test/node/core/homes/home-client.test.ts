@@ -24,7 +24,7 @@ async function shopper(): Promise<{ user: UserId; home: Host; app: Host }> {
 const lamps = async (user: UserId, at: Host): Promise<number | undefined> =>
   (await cluster.run(at.api.carts.view(user))).items[0]?.quantity
 
-describe('a node outside the server set', () => {
+describe('a node that does not store the user’s cart', () => {
   test('returns the home server’s response, and stores no replica', async () => {
     cluster = await stockedCluster(5)
     const { user, home, app } = await shopper()
@@ -52,7 +52,7 @@ describe('a node outside the server set', () => {
 
 describe('a home server that dies', () => {
   test.each(['before the request', 'with the request on its way', 'after the change, before its response'])(
-    '%s neither loses nor duplicates a change',
+    'neither loses nor duplicates a cart change if it dies %s',
     async (when) => {
       cluster = await stockedCluster(5)
       const { user, home, app } = await shopper()
@@ -70,7 +70,7 @@ describe('a home server that dies', () => {
     },
   )
 
-  test('without closing its port delays one request by about 600 ms, and the next not at all', async () => {
+  test('delays one request by about 600 ms, and the next not at all, if it goes silent without closing its port', async () => {
     cluster = await stockedCluster(5)
     const { user, home, app } = await shopper()
     cluster.isolate(home)
@@ -82,7 +82,7 @@ describe('a home server that dies', () => {
     expect(cluster.nowMs - beganAtMs).toBeLessThan(20)
   })
 
-  test('with the whole server set: 503 if the change did not happen, 504 if that is unknown', async () => {
+  test('together with all replicas causes outcome-unknown for a change in flight, and no-home for a later change', async () => {
     cluster = await stockedCluster(5)
     const { user, home, app } = await shopper()
     const set = cluster.serverSet(user)
@@ -103,7 +103,7 @@ function cutFromReplicas(home: Host, app: Host): void {
   for (const other of others) cluster.network.block(home.id, other.id)
 }
 
-test('a busy but responsive home server is waited for', async () => {
+test('a request waits for a busy home server that still responds to pings, and does not fail over', async () => {
   cluster = await stockedCluster(5)
   const { user, home, app } = await shopper()
   cutFromReplicas(home, app)
@@ -113,7 +113,7 @@ test('a busy but responsive home server is waited for', async () => {
   expect(acks).toBe(1)
 })
 
-test('a home server whose catalog is older than what the shopper saw is replaced', async () => {
+test('a user gets a new home server if the current one has an older catalog than the shopper has already seen', async () => {
   cluster = await stockedCluster(5)
   const { user, home, app } = await shopper()
   home.api.catalog.waitForVersion = async () => await Promise.resolve(false)
@@ -123,7 +123,7 @@ test('a home server whose catalog is older than what the shopper saw is replaced
   expect(cart.total).toBe(2_000)
 })
 
-test('a home server that stalled checks for a successor before it serves again', async () => {
+test('a home server that resumes from a pause checks whether another member has taken over a user before it serves that user', async () => {
   cluster = await stockedCluster(5)
   const { user, home, app } = await shopper()
   const other = cluster.hosts.find((node) => node !== home && node !== app) as Host
@@ -142,7 +142,7 @@ test('when all members respond slowly, no user moves and all are served', async 
     expect((await cluster.run(app.api.carts.change(user, lamp))).cart.home.node).toBe(home.name)
 })
 
-test('a node that the home servers don’t know as a member yet responds 503, not their error', async () => {
+test('a node that the home servers don’t know as a member yet fails a request with the retryable no-home, and not with their error', async () => {
   cluster = await stockedCluster(5)
   const { user, app } = await shopper()
   for (const { parts } of cluster.serverSet(user)) {
@@ -153,7 +153,7 @@ test('a node that the home servers don’t know as a member yet responds 503, no
   await expect(cluster.run(app.api.carts.change(user, lamp))).rejects.toMatchObject({ code: 'no-home' })
 })
 
-test('an overloaded home server responds with overloaded, and no takeover happens', async () => {
+test('an overloaded home server fails a request with overloaded, and no other member takes the user over', async () => {
   cluster = await stockedCluster(5)
   const { user, home, app } = await shopper()
   cutFromReplicas(home, app)

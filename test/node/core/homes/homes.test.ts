@@ -42,8 +42,8 @@ const response = (own: LookupResponse['assignment'], serving: boolean, draining 
   isIdle: false,
 })
 
-describe('assignments', () => {
-  test('are ordered by epoch, then home', () => {
+describe('home server assignments', () => {
+  test('are ordered by epoch, and then by the home server’s id', () => {
     expect(compareAssignments(assignment(2, a), assignment(1, b))).toBeGreaterThan(0)
     expect(compareAssignments(assignment(1, a), assignment(1, b))).toBeLessThan(0)
     expect(compareAssignments(assignment(1, a), assignment(1, a))).toBe(0)
@@ -142,7 +142,7 @@ describe('the read quorum', () => {
   const complete = (groups: MemberId[][], responded: MemberId[]): boolean =>
     hasReadQuorum(groups, new Set(responded), 2)
 
-  test('needs S − W + 1 responses from each server set', () => {
+  test('needs S − W + 1 responses from each set of S replicas, where W is the write quorum', () => {
     expect(complete([[a, b, c]], [a])).toBe(false)
     expect(complete([[a, b, c]], [a, b])).toBe(true)
     expect(complete([[a, b]], [a])).toBe(true)
@@ -152,14 +152,14 @@ describe('the read quorum', () => {
   })
 })
 
-describe('nodes', () => {
+describe('home servers in a cluster', () => {
   let cluster: SimulatedCluster
   const outside = (user: UserId): Host[] => {
     const set = cluster.serverSet(user)
     return cluster.hosts.filter((host) => !set.includes(host))
   }
 
-  test('agree on one home server whichever node gets the request, and query no other members', async () => {
+  test('all nodes agree on a user’s home server, and forward requests to it without asking other members', async () => {
     cluster = await stockedCluster(5)
     const user = cluster.guest()
     const home = await cluster.findHome(user, cluster.host('n1'))
@@ -171,7 +171,7 @@ describe('nodes', () => {
     )
   })
 
-  test('take over a dead home server well within 300 ms, an unresponsive one in about 600 ms', async () => {
+  test('a user gets a new home server within 150 ms if the old one was killed, and within 750 ms if it is unresponsive', async () => {
     cluster = await stockedCluster(5)
     const user = cluster.guest()
     const at = outside(user)[0] as Host
@@ -191,7 +191,7 @@ describe('nodes', () => {
     expect(cluster.nowMs - beganAtMs).toBeLessThan(750)
   })
 
-  test('a returning home server learns of its successor before it serves', async () => {
+  test('a former home server that returns learns of the user’s new home server before it serves the user', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home } = await cluster.add(user, cluster.host('n1'))
@@ -205,7 +205,7 @@ describe('nodes', () => {
     expect(home.parts.homes.assignment(user)).toEqual(next.parts.homes.assignment(user))
   })
 
-  test('a home server stops serving when a cart arrives with a higher assignment', async () => {
+  test('a home server stops serving a user when the user’s cart arrives with a newer home server assignment', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home } = await cluster.add(user, cluster.host('n1'))
@@ -217,7 +217,7 @@ describe('nodes', () => {
     expect(await cluster.findHome(user, home)).toBe(next)
   })
 
-  test('a user whose whole server set is down gets no-home until a member returns', async () => {
+  test('a user whose replicas are all down gets a no-home error until one of them returns', async () => {
     cluster = await stockedCluster(5)
     const user = cluster.guest()
     const at = outside(user)[0] as Host
@@ -232,7 +232,7 @@ describe('nodes', () => {
     expect((await cluster.run(at.api.carts.view(user))).total).toBe(1_000)
   })
 
-  test('a draining member becomes home server only if there is no other', async () => {
+  test('a draining member becomes a user’s home server only if no other member can', async () => {
     cluster = await stockedCluster(3)
     for (const host of cluster.hosts.slice(0, 2)) await cluster.setDraining(host, true)
     for (let count = 0; count < 10; count += 1)
@@ -252,7 +252,7 @@ describe('nodes', () => {
     for (const node of cluster.hosts) expect(node.parts.homes.loads.get(node.id).users).toBeGreaterThan(8)
   })
 
-  test('make the first live member of a set responsible for the cart, the home server first', async () => {
+  test('exactly one node is responsible for a cart: its home server, or else its first live replica', async () => {
     cluster = await stockedCluster(5, { hasOwnVoters: true })
     const user = cluster.guest()
     const home = await cluster.findHome(user, cluster.host('n1'))

@@ -43,7 +43,7 @@ const respondedWithinMs = 9_000
 // Ten rounds during the second of retrying an unreachable set, and a few before.
 const forwardedMax = 14
 
-test('a request is served or refused in time despite conflicting assignments', async () => {
+test('a request is served or refused in time, without a forwarding loop, even if nodes disagree about the user’s home server', async () => {
   const ends = new Map<string, number>()
   for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
     const cluster = await stockedCluster(5, { seed })
@@ -73,7 +73,7 @@ test('a request is served or refused in time despite conflicting assignments', a
   expect([...ends.keys()].sort()).toEqual(['no-home', 'served elsewhere', 'served here'])
 })
 
-test('after the faults end, all nodes converge on one home server', async () => {
+test('after random faults end, all nodes agree on one home server for a user', async () => {
   for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
     const cluster = await stockedCluster(5, { seed })
     const user = await confuse(cluster, seed)

@@ -21,7 +21,7 @@ function isSameOrder(one: readonly MemberId[], other: readonly MemberId[]): bool
   return common.join() === other.filter((id) => one.includes(id)).join()
 }
 
-test('a join changes a set only by replacing one member with the new one', () => {
+test('when a member joins, a user’s replica set changes at most by replacing one member with the new one', () => {
   fc.assert(
     fc.property(list, member, user, fc.integer({ min: 1, max: 5 }), (members, newcomer, who, size) => {
       fc.pre(members.every(({ id }) => id !== newcomer.id))
@@ -35,7 +35,7 @@ test('a join changes a set only by replacing one member with the new one', () =>
   )
 })
 
-test('a leave adds at most one other member to a set, and keeps the order', () => {
+test('when a member leaves, a user’s replica set gains at most one member, and the others keep their order', () => {
   fc.assert(
     fc.property(list, fc.nat(), user, fc.integer({ min: 1, max: 5 }), (members, pick, who, size) => {
       fc.pre(members.length > 0)
@@ -53,7 +53,7 @@ test('a leave adds at most one other member to a set, and keeps the order', () =
   )
 })
 
-test('a set of two or more spans two zones whenever two exist', () => {
+test('a replica set of two or more members spans two zones whenever the cluster has two', () => {
   fc.assert(
     fc.property(list, user, fc.integer({ min: 2, max: 5 }), (members, who, size) => {
       const zones = (ids: readonly MemberId[]): number =>
@@ -64,7 +64,7 @@ test('a set of two or more spans two zones whenever two exist', () => {
   )
 })
 
-test('members without capacity are in no set, all others can be', () => {
+test('a member with capacity 0 is in no user’s replica set, and every other member can be in one', () => {
   fc.assert(
     fc.property(list, user, (members, who) => {
       const able = members.filter(({ capacity }) => capacity > 0)

@@ -13,7 +13,7 @@ const user = (number: number): UserId => `g20000-${number.toString(16).padStart(
 const members = (count: number, capacity = 1): { id: MemberId; capacity: number }[] =>
   Array.from({ length: count }, (_, index) => ({ id: `member${index + 1}` as MemberId, capacity }))
 
-describe('server sets', () => {
+describe('server sets (the members that store a user’s data)', () => {
   test('do not depend on the order of the members list', () => {
     const list = members(9)
     for (let number = 0; number < 50; number += 1)
@@ -21,12 +21,12 @@ describe('server sets', () => {
   })
 
   // Placement decides where carts are stored, so a different result after an upgrade would strand them.
-  test('are unchanged since the first release', () => {
+  test('are computed exactly as in the first release', () => {
     const first = [1, 2].map((number) => serverSet(user(number), members(5), 3).join(' '))
     expect(first).toEqual(['member1 member3 member5', 'member2 member4 member5'])
   })
 
-  test('are as large as there are members with capacity', () => {
+  test('are limited in size by the number of members that have capacity', () => {
     expect(serverSet(user(1), [], 3)).toEqual([])
     expect(serverSet(user(1), members(2), 3)).toHaveLength(2)
     const list = members(4).map((member, index) => ({ ...member, capacity: index === 0 ? 0 : 1 }))
@@ -104,7 +104,7 @@ describe('the least loaded member', () => {
 })
 
 /** Compares the server sets of 6,000 users before and after a join. */
-test('a new member takes its fair share of slots, and no other slot changes', () => {
+test('a new member takes its fair share of the users’ replicas, and no replica moves between the old members', () => {
   for (const count of [3, 5, 10, 25]) {
     const before = members(count)
     const after = members(count + 1)

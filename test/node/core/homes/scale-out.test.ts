@@ -36,7 +36,7 @@ async function measureBusiest(entries: readonly Host[], rate: number, seconds: n
   return { most: Math.max(...counts.values()) / mean, least: Math.min(...counts.values()) / mean }
 }
 
-test('with 12 nodes in three zones, visits need no lookup and stay in their zone', async () => {
+test('with 12 nodes in three zones, a new guest gets a home server in the entry node’s zone, and requests need no lookup', async () => {
   cluster = await stockedCluster(12, { zones: 'abcabcabcabc', eligible: 3 })
   await cluster.runFor(3_000)
   cluster.sent.length = 0
@@ -70,7 +70,7 @@ test('a guest who never uses a cart costs no message and no disk write', async (
   expect(at.stores.local.assignments.get(session.user)?.assignment).toEqual({ epoch: 1, home: at.id })
 })
 
-describe('an assignment that is only in memory', () => {
+describe('a new user’s home server assignment that is not on disk yet', () => {
   async function arrive(): Promise<{ home: Host; session: Session }> {
     cluster = await stockedCluster(5)
     await cluster.runFor(2_000)
@@ -78,7 +78,7 @@ describe('an assignment that is only in memory', () => {
     return { home, session: await cluster.run(createGuest(home)) }
   }
 
-  test('is replaced after a restart, and all nodes then use one home server', async () => {
+  test('is lost when the home server restarts, and all nodes then agree on one home server', async () => {
     const { home, session } = await arrive()
     home.kill()
     home.start()
@@ -105,7 +105,7 @@ describe('an assignment that is only in memory', () => {
 })
 
 test.each(['drained', 'dead', 'another'])(
-  'a hint that names a %s member costs one more hop at most',
+  'if the session names a wrong home server (%s member), a request costs at most one extra hop',
   async (how) => {
     cluster = await stockedCluster(6, { eligible: 3 })
     const old = cluster.host('n6')
@@ -129,7 +129,7 @@ test.each(['drained', 'dead', 'another'])(
   },
 )
 
-test('an account moves to the zone of a login only if it has been idle', async () => {
+test('a login in another zone moves the account’s home server to that zone only if the account has been idle', async () => {
   cluster = await stockedCluster(3, { zones: 'abc', nodeConfig: { idleAfterMs: 5_000 } })
   await cluster.runFor(2_000)
   const [first, second] = cluster.hosts as [Host, Host]
@@ -145,7 +145,7 @@ test('an account moves to the zone of a login only if it has been idle', async (
 })
 
 describe('new users', () => {
-  test('are spread even if one node gets all requests', async () => {
+  test('are spread over the members even if one node gets all requests', async () => {
     cluster = await stockedCluster(4)
     expect((await measureBusiest([cluster.host('n1')], 20, 30)).most).toBeLessThan(1.25)
   })
@@ -153,7 +153,7 @@ describe('new users', () => {
   test.each([
     ['gets requests', 4],
     ['gets no requests', 3],
-  ])('are spread in the minute after the join of a node that %s', async (_how, entries) => {
+  ])('are spread evenly in the minute after a node joins, if that node %s', async (_how, entries) => {
     cluster = await stockedCluster(3)
     for (const { id, stores } of cluster.up)
       for (let count = 0; count < 1_000; count += 1)
@@ -170,7 +170,7 @@ describe('new users', () => {
   })
 })
 
-test('a draining node neither reads nor moves its idle users, and they lose nothing', async () => {
+test('a draining node neither reads nor moves the carts of its idle users, and those users lose nothing', async () => {
   cluster = await stockedCluster(3)
   const leaving = cluster.host('n2')
   await cluster.runFor(2_000)
@@ -193,7 +193,7 @@ test('a draining node neither reads nor moves its idle users, and they lose noth
   expect(await cluster.run(read(session, cluster.host('n1')))).toMatchObject({ complete: true, total: 1_000 })
 })
 
-describe('after a stall', () => {
+describe('after a node’s process has stalled', () => {
   /**
    * Stalls a home server of 20 users while another member takes over the first. The pushes to it are lost.
    */
@@ -220,15 +220,15 @@ describe('after a stall', () => {
     return new Set(pulls.map(({ request }) => (request as unknown as Session).user)).size
   }
 
-  test('a node reads only the carts that another member took over', async () => {
+  test('the node re-reads from the replicas only those carts that another member took over meanwhile', async () => {
     expect(await stall(async () => undefined)).toBe(1)
   })
 
-  test('a node reads all carts that it shares with a member that is down', async () => {
+  test('the node re-reads all carts that it shares with a member that is down, and so can’t report its takeovers', async () => {
     expect(await stall(async (next) => next.kill())).toBe(20)
   })
 
-  test('a node reads all carts that it shares with a member that has restarted', async () => {
+  test('the node re-reads all carts that it shares with a member that has restarted, and so has forgotten its takeovers', async () => {
     const restart = async (next: Host): Promise<void> => {
       next.kill()
       next.start()

@@ -3,7 +3,7 @@ import { startBatchJob } from '#node/core/log/batch-job.ts'
 import { Scheduler, SimClock } from '#test/sim/machines/scheduler.ts'
 import type { Logger } from '#util/clock.ts'
 
-test('a job slows down while the log is busy, and catches up afterward', async () => {
+test('a background job slows down while the log is busy with other commands, and catches up afterward', async () => {
   const scheduler = new Scheduler()
   const raftDriver = { appliedIndex: 1, raft: { lastIndex: 2 } }
   let batches = 0

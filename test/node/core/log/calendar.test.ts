@@ -17,23 +17,26 @@ test.for<[string, number[], Partial<ClockReadings>, offset: number, isDoubted: b
   ['a confirmed jump', [400], { isConfirmed: true }, 400, false, 400],
   ['one wrong clock of three', [3, 0, 0], starting, 0, false, 0],
   ['one wrong clock of two', [3, 0], starting, 0, false, 0],
-])('%s', ([, days, given, offset, isDoubted, dated]) => {
-  const wallsMs = days.map((count) => count * dayMs)
-  const readings = {
-    clusterTimeMs: 0,
-    wallsMs,
-    isQuorum: true,
-    uptimeMs: dayMs,
-    isConfirmed: false,
-    ...given,
-  }
-  expect(checkCalendar({ offsetMs: 0, isDoubted: false }, readings)).toMatchObject([
-    { offsetMs: dated * dayMs, isDoubted, ...(offset !== dated && { doubtedMs: dated * dayMs }) },
-    dated * dayMs,
-  ])
-})
+])(
+  'the calendar follows, doubts or ignores the wall clocks as expected after %s',
+  ([, days, given, offset, isDoubted, dated]) => {
+    const wallsMs = days.map((count) => count * dayMs)
+    const readings = {
+      clusterTimeMs: 0,
+      wallsMs,
+      isQuorum: true,
+      uptimeMs: dayMs,
+      isConfirmed: false,
+      ...given,
+    }
+    expect(checkCalendar({ offsetMs: 0, isDoubted: false }, readings)).toMatchObject([
+      { offsetMs: dated * dayMs, isDoubted, ...(offset !== dated && { doubtedMs: dated * dayMs }) },
+      dated * dayMs,
+    ])
+  },
+)
 
-test('neither waiting nor a restart changes the verdict on a jump', () => {
+test('an unconfirmed jump of the wall clocks stays unconfirmed, however long the cluster waits and even after a restart', () => {
   const check = (calendar: Calendar, days: number, uptimeMs: number) =>
     checkCalendar(calendar, {
       clusterTimeMs: 0,
@@ -48,7 +51,7 @@ test('neither waiting nor a restart changes the verdict on a jump', () => {
   expect(check(afterJump[0], 20, 0)).toEqual(afterJump)
 })
 
-test('a corrected clock takes back the jump that it made at a start', () => {
+test('the calendar moves back when a wall clock that was 20 days ahead at startup is corrected', () => {
   const readings = { clusterTimeMs: 0, wallsMs: [0], isQuorum: true, uptimeMs: dayMs, isConfirmed: false }
   const [calendar] = checkCalendar({ offsetMs: 20 * dayMs, isDoubted: false }, readings)
   expect(calendar).toEqual({ offsetMs: 0, isDoubted: false })

@@ -6,7 +6,7 @@ import { systemClock } from '#server/runtime/system.ts'
 
 type Context = ConstructorParameters<typeof ChangePuller>[0]
 
-test('yields to the event loop between local pages', async () => {
+test('the change puller yields to the event loop between pages that it reads from the local database', async () => {
   let turn = 0
   const turns: number[] = []
   const feed = new ChangePuller({ clock: systemClock() } as Context, {

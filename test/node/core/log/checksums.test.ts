@@ -40,7 +40,7 @@ const unreadable = `data = 'z' || substr(data, 2)`
 const otherPrice = `data = replace(data, 'amount\\":100', 'amount\\":101')`
 
 test.for([unreadable, otherPrice])(
-  'a voter that rebuilds its rows gets a snapshot instead: %s',
+  'a voter that must rebuild its rows from a log with a damaged entry gets a snapshot instead (damage: %s)',
   async (assignment) => {
     const cluster = await begin(3)
     await change(cluster)
@@ -57,7 +57,7 @@ test.for([unreadable, otherPrice])(
   },
 )
 
-test('a primary sends a snapshot to a voter that lacks the damaged entry', async () => {
+test('a primary whose log has a damaged entry sends a snapshot to a voter that lacks that entry', async () => {
   const cluster = await begin(3)
   const primary = cluster.primary as Host
   const [lagging, other] = cluster.hosts.filter((host) => host !== primary) as [Host, Host]
@@ -78,7 +78,7 @@ test('a primary sends a snapshot to a voter that lacks the damaged entry', async
   expect(lagging.parts.metrics.value('snapshots_installed_total')).toBe(1)
 })
 
-test('a single node drops a damaged entry that it has applied, and keeps selling', async () => {
+test('a single node drops a damaged log entry that it has already applied, and keeps taking orders', async () => {
   const cluster = await begin(1)
   const [host] = cluster.hosts as [Host]
   await change(cluster)
@@ -88,7 +88,7 @@ test('a single node drops a damaged entry that it has applied, and keeps selling
   await change(cluster, host)
 })
 
-test('a single node that needs the damaged entry halts, and says why', async () => {
+test('a single node that still has to apply a damaged log entry halts, and says why', async () => {
   const cluster = await begin(1)
   const [host] = cluster.hosts as [Host]
   await change(cluster)
@@ -102,7 +102,7 @@ test('a single node that needs the damaged entry halts, and says why', async () 
 })
 
 test.for(['term = term + 1', `kind = 'noop'`, '"index" = "index" + 1000'])(
-  'a node that no longer knows what it acknowledged does not start: %s',
+  'a node does not start if the index, term or kind of a log entry is damaged: %s',
   async (assignment) => {
     const cluster = await begin(1)
     const [host] = cluster.hosts as [Host]
@@ -113,7 +113,7 @@ test.for(['term = term + 1', `kind = 'noop'`, '"index" = "index" + 1000'])(
 )
 
 test.for(['term = term - 1', 'vote = NULL', 'snapshot_term = snapshot_term + 1'])(
-  'a node that no longer knows its term, its vote or the start of its log does not start: %s',
+  'a node does not start if its stored term, its vote or the start of its log is damaged: %s',
   async (assignment) => {
     const [host] = (await begin(1)).hosts as [Host]
     host.kill()

@@ -82,11 +82,11 @@ describe('a failed proposal', () => {
     expect(tookMs).toBeLessThan(6_000)
   })
 
-  test('reports the rejection by the first primary as final', async () => {
+  test('is not retried if the first primary rejects it', async () => {
     expect((await client([new SoukError('overloaded', 'busy')]).code(3_000)).code).toBe('overloaded')
   })
 
-  test('is a conflict if a primary on an older release does not know the command', async () => {
+  test('fails with a conflict if the primary runs an older release that does not know the command', async () => {
     const errors = [new SoukError('invalid-request', 'not a valid command: body.kind: unknown')]
     expect((await client(errors).code(3_000, 2)).code).toBe('conflict')
     expect((await client(errors).code(3_000, 1)).code).toBe('invalid-request')
@@ -120,7 +120,7 @@ describe('a failed proposal', () => {
     expect((await client(errors, true, ['other']).code(3_000)).code).toBe('outcome-unknown')
   })
 
-  test('is final for an invalid command, even after an earlier timeout', async () => {
+  test('reports an invalid command as a definite failure, even after an earlier attempt timed out', async () => {
     const errors = [new SoukError('outcome-unknown', 'silent'), new SoukError('too-large', 'large')]
     expect((await client(errors).code(3_000)).code).toBe('too-large')
   })
@@ -139,12 +139,15 @@ test.for([
   { delaysMs: [2_000], value: 'attempt 0', tookMs: 2_000 },
   { delaysMs: [Infinity, 10], value: 'attempt 1', tookMs: 760 },
   { delaysMs: [Infinity], value: 'no-primary', tookMs: 3_000 },
-])('a read whose attempts take $delaysMs ms ends with $value', async ({ delaysMs, value, tookMs }) => {
-  const { log, scheduler } = client(delaysMs.map((afterMs, at) => ({ afterMs, value: `attempt ${at}` })))
-  const reading = log.query(textQuery, {}).catch((error: SoukError) => error.code)
-  expect(await scheduler.settle(reading, 5_000)).toEqual(value)
-  expect(scheduler.nowMs).toEqual(tookMs)
-})
+])(
+  'a query whose successive attempts take $delaysMs ms ends with the result $value',
+  async ({ delaysMs, value, tookMs }) => {
+    const { log, scheduler } = client(delaysMs.map((afterMs, at) => ({ afterMs, value: `attempt ${at}` })))
+    const reading = log.query(textQuery, {}).catch((error: SoukError) => error.code)
+    expect(await scheduler.settle(reading, 5_000)).toEqual(value)
+    expect(scheduler.nowMs).toEqual(tookMs)
+  },
+)
 
 test('a read abandons an unresponsive primary as soon as a new one is known', async () => {
   const scheduler = new Scheduler()
@@ -192,7 +195,7 @@ test('a read abandons an unresponsive primary as soon as a new one is known', as
   expect(scheduler.nowMs).toBeLessThan(300)
 })
 
-test('a command whose index is covered by a snapshot has an unknown outcome and can be retried', async () => {
+test('a pending command whose log index is overtaken by an installed snapshot has an unknown outcome, and can be retried', async () => {
   const scheduler = new Scheduler()
   const clock = new SimClock(scheduler)
   const replaced = new Emitter<[by: 'full' | 'catalog']>()
@@ -232,13 +235,16 @@ test.for([
   [null, false],
   [{ level: 10 }, false],
   [{ level: 11 }, true],
-] as const)('whether a cluster at %j supports a command of level 11', ([clusterLevel, expected]) => {
-  const log = new LogClient({
-    members: { clusterLevel: () => clusterLevel },
-    raftDriver: { changed: new Emitter(), applied: new Emitter() },
-    rpc: { handle: () => undefined },
-    shop: { replaced: new Emitter() },
-    primaryTracker: { changed: new Emitter() },
-  } as unknown as LogClientOptions)
-  expect(log.supports({ level: 11 })).toBe(expected)
-})
+] as const)(
+  'a command of feature level 11 is supported only if the cluster has that level (cluster: %j)',
+  ([clusterLevel, expected]) => {
+    const log = new LogClient({
+      members: { clusterLevel: () => clusterLevel },
+      raftDriver: { changed: new Emitter(), applied: new Emitter() },
+      rpc: { handle: () => undefined },
+      shop: { replaced: new Emitter() },
+      primaryTracker: { changed: new Emitter() },
+    } as unknown as LogClientOptions)
+    expect(log.supports({ level: 11 })).toBe(expected)
+  },
+)

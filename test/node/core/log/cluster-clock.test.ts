@@ -42,7 +42,7 @@ test('a primary whose clock is weeks ahead for 70 seconds does not speed up clus
   expect(clusterTime.advance()).toBe(startMs + 70_000)
 })
 
-test('a non-voter accepts its first announcement after start fully, and rate-limits later ones', async () => {
+test('a non-voter jumps to the cluster time in the first announcement after its start, but follows later jumps only gradually', async () => {
   const { scheduler, start } = node('broadcast', 1_000 * dayMs)
   const clusterTime = start()
   clusterTime.onAnnouncement(1_003 * dayMs, initialCalendar)
@@ -52,7 +52,7 @@ test('a non-voter accepts its first announcement after start fully, and rate-lim
   expect(clusterTime.nowMs()).toBe(1_003 * dayMs + 2_000)
 })
 
-test('a voter accepts cluster time from the log fully, and rate-limits announcements', async () => {
+test('a voter jumps to the cluster time in the log, but follows a jump in an announcement only gradually', async () => {
   const { scheduler, shop, start } = node('log', 1_000 * dayMs)
   const clusterTime = start()
   await scheduler.runFor(1_000)

@@ -22,13 +22,13 @@ function defineTally(name: string) {
   })
 }
 
-test('a command above the application’s feature level is rejected', () => {
+test('an application can’t be defined with a command whose feature level is above the application’s', () => {
   const modules = [defineTally('one')]
   expect(defineApplication({ featureLevel: 3, modules }).commands.featureLevel).toBe(3)
   expect(() => defineApplication({ featureLevel: 1, modules })).toThrow('feature level of tally.read')
 })
 
-test('two commands of one kind are rejected', () => {
+test('an application can’t define two commands of the same kind', () => {
   const modules = [defineTally('one'), defineTally('other')]
   expect(() => defineApplication({ featureLevel: 2, modules })).toThrow(
     'the command tally.read is defined once',

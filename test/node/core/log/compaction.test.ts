@@ -61,7 +61,7 @@ describe('log compaction', () => {
     expect(compactAll(extent(heavy))).toBeGreaterThan(0)
   })
 
-  test('removes an erased account’s entries even from a small log, unless a live member needs them', () => {
+  test('removes the entries that hold an erased account’s data even from a small log, unless a live member needs them', () => {
     expect(compactAll(extent({ erasedIndex: 60 }))).toBe(60)
     expect(compactAll(extent({ erasedIndex: 60, appliedIndex: 40 }))).toBe(40)
     expect(compactAll(extent({ erasedIndex: 60, needed: [30, 90] }))).toBe(30)

@@ -59,7 +59,7 @@ describe('a change with an idempotency key', () => {
     expect(getPrice(shop)).toBe(6_000)
   })
 
-  test('expires after a day of cluster time, at the same entry on every voter', () => {
+  test('is forgotten after a day of cluster time, at the same log entry on every voter', () => {
     const voters = [createStateMachine(), createStateMachine()]
     for (const shop of voters) {
       shop.change(replace('lamp'))
@@ -107,7 +107,7 @@ describe('a change with an idempotency key', () => {
   })
 })
 
-describe('a repeated command returns its first result', () => {
+describe('a repeated command', () => {
   const account: AccountRecord = { id: user, email: 'a@b.org', passwordHash: 'x', createdAt: '' }
   const change = (...changes: Extract<CommandBody, { kind: 'catalog.write' }>['changes']): CommandBody => ({
     kind: 'catalog.write',
@@ -130,7 +130,7 @@ describe('a repeated command returns its first result', () => {
     ['account:b', { kind: 'account.create', account }],
   ]
 
-  test('regardless of later changes, from a small stored record', () => {
+  test('returns its first result regardless of later changes, although only a small record of it is stored', () => {
     const shop = createStateMachine()
     const first = commands.map(([id, body]) => shop.run(body, id).result)
     const again = commands.map(([id, body]) => shop.run(body, id).result)

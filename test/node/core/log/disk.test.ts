@@ -86,9 +86,9 @@ describe('until an fsync of the log has ended', () => {
   })
 })
 
-describe('the disk under the primary’s log is full', () => {
+describe('when the disk of the primary’s log is full', () => {
   test.each(seeds)(
-    'another voter takes over; sent commands are unknown, rejected ones never commit (seed %i)',
+    'another voter takes over, a command that was already sent has an unknown outcome, and a rejected one never commits (seed %i)',
     async (seed) => {
       const cluster = new DriverCluster(3, seed)
       const first = await cluster.elected()
@@ -128,7 +128,7 @@ describe('the disk under the primary’s log is full', () => {
     },
   )
 
-  test('its reads and transfers end, and each command gets exactly one outcome', async () => {
+  test('its pending reads, transfers and commands all end with an error instead of hanging', async () => {
     const cluster = new DriverCluster(3)
     const first = await cluster.elected()
     first.log = 'full'
@@ -157,7 +157,7 @@ describe('the disk under the primary’s log is full', () => {
     expect(first.commands()).toEqual([])
   })
 
-  test('a node that was removed as a voter also recovers when space returns', async () => {
+  test('the node recovers when space returns, even if it was removed as a voter meanwhile', async () => {
     const cluster = new DriverCluster(3)
     const first = await cluster.elected()
     first.log = 'full'
@@ -190,32 +190,35 @@ describe('the disk under the primary’s log is full', () => {
   })
 })
 
-describe('the disk under a follower’s log is full', () => {
-  test.each(seeds)('it acknowledges no entries and does not disrupt the cluster (seed %i)', async (seed) => {
-    const cluster = new DriverCluster(3, seed)
-    const primary = await cluster.elected()
-    const { term } = primary.raftDriver.raft
-    const follower = cluster.nodes.find((node) => node !== primary) as DriverNode
-    follower.log = 'full'
-    const lastIndex = follower.stores.log.lastIndex()
-    const sentBefore = follower.sent.length
-    for (let n = 0; n < 30; n += 1) {
-      expect(await cluster.propose(primary, `c${n}`)).toMatch(/^\d+ \d+$/)
-      await cluster.scheduler.runFor(300)
-    }
-    const kinds = new Set(follower.sent.slice(sentBefore).map(({ message }) => message.kind))
-    // It still acknowledges heartbeats, which confirm the lease and reads.
-    expect([...kinds].sort()).toEqual(['heartbeat-reply'])
-    expect(follower.stores.log.lastIndex()).toBe(lastIndex)
-    expect(cluster.primary()).toEqual(primary)
-    expect(primary.raftDriver.raft.term).toEqual(term)
-    follower.log = 'fine'
-    await cluster.until('the log caught up', () => follower.commands().length === 30)
-    expect(primary.raftDriver.raft.term).toBe(term)
-    expectOneHistory(cluster.nodes)
-  })
+describe('when the disk of a follower’s log is full', () => {
+  test.each(seeds)(
+    'the follower acknowledges no entries, and does not disrupt the cluster (seed %i)',
+    async (seed) => {
+      const cluster = new DriverCluster(3, seed)
+      const primary = await cluster.elected()
+      const { term } = primary.raftDriver.raft
+      const follower = cluster.nodes.find((node) => node !== primary) as DriverNode
+      follower.log = 'full'
+      const lastIndex = follower.stores.log.lastIndex()
+      const sentBefore = follower.sent.length
+      for (let n = 0; n < 30; n += 1) {
+        expect(await cluster.propose(primary, `c${n}`)).toMatch(/^\d+ \d+$/)
+        await cluster.scheduler.runFor(300)
+      }
+      const kinds = new Set(follower.sent.slice(sentBefore).map(({ message }) => message.kind))
+      // It still acknowledges heartbeats, which confirm the lease and reads.
+      expect([...kinds].sort()).toEqual(['heartbeat-reply'])
+      expect(follower.stores.log.lastIndex()).toBe(lastIndex)
+      expect(cluster.primary()).toEqual(primary)
+      expect(primary.raftDriver.raft.term).toEqual(term)
+      follower.log = 'fine'
+      await cluster.until('the log caught up', () => follower.commands().length === 30)
+      expect(primary.raftDriver.raft.term).toBe(term)
+      expectOneHistory(cluster.nodes)
+    },
+  )
 
-  test('on two of three nodes, commits stop but reads work, until one has space again', async () => {
+  test('commits stop but reads work if both followers are affected, until one has space again', async () => {
     const cluster = new DriverCluster(3)
     const primary = await cluster.elected()
     const [one, two] = cluster.nodes.filter((node) => node !== primary) as [DriverNode, DriverNode]
@@ -232,25 +235,28 @@ describe('the disk under a follower’s log is full', () => {
     expect(two.commands()).toEqual(['waits'])
   })
 
-  test.each(seeds)('it does not vote and does not campaign when the primary dies (seed %i)', async (seed) => {
-    const cluster = new DriverCluster(3, seed)
-    const primary = await cluster.elected()
-    const [full, other] = cluster.nodes.filter((node) => node !== primary) as [DriverNode, DriverNode]
-    full.log = 'full'
-    await cluster.propose(primary, 'one')
-    await cluster.scheduler.runFor(200)
-    primary.isCut = true
-    const before = full.raftDriver.raft.term
-    await cluster.scheduler.runFor(8_000)
-    expect(full.raftDriver.raft.term).toEqual(before)
-    expect(full.stores.log.hardState().term).toEqual(before)
-    expect(cluster.primary()).toBeNull()
-    // Pre-vote keeps the others from raising their terms while they cannot win.
-    expect(other.raftDriver.raft.term).toBe(before)
-    full.log = 'fine'
-    expect(await cluster.elected(8_000)).toBe(other)
-    await cluster.until('the log caught up', () => full.commands().length === 1)
-  })
+  test.each(seeds)(
+    'the follower neither votes nor starts an election when the primary dies (seed %i)',
+    async (seed) => {
+      const cluster = new DriverCluster(3, seed)
+      const primary = await cluster.elected()
+      const [full, other] = cluster.nodes.filter((node) => node !== primary) as [DriverNode, DriverNode]
+      full.log = 'full'
+      await cluster.propose(primary, 'one')
+      await cluster.scheduler.runFor(200)
+      primary.isCut = true
+      const before = full.raftDriver.raft.term
+      await cluster.scheduler.runFor(8_000)
+      expect(full.raftDriver.raft.term).toEqual(before)
+      expect(full.stores.log.hardState().term).toEqual(before)
+      expect(cluster.primary()).toBeNull()
+      // Pre-vote keeps the others from raising their terms while they cannot win.
+      expect(other.raftDriver.raft.term).toBe(before)
+      full.log = 'fine'
+      expect(await cluster.elected(8_000)).toBe(other)
+      await cluster.until('the log caught up', () => full.commands().length === 1)
+    },
+  )
 })
 
 describe('the disk under the log is slow for a moment', () => {

@@ -9,7 +9,7 @@ import type { Sku } from '#util/ids.ts'
 import { DriverCluster, toCommand, type DriverNode } from './drivers.ts'
 
 test.for(['primary', 'followers', 'all'])(
-  'an fsync of 1 s on %s costs no lease and no election',
+  'an fsync of 1 s on %s neither ends the primary’s lease nor causes an election',
   async (slow) => {
     const cluster = new DriverCluster(3)
     const primary = await cluster.elected()
@@ -39,7 +39,7 @@ async function commit(cluster: DriverCluster, primary: DriverNode): Promise<numb
   return index
 }
 
-test('an entry that waits for the disk of a follower is not sent again', async () => {
+test('the primary does not resend an entry while the followers are still writing it to their slow disks', async () => {
   const cluster = new DriverCluster(3)
   const primary = await cluster.elected()
   for (const node of cluster.nodes) if (node !== primary) node.flushMs = 1_000
@@ -59,7 +59,7 @@ test('a primary whose disk hangs is replaced', async () => {
   expect(primary.isPrimary).toBe(false)
 })
 
-test('a follower does not answer a heartbeat that waits behind a vote request', async () => {
+test('a follower that is waiting for its disk does not acknowledge a heartbeat if a vote request is queued before it', async () => {
   const cluster = new DriverCluster(3)
   const primary = await cluster.elected()
   const [follower, rival] = cluster.nodes.filter((node) => node !== primary) as [DriverNode, DriverNode]

@@ -17,7 +17,7 @@ async function replicatingPrimary(): Promise<{ cluster: DriverCluster; primary: 
   return { cluster, primary, index }
 }
 
-test('a proposal to an idle log is appended at once; those during its commit share an append', async () => {
+test('a proposal to an idle log is sent at once, and the proposals that arrive while it commits are sent together', async () => {
   const { cluster, primary, index } = await replicatingPrimary()
   for (const data of ['a', 'b', 'c']) {
     void primary.raftDriver.propose(toCommand(data))
@@ -40,7 +40,7 @@ test('a proposal is appended after a short wait, even if the earlier entries do 
   expect(raft.commitIndex).toBe(index - 1)
 })
 
-test('a held proposal fails when the node stops, and so does a later one', async () => {
+test('a proposal that is waiting for its batch fails when the node stops, and so does a later proposal', async () => {
   const { cluster, primary } = await replicatingPrimary()
   await cluster.scheduler.runFor(0.5)
   const held = primary.raftDriver.propose(toCommand('held'))

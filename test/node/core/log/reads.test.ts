@@ -104,46 +104,55 @@ test.for([
   { from: 'non-voter', isReport: true },
   { from: 'secondary', isReport: true },
   { from: 'primary', isReport: true },
-] as const)('a secondary that is behind or cut off leaves a query to the primary: %o', async (scenario) => {
-  const expected = { outcome: 'primary', tookMs: 750, ranAt: ['primary'] }
-  expect(await read({ ...scenario, appliedAtMs: { secondary: 2_000 } })).toEqual(expected)
-  expect(await read({ ...scenario, isSecondaryCutOff: true })).toEqual(expected)
-})
+] as const)(
+  'a query falls back to the primary if the secondary that it went to is behind or cut off: %o',
+  async (scenario) => {
+    const expected = { outcome: 'primary', tookMs: 750, ranAt: ['primary'] }
+    expect(await read({ ...scenario, appliedAtMs: { secondary: 2_000 } })).toEqual(expected)
+    expect(await read({ ...scenario, isSecondaryCutOff: true })).toEqual(expected)
+  },
+)
 
-test('a secondary waits longer for its own read, which is hedged', async () => {
+test('a secondary answers its own query even if confirming the read takes 1.5 s, because the first attempt stays open', async () => {
   const result = await read({ from: 'secondary', confirmMs: 1_500, timeoutMs: 2_000 })
   expect(result).toMatchObject({ outcome: 'secondary', tookMs: 1_500 })
 })
 
-describe.for(['non-voter', 'secondary', 'primary'] as const)('in a slow cluster, a %s', (from) => {
-  const appliedAtMs = { primary: 2_900, secondary: 5_000 }
+describe.for(['non-voter', 'secondary', 'primary'] as const)(
+  'in a slow cluster, a query from a %s',
+  (from) => {
+    const appliedAtMs = { primary: 2_900, secondary: 5_000 }
 
-  test.for([false, true])('gets a response (report: %s)', async (isReport) => {
-    const result = await read({ from, isReport, confirmMs: 1_500, appliedAtMs })
-    expect(result).toMatchObject({ outcome: 'primary', tookMs: 2_900 })
-  })
+    test.for([false, true])('still gets a response (long-running report: %s)', async (isReport) => {
+      const result = await read({ from, isReport, confirmMs: 1_500, appliedAtMs })
+      expect(result).toMatchObject({ outcome: 'primary', tookMs: 2_900 })
+    })
 
-  test('has the longest report run once', async () => {
-    const result = await read({ from, isReport: true, confirmMs: 2_900, appliedAtMs, handlerMs: 19_900 })
-    expect(result).toEqual({ outcome: 'primary', tookMs: 23_550, ranAt: ['primary'] })
-  })
-})
+    test('runs only once, even if it is a report that takes almost the maximum time', async () => {
+      const result = await read({ from, isReport: true, confirmMs: 2_900, appliedAtMs, handlerMs: 19_900 })
+      expect(result).toEqual({ outcome: 'primary', tookMs: 23_550, ranAt: ['primary'] })
+    })
+  },
+)
 
 test.for([
   { isLinearizable: true, confirmMs: 0 },
   { isLinearizable: true, confirmMs: 720 },
   { isLinearizable: false, confirmMs: 0 },
-])('a voter waits for its own slow handler: %o', async (scenario) => {
-  const result = await read({ ...scenario, from: 'secondary', timeoutMs: 2_000, handlerMs: 2_500 })
-  expect(result).toEqual({ outcome: 'secondary', tookMs: scenario.confirmMs + 2_500, ranAt: ['secondary'] })
-})
+])(
+  'a voter that is running a slow query itself waits for the result, and does not send the query elsewhere: %o',
+  async (scenario) => {
+    const result = await read({ ...scenario, from: 'secondary', timeoutMs: 2_000, handlerMs: 2_500 })
+    expect(result).toEqual({ outcome: 'secondary', tookMs: scenario.confirmMs + 2_500, ranAt: ['secondary'] })
+  },
+)
 
-test('a slow primary does not hedge its own read at itself', async () => {
+test('a primary that is slow to answer its own query does not run that query a second time', async () => {
   const result = await read({ from: 'primary', confirmMs: 800, timeoutMs: 2_000, handlerMs: 2_500 })
   expect(result).toEqual({ outcome: 'primary', tookMs: 3_300, ranAt: ['primary'] })
 })
 
-test('a query goes to another voter once its own slow handler has failed', async () => {
+test('a query is retried at another voter after its slow handler has failed on this node', async () => {
   const result = await read({ from: 'secondary', failsAt: 'secondary', handlerMs: 800 })
   expect(result).toMatchObject({ outcome: 'primary', tookMs: 1_600 })
 })

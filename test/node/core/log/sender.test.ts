@@ -45,7 +45,7 @@ test('ordinary messages are sent at once, with one flush per receiver', () => {
   expect(sender.hasDeferred).toBe(false)
 })
 
-test('a commit heartbeat is deferred, and requests another cycle', () => {
+test('a heartbeat that only announces a new commit index is held back until the next cycle', () => {
   const { sender, log } = watched()
   sender.send([{ to: one, message: heartbeat(2, 6) }], true)
   expect(log).toEqual([])
@@ -55,7 +55,7 @@ test('a commit heartbeat is deferred, and requests another cycle', () => {
   expect(sender.hasDeferred).toBe(false)
 })
 
-test('an append to the same member in the next cycle replaces the heartbeat', () => {
+test('a held-back heartbeat is dropped if the next cycle sends an append to the same member', () => {
   const { sender, log } = watched()
   sender.send(
     [
@@ -73,14 +73,17 @@ test.each([
   ['less that is committed', append(3, 5)],
   ['another term', append(3, 6, 4)],
   ['no append', heartbeat(3, 6)],
-])('an append does not replace the heartbeat if it has %s', (_what, message) => {
-  const { sender, log } = watched()
-  sender.send([{ to: one, message: heartbeat(2, 6) }], true)
-  sender.sendDeferred([{ to: one, message }])
-  expect(log).toEqual([[one, heartbeat(2, 6)]])
-})
+])(
+  'a held-back heartbeat is still sent if the next cycle’s message to that member has %s',
+  (_what, message) => {
+    const { sender, log } = watched()
+    sender.send([{ to: one, message: heartbeat(2, 6) }], true)
+    sender.sendDeferred([{ to: one, message }])
+    expect(log).toEqual([[one, heartbeat(2, 6)]])
+  },
+)
 
-test('appends are sent at once even if their step commits', () => {
+test('appends are sent at once, even in a step whose heartbeats are held back', () => {
   const { sender, log } = watched()
   sender.send(
     [

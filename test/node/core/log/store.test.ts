@@ -28,7 +28,7 @@ const noWrite = { hardState: null, truncateFrom: null, append: [] }
 const config = { voters: ['m1' as MemberId], learners: ['m2' as MemberId] }
 
 describe.each(storageBackends)('LogStore in %s', (_kind, createBackend) => {
-  test('persists the identity and counts starts', () => {
+  test('persists the node’s identity, and counts the node’s starts', () => {
     const backend = createBackend()
     const first = backend.open()
     const identity = first.log.identity()
@@ -44,7 +44,7 @@ describe.each(storageBackends)('LogStore in %s', (_kind, createBackend) => {
     second.close()
   })
 
-  test('reports whether anything was written', () => {
+  test('counts the rows written, and a read does not change that count', () => {
     const { log } = createBackend().open()
     const before = log.writtenRows()
     expect(log.hardState()).toBeDefined()
@@ -53,7 +53,7 @@ describe.each(storageBackends)('LogStore in %s', (_kind, createBackend) => {
     expect(log.writtenRows()).toBeGreaterThan(before)
   })
 
-  test('persists hard state, entries and truncation together', () => {
+  test('persists the term and vote, new entries and a truncation together', () => {
     const backend = createBackend()
     const stores = backend.open()
     expect(stores.log.hardState()).toEqual({ term: 0, vote: null })
@@ -99,7 +99,7 @@ describe.each(storageBackends)('LogStore in %s', (_kind, createBackend) => {
     stores.close()
   })
 
-  test('compacts, and resets after a snapshot', () => {
+  test('compacts the log, and resets it after a snapshot is installed', () => {
     const backend = createBackend()
     let stores = backend.open()
     stores.log.persist({ ...noWrite, append: [entry(1, 1), entry(2, 1), entry(3, 2), entry(4, 2)] })
@@ -159,7 +159,7 @@ describe.each(storageBackends)('LogStore in %s', (_kind, createBackend) => {
     stores.close()
   })
 
-  test('stores the incarnations of peers, and its own with their age', () => {
+  test('remembers its own and its peers’ process runs across a restart, each with its write counter (age)', () => {
     const backend = createBackend()
     const stores = backend.open()
     const peer = 'peer1' as MemberId
@@ -178,7 +178,7 @@ describe.each(storageBackends)('LogStore in %s', (_kind, createBackend) => {
     later.close()
   })
 
-  test('permanently records why its directory is stale', () => {
+  test('permanently records why the data directory is an outdated copy', () => {
     const backend = createBackend()
     const stores = backend.open()
     stores.log.markStale('another one goes on')
@@ -308,7 +308,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
     expect(counted(reopened)).toEqual(there(reopened))
   })
 
-  test('stores the outbox, revoked tokens and the watermark', () => {
+  test('persists pending orders, revoked tokens and the log index of the last processed sale across a restart', () => {
     const backend = createBackend()
     const first = backend.open()
     const row: OutboxRow = { order: orderId(1), user, intent: intent(), createdAtMs: 2 }
@@ -337,7 +337,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
     expect(local.sales.watermark()).toBe(12)
   })
 
-  test('finds guests by creation day in carts and assignments, and reports whether it wrote anything', () => {
+  test('finds the guests that were created before a given day, whether they have a cart or only a home server assignment', () => {
     const backend = createBackend()
     const stores = backend.open()
     const guests = [3, 1, 2].map((day) => createGuestId((20_000 + day) * 86_400_000, new Uint8Array(12)))

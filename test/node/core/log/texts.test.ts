@@ -19,7 +19,7 @@ import { SoukError } from '#util/errors.ts'
 
 const noTexts = ['a\ud800b', '\udc00', 'a\0b']
 
-describe.each(noTexts)('%j is rejected', (bad) => {
+describe.each(noTexts)('the malformed text %j is rejected', (bad) => {
   test('in commands', () => {
     const contact = { name: bad }
     const account = { id: user, email: `${bad}@b.org`, passwordHash: '', createdAt: '' }
@@ -64,7 +64,7 @@ describe.each(noTexts)('%j is rejected', (bad) => {
   })
 })
 
-test('truncated or quoted text stays well formed', () => {
+test('truncating or quoting a text never produces malformed Unicode', () => {
   // The title's 500th code unit is the first half of a surrogate pair.
   const options = { Size: 'a'.repeat(255), Colour: `${'b'.repeat(241)}😀` }
   expect(variantTitle(options)).toBe(`${options.Size} / ${'b'.repeat(241)}`)
@@ -74,7 +74,7 @@ test('truncated or quoted text stays well formed', () => {
     )
 })
 
-test('every schema of node/ uses `text()`', () => {
+test('every schema in node/ uses `text()`, which rejects malformed strings, instead of `z.string()`', () => {
   // The file util/id-schemas.ts defines `text()`. The cart document has schemas of its own.
   const files = listProductFiles().filter(
     (path) => isSimulated(path) && !/^(util\/id-schemas\.ts|crdt\/)/.test(path),

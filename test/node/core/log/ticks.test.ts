@@ -15,7 +15,7 @@ function createTicker(scheduler: Scheduler, woken: RaftInput[] = []): Ticker {
   })
 }
 
-test('ticks never run ahead of the clock, however long an fsync takes, as leases require', async () => {
+test('Raft ticks never run ahead of the clock, however often elapsed ticks are discarded, because leases depend on that', async () => {
   const scheduler = new Scheduler()
   const ticks = createTicker(scheduler)
   ticks.takeElapsed()
@@ -28,7 +28,7 @@ test('ticks never run ahead of the clock, however long an fsync takes, as leases
   expect(counted).toBe(20)
 })
 
-test('no tick from a long wait is delivered after a heartbeat that arrived at its end', async () => {
+test('ticks that elapsed during a long wait for the disk are discarded, and are not delivered afterward', async () => {
   const scheduler = new Scheduler()
   const woken: RaftInput[] = []
   const ticks = createTicker(scheduler, woken)
@@ -49,7 +49,7 @@ const loads = [
 ].flatMap((load) => [0, 1, 3].map((ticksPerWrite) => ({ ...load, ticksPerWrite })))
 
 test.for(loads)(
-  'event loop ticks of $workMs ms on $busy cause no election, nor does their end ($ticksPerWrite per write)',
+  'event loop iterations of $workMs ms on $busy cause no election, during or after the load ($ticksPerWrite iterations per write)',
   async ({ busy, workMs, ticksPerWrite }) => {
     const cluster = new DriverCluster(3)
     const { scheduler, nodes } = cluster
@@ -75,7 +75,7 @@ test.for(loads)(
   },
 )
 
-test('a heartbeat that is due is not held back by a commit in the same cycle', async () => {
+test('a periodic heartbeat is sent at once, even if an entry commits in the same cycle', async () => {
   const cluster = new DriverCluster(3)
   const primary = await cluster.elected()
   await cluster.scheduler.runFor(10)

@@ -8,7 +8,7 @@ import { createStateMachine, replace } from '#test/fixtures/stores.ts'
 import { Libp2pFixture } from './libp2p-fixture.ts'
 import { mesh, type TestNode } from './transport-fixture.ts'
 
-test('on libp2p, a small version arrives through gossipsub', async () => {
+test('on libp2p, even a small catalog version is sent through gossipsub, and not on the direct streams', async () => {
   const fixture = new Libp2pFixture()
   const laneSends = vi.spyOn(Link.prototype, 'send')
   onTestFinished(async () => {
@@ -27,7 +27,7 @@ test('on libp2p, a small version arrives through gossipsub', async () => {
 })
 
 test.each([1, 200])(
-  'a version of %i products reaches a non-voter by the broadcast, without a pull',
+  'a catalog version with %i products reaches a non-voter by the broadcast, so the non-voter need not fetch it',
   async (count) => {
     const cluster = await stockedCluster(4, { eligible: 3 })
     const { metrics } = cluster.host('n4').parts

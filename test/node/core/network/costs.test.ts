@@ -57,13 +57,13 @@ async function sendRequests(lane: RawLane, count: number, sizeBytes: number): Pr
   }
 }
 
-test('a message larger than the window gets through', async () => {
+test('a message that is larger than the stream’s flow control window is delivered', async () => {
   const { node, lane } = await connectPeer()
   await sendRequests(lane, 3, windowSizeBytes * 5)
   expect(node.handlers.requests.length).toBe(3)
 })
 
-test('messages of successive event loop iterations share a write', async () => {
+test('messages sent in successive event loop iterations share one write to the stream', async () => {
   const clock = { ...systemClock(), monotonicMs: () => 0 }
   const one = await fixture.node({ clock })
   const other = await fixture.node({ clock })
@@ -190,7 +190,7 @@ describe('gossip', () => {
     return nodes
   }
 
-  test('on the lanes is counted', async () => {
+  test('that is sent on the direct streams is counted in the traffic metrics', async () => {
     const [one, other] = (await mesh(fixture, 2)) as [TestNode, TestNode]
     const message = { tokens: Array.from({ length: 20 }, (_, at) => ({ id: `token-${at}`, expiresAtMs: 1 })) }
     for (let count = 0; count < words; count += 1) one.transport.publish('revocations', message)
@@ -200,7 +200,7 @@ describe('gossip', () => {
     expect(other.transport.gossipTraffic().receivedBytes).toBeGreaterThan(sizeBytes)
   })
 
-  test('is verified once, however many duplicates arrive', async () => {
+  test('has its signature verified once, however many duplicates arrive', async () => {
     const nodes = await listening(4)
     const verified = vi.spyOn(crypto, 'verify')
     await gossip(nodes)

@@ -72,7 +72,7 @@ describe('with IPv6', needs({ name: 'IPv6', isMet: hasIPv6, remedy: null }), () 
   })
 })
 
-test('addresses of a name that the machine lacks are left out, and an unknown name is an error', async () => {
+test('a node listens only on those addresses of a host name that the machine has, and an unknown name is an error', async () => {
   const names = new DnsResolver({ timer: () => () => undefined }, lookUp)
   expect(await findListenHosts('half.test', names)).toEqual(['127.0.0.1'])
   await expect(findListenHosts('unknown.test', names)).rejects.toThrow('unknown.test does not resolve')

@@ -77,7 +77,7 @@ describe('the handshake', () => {
   const other = parseMemberId('other')
   const proof = makeProof(keyring, one, other)
 
-  test('a proof is valid only for its two peers and its direction', () => {
+  test('a proof of the cluster secret is valid only from its sender to its receiver', () => {
     expect(() => checkProof(keyring, proof, one, other)).not.toThrow()
     expect(() => checkProof(keyring, proof, other, one)).toThrow('does not hold')
     expect(() => checkProof(keyring, proof, one, parseMemberId('third'))).toThrow('does not hold')
@@ -99,14 +99,14 @@ describe('the handshake', () => {
     expect(() => checkProof(keyring, { ...proof, oldestProtocol: 1 }, one, other)).toThrow('does not hold')
   })
 
-  test('a proof needs one key in common', () => {
+  test('a proof of the cluster secret is accepted if the two nodes have at least one key in common', () => {
     const both = new Keyring(`${key(8)}\n${key(7)}`)
     expect(() => checkProof(both, proof, one, other)).not.toThrow()
     expect(() => checkProof(keyring, makeProof(both, one, other), one, other)).not.toThrow()
     expect(() => checkProof(new Keyring(key(8)), proof, one, other)).toThrow('does not hold')
   })
 
-  test('a hello from another cluster is rejected; a node without a cluster matches any', () => {
+  test('a node from another cluster is rejected, and a node that is in no cluster yet is accepted by any cluster', () => {
     expect(() => checkCluster(buildHello('n1'), clusterA)).not.toThrow()
     expect(() => checkCluster(buildHello('n1'), null)).not.toThrow()
     expect(() => checkCluster(buildHello('n1', { clusterId: null }), clusterB)).not.toThrow()
@@ -119,7 +119,7 @@ describe('addresses and identities', () => {
     ['127.0.0.1:9080', '/ip4/127.0.0.1/tcp/9080'],
     ['[::1]:9080', '/ip6/::1/tcp/9080'],
     ['shop-1.example:1', '/dns/shop-1.example/tcp/1'],
-  ])('%s is %s', (text, expected) => {
+  ])('the address %s converts to the multiaddr %s', (text, expected) => {
     expect(toMultiaddr(text).toString()).toBe(expected)
   })
 

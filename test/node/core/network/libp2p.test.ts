@@ -42,7 +42,7 @@ async function isAlive(node: TestNode): Promise<boolean> {
   return (response as { index: number }).index === 1
 }
 
-test('a port in use is reported in one line', async () => {
+test('a node whose peer port is in use fails to start with a one-line error', async () => {
   const node = await fixture.node()
   const other = fixture.node({ like: node })
   await expect(other).rejects.toMatchObject({
@@ -50,7 +50,7 @@ test('a port in use is reported in one line', async () => {
   })
 })
 
-test('a message sent right after connecting arrives, even during the other lane’s handshake', async () => {
+test('a message sent right after connecting arrives, even if the connection’s other stream is still in its handshake', async () => {
   const nodes = [await fixture.node(), await fixture.node(), await fixture.node(), await fixture.node()]
   for (const { handlers, transport } of nodes)
     handlers.greet = (peer) => {
@@ -80,7 +80,7 @@ function clockWithoutTimeouts(): Clock {
 }
 
 describe('secrets', () => {
-  test('a node with a different secret is rejected, and both sides log one line', async () => {
+  test('a node with a different secret is rejected, and each side logs one line about it', async () => {
     const member = await fixture.node({ clock: clockWithoutTimeouts() })
     const nonMember = await fixture.node({ secret: secret(), cluster: null, clock: clockWithoutTimeouts() })
     const lines = (node: TestNode): number =>
@@ -112,7 +112,7 @@ describe('secrets', () => {
 })
 
 describe('malicious input', () => {
-  test('a request before the proof is refused', async () => {
+  test('a request that is sent before the proof of the cluster secret is refused', async () => {
     const member = await fixture.node()
     const peer = await rawPeer()
     const lane = await peer.open(member, 'main')
@@ -159,7 +159,7 @@ describe('malicious input', () => {
     expect(member.log.filter(({ message }) => message.includes('malformed frame'))).toHaveLength(1)
   })
 
-  test('mutated frames, 2,000 of them, neither crash the node nor reach its handlers unparsed', async () => {
+  test('2,000 randomly corrupted frames neither crash the node nor reach its handlers unvalidated', async () => {
     const seed = 4711
     const random = seededRandom(seed)
     const member = await fixture.node()
@@ -180,7 +180,7 @@ describe('malicious input', () => {
     for (const { message } of member.handlers.raftMessages) expect(Number.isInteger(message.term)).toBe(true)
   })
 
-  test('random bytes on a lane close the connection and nothing else', async () => {
+  test('random bytes on a stream close that connection, and affect nothing else', async () => {
     const random = seededRandom(4712)
     const member = await fixture.node()
     const peer = await rawPeer()
@@ -276,14 +276,14 @@ describe('processes', () => {
     expect(await member.transport.probe(p2p)).toBe('refused')
   })
 
-  test('a taken port is a clear error', async () => {
+  test('starting a node on a port that is taken fails with an error that names the address', async () => {
     const member = await fixture.node()
     await expect(
       fixture.node({ like: { ...member, privateKey: member.privateKey } as never }),
     ).rejects.toThrow(`can't listen for peers at ${member.p2p}`)
   })
 
-  test('probes tell open, refused and unknown apart', async () => {
+  test('a TCP probe distinguishes an open port, a refused connection and no response', async () => {
     const member = await fixture.node()
     expect(await member.transport.probe(member.p2p)).toBe('open')
     expect(await member.transport.probe(`127.0.0.1:${await freePort()}`)).toBe('refused')

@@ -51,34 +51,37 @@ async function monitor(
 test.for([
   ['drops', 'unknown', probeTimeoutMs],
   ['rejects', 'refused', 1],
-] as const)('a link is back within a second of any cut that %s packets', async ([, result, afterMs]) => {
-  const cutsMs = [...Array.from({ length: 70 }, (_, index) => 300 + 50 * index), 7_000, 30_000, 60_000]
-  const slow: string[] = []
-  for (const cutMs of cutsMs)
-    for (const silentFromMs of [1_500, 2_000]) {
-      // Linux retransmits after 200 ms, and then doubles the interval.
-      let retransmittedMs = 200
-      while (retransmittedMs < cutMs) retransmittedMs = 2 * retransmittedMs + 200
-      const { healedMs } = await monitor([silentFromMs, retransmittedMs], (sentMs) =>
-        sentMs < cutMs ? [result, afterMs] : ['open', 1],
-      )
-      const [backMs = retransmittedMs] = healedMs
-      if (backMs < cutMs || backMs > cutMs + 1_000) slow.push(`${cutMs} ms: back at ${backMs} ms`)
-    }
-  expect(slow).toEqual([])
-})
+] as const)(
+  'a link works again within a second after the end of an outage that %s packets, however long the outage was',
+  async ([, result, afterMs]) => {
+    const cutsMs = [...Array.from({ length: 70 }, (_, index) => 300 + 50 * index), 7_000, 30_000, 60_000]
+    const slow: string[] = []
+    for (const cutMs of cutsMs)
+      for (const silentFromMs of [1_500, 2_000]) {
+        // Linux retransmits after 200 ms, and then doubles the interval.
+        let retransmittedMs = 200
+        while (retransmittedMs < cutMs) retransmittedMs = 2 * retransmittedMs + 200
+        const { healedMs } = await monitor([silentFromMs, retransmittedMs], (sentMs) =>
+          sentMs < cutMs ? [result, afterMs] : ['open', 1],
+        )
+        const [backMs = retransmittedMs] = healedMs
+        if (backMs < cutMs || backMs > cutMs + 1_000) slow.push(`${cutMs} ms: back at ${backMs} ms`)
+      }
+    expect(slow).toEqual([])
+  },
+)
 
-test('a paused member keeps its connections, and gets few probes', async () => {
+test('the connections to a paused member are not dropped, and the member gets only a few probes', async () => {
   const { probes, healedMs } = await monitor([0, 10_000], () => ['unresponsive', probeTimeoutMs])
   expect(probes).toBeLessThanOrEqual(3)
   expect(healedMs).toEqual([])
 })
 
-test('a member that resumes keeps its connections, although it responds to a probe first', async () => {
+test('the connections to a member that resumes from a pause are not dropped, even if it responds to a probe first', async () => {
   expect((await monitor([0, 450], (sentMs) => ['open', 400 - sentMs])).healedMs).toEqual([])
 })
 
-test('a lossy link gets few new dials, so that one of them can finish', async () => {
+test('on a link that loses packets, a pending dial is restarted only a few times, so that one attempt can finish', async () => {
   const { probes, healedMs } = await monitor(
     [0, Infinity],
     (sentMs) => (sentMs % 500 === 0 ? ['open', 1] : ['unknown', probeTimeoutMs]),
@@ -88,7 +91,7 @@ test('a lossy link gets few new dials, so that one of them can finish', async ()
   expect(healedMs.length).toBe(4)
 })
 
-test('a member that is gone gets four probes a second for a minute, and then one', async () => {
+test('a member that is gone is probed four times a second for a minute, and then once a second', async () => {
   expect(await monitor([0, Infinity], () => ['refused', 1])).toEqual({ probes: 240 + 60, healedMs: [] })
 })
 
@@ -103,7 +106,7 @@ test.for([
     [1_101, 3_101],
   ],
   ['after a cut of more than a minute', [[0, 90_500]], [91_101]],
-] as const)('a dial is repeated %s', async ([, cuts, expectedMs]) => {
+] as const)('a pending dial is restarted %s', async ([, cuts, expectedMs]) => {
   const isCut = (atMs: number): boolean => cuts.some(([fromMs, untilMs]) => atMs >= fromMs && atMs < untilMs)
   const { healedMs } = await monitor(
     [0, Infinity],

@@ -55,31 +55,34 @@ async function open(protocol: string): Promise<{ stream: Stream; received: () =>
 }
 
 describe('a libp2p peer without the secret', () => {
-  test.each(lanes)('receives only a proof and a rejection on %s', async (protocol) => {
-    const connection = await unauthenticated.dial(toMultiaddr(member.p2p))
-    const lane = new RawLane(await connection.newStream(protocol))
-    const frames: Frame[] = [
-      { kind: 'proof', proof: { protocol: 2, oldestProtocol: 2, signatures: ['x'.repeat(43)] } },
-      { kind: 'hello', hello: buildHello('n2') },
-      { kind: 'request', id: 1, request: { kind: 'members' } },
-      { kind: 'raft', message: { kind: 'heartbeat', term: 9, commitIndex: 0, round: 1 } },
-    ]
-    for (const frame of frames) lane.stream.send(encodeFrame(frame) as Buffer)
-    await fixture.until(() => connection.status !== 'open', 'the node ends the connection')
-    expect(lane.frames.map(({ kind }) => kind)).toEqual(['proof', 'refused'])
-    const received = JSON.stringify(lane.frames)
-    for (const word of [clusterA, `"${member.name}"`]) expect(received).not.toContain(word)
-    expect(member.handlers.requests).toEqual([])
-    expect(member.handlers.raftMessages).toEqual([])
-  })
+  test.each(lanes)(
+    'receives only the node’s proof and a rejection on the protocol %s, and learns nothing about the cluster',
+    async (protocol) => {
+      const connection = await unauthenticated.dial(toMultiaddr(member.p2p))
+      const lane = new RawLane(await connection.newStream(protocol))
+      const frames: Frame[] = [
+        { kind: 'proof', proof: { protocol: 2, oldestProtocol: 2, signatures: ['x'.repeat(43)] } },
+        { kind: 'hello', hello: buildHello('n2') },
+        { kind: 'request', id: 1, request: { kind: 'members' } },
+        { kind: 'raft', message: { kind: 'heartbeat', term: 9, commitIndex: 0, round: 1 } },
+      ]
+      for (const frame of frames) lane.stream.send(encodeFrame(frame) as Buffer)
+      await fixture.until(() => connection.status !== 'open', 'the node ends the connection')
+      expect(lane.frames.map(({ kind }) => kind)).toEqual(['proof', 'refused'])
+      const received = JSON.stringify(lane.frames)
+      for (const word of [clusterA, `"${member.name}"`]) expect(received).not.toContain(word)
+      expect(member.handlers.requests).toEqual([])
+      expect(member.handlers.raftMessages).toEqual([])
+    },
+  )
 
-  test.each(gossip)('is not served %s', async (protocol) => {
+  test.each(gossip)('receives no data on the gossip protocol %s', async (protocol) => {
     const { stream, received } = await open(protocol)
     await fixture.until(() => stream.status !== 'open', 'the stream is ended')
     expect(received()).toBe('')
   })
 
-  test.each(others)('does not find %s', async (protocol) => {
+  test.each(others)('cannot open a stream for the protocol %s', async (protocol) => {
     await expect(open(protocol)).rejects.toThrow(/protocol/i)
   })
 
@@ -92,7 +95,7 @@ describe('a libp2p peer without the secret', () => {
   })
 })
 
-test('a node serves lanes and gossip, and no other protocol', async () => {
+test('besides its own two streams, a node offers only the gossip protocols to libp2p peers', async () => {
   const peer = await RawPeer.start(`127.0.0.1:${await freePort()}`, fixture.secretText)
   expect([...peer.protocols].sort()).toEqual([...gossip].sort())
   await peer.stop()
@@ -106,7 +109,7 @@ describe('unauthenticated connections', () => {
     socket.on('close', () => sockets.delete(socket))
   }
 
-  test('are limited in number and duration, and lock out no member', async () => {
+  test('are limited in number and duration, and never keep a member from connecting', async () => {
     const timers = watchTimers()
     for (let count = 0; count < unauthenticatedConnectionsMax * 3; count += 1) knock()
     await fixture.until(() => sockets.size <= unauthenticatedConnectionsMax, 'the first give way')
@@ -124,7 +127,7 @@ describe('unauthenticated connections', () => {
     expect(member.transport.connected()).toHaveLength(1)
   })
 
-  test('the host with the most connections loses its oldest', () => {
+  test('at the limit, the oldest connection of the host that has the most is closed', () => {
     const aborted: string[] = []
     const reported: string[] = []
     const pending = new PendingConnections(3, (host) => void reported.push(host))

@@ -41,7 +41,7 @@ function setUp(selfId: MemberId): {
   return { scheduler, redialer, dialsAtMs, connected, remote }
 }
 
-test('a node that has just started dials at once, whichever id is lower', async () => {
+test('a node that has just started dials its peers at once, whether its id is lower or higher than theirs', async () => {
   for (const selfId of [low, high]) {
     const { scheduler, dialsAtMs } = setUp(selfId)
     await scheduler.runFor(100)
@@ -58,7 +58,7 @@ test('a peer that is down is dialed forever, with capped backoff', async () => {
   expect(Math.min(...gapsMs.slice(6))).toBeGreaterThanOrEqual(900)
 })
 
-test('after a disconnect the lower id dials first, and the higher id only if that fails', async () => {
+test('after a disconnect, the node with the lower id dials first, and the other node dials only if that fails', async () => {
   for (const [selfId, other, soonestMs] of [
     [low, high, 0],
     [high, low, 1_500],
@@ -91,7 +91,7 @@ test('a peer that dialed in is not dialed, nor is one that was removed from the 
   expect(dialsAtMs).toEqual([])
 })
 
-test('a newly joined member gets time to dial first', async () => {
+test('a node waits before dialing a newly joined member, so that the new member can dial first', async () => {
   const { scheduler, redialer, dialsAtMs, connected } = setUp(low)
   connected.add(high)
   redialer.setPeers([low, high, parseMemberId('ccc')].map((id) => ({ id, p2p: `${id}:1` })))

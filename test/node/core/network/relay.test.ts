@@ -28,43 +28,50 @@ test.each([
   ['a member in the name of another', 'a', 'b', 'd', false],
   ['a non-member, through a member', 'outsider', 'b', 'outsider', false],
   ['a non-member that poses as a relay', 'outsider', 'c', 'a', false],
-] as const)('a circuit from %s', async (_name, sender, via, from, expected) => {
-  const fixture = new SimulatedFixture(1)
-  const [a, b, c, d] = (await mesh(fixture, 4)) as [TestNode, TestNode, TestNode, TestNode]
-  const outsider = await fixture.node()
-  outsider.transport.setPeers([b, c])
-  await fixture.until(
-    () => [b, c].every(({ transport }) => transport.connected().length === 4),
-    'it is connected',
-  )
-  await fixture.until(() => outsider.transport.connected().length === 2, 'it knows that')
-  const ids = { a: a.id, b: b.id, c: c.id, d: d.id, outsider: outsider.id }
-  expect(await isAccepted(fixture, { sender: ids[sender], via: ids[via], from: ids[from], to: c.id })).toBe(
-    expected,
-  )
-})
+] as const)(
+  'a relayed connection is accepted only between members, through a member, under the sender’s own id: %s',
+  async (_name, sender, via, from, expected) => {
+    const fixture = new SimulatedFixture(1)
+    const [a, b, c, d] = (await mesh(fixture, 4)) as [TestNode, TestNode, TestNode, TestNode]
+    const outsider = await fixture.node()
+    outsider.transport.setPeers([b, c])
+    await fixture.until(
+      () => [b, c].every(({ transport }) => transport.connected().length === 4),
+      'it is connected',
+    )
+    await fixture.until(() => outsider.transport.connected().length === 2, 'it knows that')
+    const ids = { a: a.id, b: b.id, c: c.id, d: d.id, outsider: outsider.id }
+    expect(await isAccepted(fixture, { sender: ids[sender], via: ids[via], from: ids[from], to: c.id })).toBe(
+      expected,
+    )
+  },
+)
 
-test.each([3_100, 3_600, 4_100])('after a pause of %i ms, requests take the direct link', async (pauseMs) => {
-  const fixture = new SimulatedFixture(1)
-  const [one, slow] = (await mesh(fixture, 3)) as [TestNode, TestNode, TestNode]
-  const runFor = (durationMs: number): Promise<boolean> => fixture.scheduler.runUntil(() => false, durationMs)
-  const response = Promise.withResolvers<unknown>()
-  slow.handlers.respond = () => response.promise
-  await runFor(1_000)
-  fixture.network.pause(slow.id)
-  await runFor(pauseMs)
-  fixture.network.resume(slow.id)
-  await runFor(200)
-  const outcome = one.transport
-    .request(slow.id, { kind: 'snapshot-request' }, { timeoutMs: 10_000 })
-    .catch(String)
-  // Any circuit has closed by then, and failed its requests.
-  await runFor(5_000)
-  response.resolve({})
-  expect(await fixture.settle(outcome)).toEqual({})
-})
+test.each([3_100, 3_600, 4_100])(
+  'after a member’s process was paused for %i ms, requests to it use the direct link, and not a relay',
+  async (pauseMs) => {
+    const fixture = new SimulatedFixture(1)
+    const [one, slow] = (await mesh(fixture, 3)) as [TestNode, TestNode, TestNode]
+    const runFor = (durationMs: number): Promise<boolean> =>
+      fixture.scheduler.runUntil(() => false, durationMs)
+    const response = Promise.withResolvers<unknown>()
+    slow.handlers.respond = () => response.promise
+    await runFor(1_000)
+    fixture.network.pause(slow.id)
+    await runFor(pauseMs)
+    fixture.network.resume(slow.id)
+    await runFor(200)
+    const outcome = one.transport
+      .request(slow.id, { kind: 'snapshot-request' }, { timeoutMs: 10_000 })
+      .catch(String)
+    // Any circuit has closed by then, and failed its requests.
+    await runFor(5_000)
+    response.resolve({})
+    expect(await fixture.settle(outcome)).toEqual({})
+  },
+)
 
-test('a direct link that recovers is used at once, so the relay may fail', async () => {
+test('a direct link that recovers is used at once, so requests succeed even if the relay then stalls', async () => {
   const fixture = new SimulatedFixture(1)
   const [one, relay, other] = (await mesh(fixture, 3)) as [TestNode, TestNode, TestNode]
   const { network, scheduler } = fixture
@@ -85,7 +92,7 @@ test('a direct link that recovers is used at once, so the relay may fail', async
   expect(await fixture.settle(response)).toEqual({})
 })
 
-test('a member sending on its other connection needs no ping, which would wait behind its data', async () => {
+test('if two members have two connections, keepalives stop the one that only sends on the older connection from having to ping', async () => {
   const fixture = new SimulatedFixture(1)
   const sender = await fixture.node()
   const receiver = await fixture.node()

@@ -68,23 +68,26 @@ async function connectTwice(fixture: Libp2pFixture, one: TestNode, other: TestNo
 test.for([
   ['in both directions', ['dialer', 'listener']],
   ['in one direction', ['dialer']],
-] as const)('a connection that stalls %s is dropped, although another one works', async ([, stalledEnds]) => {
-  const fixture = new Libp2pFixture()
-  onTestFinished(() => fixture.close())
-  const start = () => fixture.node({ clock: createClockWithoutTimeouts() })
-  const one = await start()
-  const other = await start()
-  const [working, stalled] = (await connectTwice(fixture, one, other)) as [Proxied, Proxied]
+] as const)(
+  'a connection that stalls %s is dropped, and the other connection to the same peer stays in use',
+  async ([, stalledEnds]) => {
+    const fixture = new Libp2pFixture()
+    onTestFinished(() => fixture.close())
+    const start = () => fixture.node({ clock: createClockWithoutTimeouts() })
+    const one = await start()
+    const other = await start()
+    const [working, stalled] = (await connectTwice(fixture, one, other)) as [Proxied, Proxied]
 
-  for (const end of stalledEnds) stalled[end].unpipe().resume()
-  await fixture.until(() => stalled.dialer.destroyed, 'the stalled connection is dropped')
-  expect(working.dialer.destroyed).toBe(false)
-  other.handlers.respond = async () => ({ index: 1 })
-  await expect
-    .poll(() => one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 1_000 }))
-    .toEqual({ index: 1 })
-  expect([...one.handlers.disconnectedFrom, ...other.handlers.disconnectedFrom]).toEqual([])
-})
+    for (const end of stalledEnds) stalled[end].unpipe().resume()
+    await fixture.until(() => stalled.dialer.destroyed, 'the stalled connection is dropped')
+    expect(working.dialer.destroyed).toBe(false)
+    other.handlers.respond = async () => ({ index: 1 })
+    await expect
+      .poll(() => one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 1_000 }))
+      .toEqual({ index: 1 })
+    expect([...one.handlers.disconnectedFrom, ...other.handlers.disconnectedFrom]).toEqual([])
+  },
+)
 
 test('a dial that hangs is canceled when the member responds to probes again', async () => {
   const fixture = new Libp2pFixture()

@@ -24,7 +24,7 @@ async function createPipe(stream: EventTarget) {
   return { table, pipe }
 }
 
-test('a large frame is written in pieces, so that a peer on a thin link sees it arrive', async () => {
+test('a large frame is written in pieces, so that a peer on a slow link sees that data is arriving', async () => {
   const writes: Buffer[] = []
   const send = (bytes: Buffer): number => writes.push(bytes)
   const { pipe } = await createPipe(Object.assign(new EventTarget(), { writeBufferLength: 0, send }))
@@ -38,7 +38,7 @@ test('a large frame is written in pieces, so that a peer on a thin link sees it 
 })
 
 // Reporting a closed stream as full would warn of an overload when a peer has only stopped.
-test('a congested stream is full, and a closed one is not', async () => {
+test('a request fails with overloaded on a congested stream, but not on a closed stream, and in both cases counts as not sent', async () => {
   const stream = Object.assign(new EventTarget(), { writeBufferLength: 5 * frameSizeBytesMax })
   const { table, pipe } = await createPipe(stream)
   const request = () => new PendingRequests(table, pipe).send({ kind: 'read-index' }, z.unknown(), 1_000)

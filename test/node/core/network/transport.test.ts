@@ -69,7 +69,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
   }
   afterEach(() => fixture.close())
 
-  test('members connect and exchange hellos', async () => {
+  test('members connect, and each receives the other’s description of itself', async () => {
     const [one, other] = await pair()
     expect(one.handlers.connectedTo.map((peer) => peer.id)).toEqual([other.id])
     expect(one.transport.connected()[0]?.hello).toMatchObject({
@@ -114,7 +114,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     one.transport.flush(one.id)
   })
 
-  test('requests work on both lanes and in both directions', async () => {
+  test('requests work on both streams (main and bulk) and in both directions', async () => {
     const [one, other] = await pair()
     other.handlers.respond = async (_from, request) => ({ index: request.kind === 'read-index' ? 42 : 0 })
     one.handlers.respond = async () => ({ bytes: 'AAAA' })
@@ -195,7 +195,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     expect(error).toMatchObject({ code: 'internal', data: { notSent: true } })
   })
 
-  test('a killed peer is reported, its pending requests fail, and its port refuses', async () => {
+  test('when a peer is killed, it is reported as disconnected, its pending requests fail, and its port refuses connections', async () => {
     const [one, other] = await pair()
     other.handlers.respond = () => new Promise(() => undefined)
     const pending = catchErrorCode(fixture, readIndex(one, other, 50_000))
@@ -209,7 +209,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     expect(await fixture.settle(one.transport.probe(other.p2p))).toBe('refused')
   })
 
-  test('a restarted peer reconnects with its new incarnation', async () => {
+  test('a restarted peer reconnects, and reports the id of its new process run', async () => {
     const [one, other] = await pair()
     await fixture.kill(other)
     await fixture.until(() => one.handlers.disconnectedFrom.length === 1, 'the end was noticed')
@@ -282,7 +282,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     expect(other.transport.refusals().size).toBe(0)
   })
 
-  test('a peer that is shutting down does not count as a rejection', async () => {
+  test('a handshake that fails because the peer is shutting down is not recorded as a rejection', async () => {
     fresh()
     const one = await fixture.node()
     const other = await fixture.node()
@@ -363,7 +363,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     expect(other.handlers.disconnectedFrom).toHaveLength(1)
   })
 
-  test('keys rotate while connected; peers without a common key disconnect until they get one', async () => {
+  test('connected peers stay connected while keys rotate, and peers without a common key disconnect until they have one', async () => {
     const [one, other] = await pair()
     for (const { handlers } of [one, other]) handlers.respond = async () => ({ index: 1 })
     // A response on a lane shows that the new proof has arrived there.

@@ -26,7 +26,7 @@ describe('dissertation, section 4.1: one server at a time', () => {
     ['voter → learner', config('a b'), config('a', 'b')],
     ['remove voter', config('a b'), config('a')],
     ['remove voter, order does not matter', config('a b c'), config('c a')],
-  ])('allowed: %s', (_, from, to) => {
+  ])('this membership change is allowed: %s', (_, from, to) => {
     expect(isAllowedChange(from, to)).toBe(true)
   })
 
@@ -38,7 +38,7 @@ describe('dissertation, section 4.1: one server at a time', () => {
     ['the last voter goes', config('a'), config('')],
     ['the last voter becomes a learner', config('a'), config('', 'a')],
     ['one member twice', config('a'), config('a', 'a')],
-  ])('rejected: %s', (_, from, to) => {
+  ])('this membership change is rejected: %s', (_, from, to) => {
     expect(isAllowedChange(from, to)).toBe(false)
   })
 

@@ -16,7 +16,7 @@ function heartbeat(term: number, round = 1): RaftMessage {
 }
 
 describe('campaigning', () => {
-  test('a sole voter becomes primary with a lease at first tick, and commits an entry once durable', () => {
+  test('a sole voter becomes primary with a lease at its first tick, and commits an entry as soon as it is durable', () => {
     const solo = new Solo({ config: parseConfig('n1') })
     const effects = solo.tick()
     expect(effects.hardState).toEqual({ term: 1, vote: 'n1' })
@@ -32,7 +32,7 @@ describe('campaigning', () => {
     ['no configuration at all', parseConfig('')],
     ['a learner', parseConfig('n2', 'n1')],
     ['not in the configuration', parseConfig('n2 n3 n4')],
-  ])('never: %s', (_, config) => {
+  ])('a member that is not a voter never starts an election: %s', (_, config) => {
     const solo = new Solo({ config })
     solo.tick(200)
     expect(solo.raft.role).toBe('follower')
@@ -103,13 +103,16 @@ describe('voting', () => {
     ['the same log', 2, 2, true],
     ['the same last term, longer', 3, 2, true],
     ['a later last term, however short', 1, 3, true],
-  ])('section 5.4.1: %s', (_, lastIndex, lastTerm, granted) => {
-    const solo = new Solo({ config: three, terms: [1, 2], term: 3 })
-    solo.receive('n2', vote(4, lastIndex, lastTerm))
-    expect(solo.to('n2')).toEqual([{ kind: 'vote-reply', term: 4, granted }])
-  })
+  ])(
+    'section 5.4.1: a vote is granted only if the candidate’s log is at least as up to date; it has %s',
+    (_, lastIndex, lastTerm, granted) => {
+      const solo = new Solo({ config: three, terms: [1, 2], term: 3 })
+      solo.receive('n2', vote(4, lastIndex, lastTerm))
+      expect(solo.to('n2')).toEqual([{ kind: 'vote-reply', term: 4, granted }])
+    },
+  )
 
-  test('section 4.2.3: a member with a recent heartbeat neither votes nor adopts the term', () => {
+  test('section 4.2.3: a member that has just received a heartbeat neither votes for a candidate nor adopts its term', () => {
     const solo = new Solo({ config: three })
     solo.receive('n2', heartbeat(1))
     solo.tick(9)
@@ -117,14 +120,14 @@ describe('voting', () => {
     expect(solo.raft.term).toBe(1)
   })
 
-  test('section 3.10: a transfer election bypasses stickiness', () => {
+  test('section 3.10: during a leadership transfer, a member votes even though it has just heard from the primary', () => {
     const solo = new Solo({ config: three })
     solo.receive('n2', heartbeat(1))
     solo.receive('n3', vote(2, 9, 9, true))
     expect(solo.to('n3')).toEqual([{ kind: 'vote-reply', term: 2, granted: true }])
   })
 
-  test('section 4.1: a non-member with an up-to-date log gets the vote; a stale one is ignored', () => {
+  test('section 4.1: a non-member with an up-to-date log gets the vote, and a non-member with a stale log is ignored', () => {
     const solo = new Solo({ config: three, terms: [2, 2] })
     expect(solo.receive('n9', vote(7, 1, 2)).hardState).toBeNull()
     solo.receive('n9', vote(7, 2, 2))
@@ -190,7 +193,7 @@ describe('check quorum', () => {
     expect(solo.raft.primary).toBeNull()
   })
 
-  test('a primary that lost its quorum campaigns at once, but not twice in a row', () => {
+  test('a primary that has lost its quorum starts an election at once, but waits if it loses the quorum again soon', () => {
     const solo = new Solo({ config: three })
     solo.becomePrimary('n2')
     solo.tick(20)
@@ -204,7 +207,7 @@ describe('check quorum', () => {
     expect(solo.raft.ticksUntilDue).toBe(10)
   })
 
-  test('a primary stays while one of two followers replies', () => {
+  test('a primary does not step down while one of its two followers replies', () => {
     const solo = new Solo({ config: three })
     solo.becomePrimary('n2')
     for (let round = 2; round < 50; round += 1) {
@@ -214,7 +217,7 @@ describe('check quorum', () => {
     expect(solo.raft.role).toBe('primary')
   })
 
-  test('acknowledging a round that was never sent gives no lease and confirms no read', () => {
+  test('a reply to a heartbeat round that was never sent neither extends the lease nor confirms a read', () => {
     const solo = new Solo({ config: three })
     solo.becomePrimary('n2')
     solo.step({ kind: 'read', ref: 1 })
@@ -237,15 +240,18 @@ describe('fast failover', () => {
     ['the primary, which has therefore stepped down', 'n2', 2, null],
     ['the primary, delayed from before its election', 'n2', 1, 'n2'],
     ['another member', 'n3', 2, 'n2'],
-  ])('a pre-vote right after a heartbeat, from %s', (_, from, term, primary) => {
-    const solo = new Solo({ config: three })
-    solo.receive('n2', heartbeat(1))
-    solo.receive(from, { kind: 'pre-vote', term, lastIndex: 1, lastTerm: 1 })
-    expect(solo.to(from).at(-1)).toMatchObject({ kind: 'pre-vote-reply', granted: primary === null })
-    expect(solo.raft.primary).toBe(primary)
-  })
+  ])(
+    'right after a heartbeat, a pre-vote is granted only to a primary that has stepped down; this one is from %s',
+    (_, from, term, primary) => {
+      const solo = new Solo({ config: three })
+      solo.receive('n2', heartbeat(1))
+      solo.receive(from, { kind: 'pre-vote', term, lastIndex: 1, lastTerm: 1 })
+      expect(solo.to(from).at(-1)).toMatchObject({ kind: 'pre-vote-reply', granted: primary === null })
+      expect(solo.raft.primary).toBe(primary)
+    },
+  )
 
-  test('a primary that steps down gets a short head start, and does not count as a flapping link', () => {
+  test('a follower lets a primary that has stepped down campaign first, and still fails over at once if that primary later dies', () => {
     const solo = new Solo({ config: three })
     solo.receive('n2', heartbeat(1))
     solo.receive('n2', { kind: 'pre-vote', term: 2, lastIndex: 1, lastTerm: 1 })
@@ -255,14 +261,14 @@ describe('fast failover', () => {
     expect(solo.kinds()).toEqual(['pre-vote', 'pre-vote'])
   })
 
-  test('a report about another member changes nothing', () => {
+  test('a report that a member other than the primary is gone changes nothing', () => {
     const solo = new Solo({ config: three })
     solo.receive('n2', heartbeat(1))
     for (const name of ['n3', 'n9']) expect(solo.step(gone(name)).messages).toEqual([])
     expect(solo.raft.primary).toBe('n2')
   })
 
-  test('the lease does not rest on a voter that is reported gone', () => {
+  test('the primary’s lease is suspended if it depends on the acknowledgment of a voter that is reported gone', () => {
     const solo = new Solo({ config: three })
     solo.becomePrimary('n2')
     const reply = { kind: 'heartbeat-reply', term: 1, round: 1, lastIndex: 1 } as const
@@ -293,7 +299,7 @@ describe('fast failover', () => {
     expect(waits).toEqual([0, 4, 8, 16, 20, 20])
   })
 
-  test('a learner does not campaign on the report', () => {
+  test('a learner does not start an election when the primary is reported gone', () => {
     const solo = new Solo({ config: parseConfig('n2', 'n1') })
     solo.receive('n2', heartbeat(1))
     expect(solo.step(gone('n2')).messages).toEqual([])

@@ -67,7 +67,7 @@ function anyInput(random: () => number): RaftInput {
   return { kind: random() < 0.5 ? 'peer-connected' : 'peer-disconnected', member }
 }
 
-test('survives arbitrary inputs in any order', () => {
+test('the Raft core survives arbitrary inputs in any order', () => {
   let calm = 0
   for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
     const random = randomFrom(seed)

@@ -103,7 +103,7 @@ test('durable, committed entries beyond the cache limit are evicted and read fro
   assert.deepEqual(reads, [1])
 })
 
-test('a persisted report for a truncated entry is ignored', () => {
+test('a report that an entry is on disk is ignored if the entry has since been truncated', () => {
   const model = new Model()
   model.append(1, 'a')
   model.truncateFrom(1)
@@ -114,7 +114,7 @@ test('a persisted report for a truncated entry is ignored', () => {
   assert.equal(model.log.stableIndex, 1)
 })
 
-test('findConflict goes back whole terms (Raft section 5.3, last part)', () => {
+test('findConflict skips whole terms when it searches for the point where two logs match (Raft section 5.3)', () => {
   const model = new Model()
   for (const term of [1, 1, 1, 4, 4, 5, 5, 6, 6, 6]) model.append(term, '')
   assert.equal(model.log.findConflict(9, 3, 0), 3)
@@ -124,6 +124,6 @@ test('findConflict goes back whole terms (Raft section 5.3, last part)', () => {
   assert.equal(model.log.findConflict(9, 0, 2), 2)
 })
 
-test('empty entries count toward the size', () => {
+test('entries without data still count toward size limits', () => {
   assert(entrySizeBytes({ index: 1, term: 1, kind: 'noop', data: '' }) > 0)
 })

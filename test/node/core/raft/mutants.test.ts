@@ -168,7 +168,7 @@ afterEach(() => void vi.restoreAllMocks())
 
 // test.each would shorten the names.
 for (const { name, scenario, violation, apply } of mutants)
-  test(`catches: ${name}`, () => {
+  test(`the safety checks catch a deliberately injected bug: ${name}`, () => {
     expect(() => runScenario(scenario), 'the intact core').not.toThrow()
     apply()
     expect(() => runScenario(scenario), 'the mutant').toThrow(violation)
@@ -189,7 +189,10 @@ test.for([
     scenario: [electA, 'propose a x; crash-after-send b; deliver a > b; deliver b > a'],
     violation: /a committed 2@1, which is only on a/,
   },
-] as const)('catches a driver with the bug $mutant', ({ mutant, scenario, violation }) => {
-  expect(() => runScenario(scenario), 'the intact driver').not.toThrow()
-  expect(() => runScenario(scenario, mutant), 'the mutant').toThrow(violation)
-})
+] as const)(
+  'the safety checks catch a driver with the deliberately injected bug $mutant',
+  ({ mutant, scenario, violation }) => {
+    expect(() => runScenario(scenario), 'the intact driver').not.toThrow()
+    expect(() => runScenario(scenario, mutant), 'the mutant').toThrow(violation)
+  },
+)

@@ -48,7 +48,7 @@ describe('the primary', () => {
     expect(appendsTo(solo, 'n2').map(({ entries }) => entries.length)).toEqual([2])
   })
 
-  test('limits an unresponsive member to its in-flight window, without delaying the others', () => {
+  test('limits the unacknowledged entries sent to an unresponsive member, without delaying the other members', () => {
     const solo = primaryOfThree()
     let toSilent = 0
     for (let step = 0; step < inflightEntriesMax / 100 + 20; step += 1) {
@@ -61,7 +61,7 @@ describe('the primary', () => {
     expect(toSilent).toBeLessThan(inflightEntriesMax + 200)
   })
 
-  test('the window is bounded in bytes too', () => {
+  test('limits the unacknowledged bytes sent to an unresponsive member', () => {
     const solo = primaryOfThree()
     const big = ' '.repeat(appendBytesMax)
     let sizeBytes = 0
@@ -99,7 +99,7 @@ describe('the primary', () => {
     )
   })
 
-  test('learners receive the log and are not counted', () => {
+  test('replicates the log to learners, but does not count them toward the majority', () => {
     const solo = new Solo({ config: parseConfig('n1 n2', 'n3') })
     solo.becomePrimary('n2')
     solo.step(propose())
@@ -109,7 +109,7 @@ describe('the primary', () => {
     expect(solo.raft.progress().get(memberId('n3'))?.matchIndex).toBe(solo.raft.lastIndex)
   })
 
-  test('heartbeats carry min(commit, match)', () => {
+  test('never sends a member a commit index beyond what that member has acknowledged', () => {
     const solo = new Solo({ config: three })
     solo.becomePrimary('n2')
     solo.tick(2)
@@ -137,7 +137,7 @@ describe('the primary', () => {
     expect(JSON.stringify([...solo.raft.progress()])).toBe(before)
   })
 
-  test('a closed connection falls back to probing, and a new one probes at once', () => {
+  test('probes a member’s log position again after its connection closes, as soon as it reconnects', () => {
     const solo = primaryOfThree()
     solo.step(propose())
     solo.step({ kind: 'peer-disconnected', member: memberId('n2') })
@@ -224,7 +224,7 @@ describe('the follower', () => {
 })
 
 describe('reads', () => {
-  test('pending reads are bounded', () => {
+  test('the number of pending linearizable reads is limited', () => {
     const solo = primaryOfThree()
     const reads = Array.from({ length: readsWaitingMax + 3 }, (_, ref) => ({ kind: 'read', ref }) as const)
     expect(solo.step(...reads).readsFailed).toHaveLength(3)
@@ -236,7 +236,7 @@ describe('membership', () => {
     return { kind: 'change-config', ref: 2, config: parseConfig(voters, learners) }
   }
 
-  test('one change at a time', () => {
+  test('a membership change is rejected while another one is uncommitted', () => {
     const solo = primaryOfThree()
     expect(solo.step(change('n1 n2 n3', 'n4')).proposals[0]?.accepted).toBe(true)
     const pending = { ref: 2, accepted: false, reason: 'change-pending' }
@@ -283,7 +283,7 @@ describe('snapshots', () => {
     expect(appendsTo(solo, 'n3').map(({ previousIndex }) => previousIndex)).toEqual([3])
   })
 
-  test('a failed transfer is retried at the next heartbeat, not in a loop', () => {
+  test('a failed snapshot transfer is retried at the next heartbeat, and not in a loop', () => {
     const solo = behind()
     const failed = { kind: 'snapshot-sent', to: memberId('n3'), ok: false, index: 3 } as const
     expect(solo.step(failed).snapshotsWanted).toEqual([])
@@ -291,7 +291,7 @@ describe('snapshots', () => {
     expect(solo.receive('n3', response).snapshotsWanted).toEqual(['n3'])
   })
 
-  test('installing resets the log and the configuration', () => {
+  test('installing a snapshot resets the log and the configuration', () => {
     const solo = new Solo({ config: parseConfig(''), term: 3 })
     expect(solo.raft.wantsSnapshot(7, 3)).toBe(true)
     solo.log.install(7, 3, three)
@@ -313,7 +313,7 @@ describe('snapshots', () => {
     expect(solo.to('n2')).toMatchObject([{ ok: true, matchIndex: 8 }])
   })
 
-  test('a snapshot installed while inputs were queued prevails, and its late report changes nothing', () => {
+  test('the core adopts a snapshot that is already on disk before it is notified, and the late notification changes nothing', () => {
     const solo = new Solo({ config: three, terms: [1, 1], term: 3 })
     solo.log.install(7, 3, three)
     solo.receive('n2', append(3, 7, 3, [3], 8))
@@ -323,7 +323,7 @@ describe('snapshots', () => {
     expect(solo.raft.lastIndex).toBe(8)
   })
 
-  test('entries that arrive between the install and its report, in one step, are kept', () => {
+  test('entries that arrive between a snapshot’s installation and its notification are retained, even within one step', () => {
     const solo = new Solo({ config: three, terms: [1, 1], term: 3 })
     solo.log.install(7, 3, three)
     const effects = solo.step(

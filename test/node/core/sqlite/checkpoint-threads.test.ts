@@ -57,7 +57,7 @@ function runWithFault(fault: keyof typeof faults, steps: string): unknown {
 }
 
 test.each(["can't start", 'throws'] as const)(
-  'if the thread %s, that is reported, the event loop checkpoints, and the next one tries a thread again',
+  'if the checkpoint thread %s, the failure is reported, the checkpoint runs on the event loop, and the next one tries a thread again',
   (fault) => {
     const steps = `
       for (let round = 0; round < 2; round += 1) {
@@ -71,11 +71,11 @@ test.each(["can't start", 'throws'] as const)(
   },
 )
 
-test('closing does not wait for a thread that has not taken the job', () => {
+test('closing a database does not wait for a checkpoint that the thread has not started', () => {
   expect(runWithFault('throws', 'writeUntilDue()')).toEqual(['no thread'])
 })
 
-test('a thread keeps a priority that is already lower, because raising it needs privileges', () => {
+test('lowerThreadPriority leaves a priority that is already lower unchanged, because raising it needs privileges', () => {
   const script = `
     import { getPriority } from 'node:os'
     import { lowerThreadPriority } from '${folder}../thread.ts'

@@ -61,7 +61,7 @@ test('a failed checkpoint makes the next transaction fail fatally', async () => 
   connection.close()
 })
 
-test('a write never copies a long reader’s backlog, but copies the last pages so that the WAL restarts', () => {
+test('a write leaves a large WAL backlog to the checkpoint thread, but checkpoints the last few pages itself so that the WAL restarts', () => {
   const begin = vi.spyOn(Checkpointer.prototype, 'begin').mockReturnValue()
   const connection = open()
   using reader = closing(new Database(connection.file))

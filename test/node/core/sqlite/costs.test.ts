@@ -29,7 +29,7 @@ function writeUnflushed(connection: Connection): void {
 
 const readSetting = ({ database }: Connection): unknown => database.pragma('synchronous', { simple: true })
 
-test('a group commit compiles no pragma, and checks the files with 10 system calls', async () => {
+test('a group commit compiles no pragma, and needs only 10 system calls to check that its files still exist', async () => {
   const connection = open()
   writeUnflushed(connection)
   await connection.flushed()
@@ -49,15 +49,18 @@ const durableWrites: { [name: string]: (connection: Connection) => void } = {
   'a flush': (connection) => connection.flush(),
 }
 
-test.for(Object.keys(durableWrites))('%s is fsynced after an unflushed transaction', (name) => {
-  const connection = open()
-  writeUnflushed(connection)
-  expect(readSetting(connection)).not.toBe(full)
-  durableWrites[name]?.(connection)
-  expect(readSetting(connection)).toBe(full)
-})
+test.for(Object.keys(durableWrites))(
+  '%s is fsynced even if the previous transaction had turned fsyncs off',
+  (name) => {
+    const connection = open()
+    writeUnflushed(connection)
+    expect(readSetting(connection)).not.toBe(full)
+    durableWrites[name]?.(connection)
+    expect(readSetting(connection)).toBe(full)
+  },
+)
 
-test('an unflushed transaction is not fsynced after the database was replaced', () => {
+test('a transaction with isFlushed: false still skips the fsync after the connection has switched to another database', () => {
   const connection = open()
   writeUnflushed(connection)
   const previous = connection.database

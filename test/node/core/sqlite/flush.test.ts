@@ -55,7 +55,7 @@ async function expectFsync(path: string, isAcknowledged: () => boolean): Promise
   fsyncs.shift()?.end()
 }
 
-test('a writer never joins an fsync that has begun, which may have missed its write', async () => {
+test('a writer never shares an fsync that has already begun, because that fsync may have missed its write', async () => {
   const flusher = new FileFlusher(open().file, '-wal')
   onTestFinished(() => flusher.closeLater())
   const acknowledged: string[] = []
@@ -85,7 +85,7 @@ test('a connection reports its writes as durable only once the fsync of the WAL 
   await flushed
 })
 
-test('a WAL restart waits for each of its fsyncs, and a wipe then for that of the database', async () => {
+test('erasing deleted rows waits for each fsync of the WAL restart, and then for an fsync of the database file', async () => {
   const connection = open()
   connection.flush()
   let isWiped = false
@@ -105,7 +105,7 @@ test('an fsync that fails with ENOSPC is fatal, because the state on disk is unk
   expect(failures).toHaveLength(1)
 })
 
-test('a WAL deleted before its first fsync is reported as lost, so the database is rescued', async () => {
+test('a WAL that is deleted before its first fsync is reported as a lost file, so that the open database can be saved', async () => {
   const connection = open()
   fs.rmSync(`${connection.file}-wal`)
   await expect(connection.flushed()).rejects.toThrow(UnlinkedFileError)
@@ -123,7 +123,7 @@ test('opening a database makes the directory entry of its new WAL durable', () =
   expect(count).toBe(2)
 })
 
-test('commits after a restart survive a power failure, although an fsync failed before the restart', () => {
+test('commits after a process restart survive a power failure, even if an fsync failed before the restart', () => {
   const paths = ['running', 'restarted', 'disk'].map(() => join(temporaryDirectory(), 'local.db'))
   const [running, restarted, disk] = paths as [string, string, string]
   const copy = (from: string, to: string): void => {

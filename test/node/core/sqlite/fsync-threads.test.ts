@@ -33,7 +33,7 @@ test('a failed fsync is reported with the system’s reason', async () => {
   await expect(fsyncOnOwnThread(1_000_000)).rejects.toThrow('EBADF')
 })
 
-test('every fsync has its own outcome, also while spare threads end', async () => {
+test('each fsync gets its own result, even while idle fsync threads are exiting', async () => {
   const descriptor = openSync(join(temporaryDirectory(), 'file'), 'w')
   // These spare threads end as soon as they are idle, which races with their next fsync.
   const flushOften = async (): Promise<void> => {
@@ -45,7 +45,7 @@ test('every fsync has its own outcome, also while spare threads end', async () =
   closeSync(descriptor)
 })
 
-test('an fsync has its outcome even if the process has no descriptors left for a thread', () => {
+test('an fsync still runs if the process has no file descriptors left to start a thread', () => {
   const moduleUrl = new URL('../../../../node/core/sqlite/fsync-threads.ts', import.meta.url).href
   const script = `
     import { openSync } from 'node:fs'

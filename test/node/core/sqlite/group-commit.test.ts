@@ -86,20 +86,23 @@ test('writes during an fsync share the next transaction, and resolve only once i
   expect(done).toEqual(['first', 'second', 'third'])
 })
 
-test.each(['write', 'writeLater', 'writeDurably'] as const)('%s waits for its fsync', async (way) => {
-  const { commit, database, put, endBurst, fireTimers, holdDisk, transactions } = createFixture()
-  const release = holdDisk()
-  let isAcknowledged = false
-  const writing = way === 'writeDurably' ? writeDurably(database, put('a')) : commit[way](put('a'))
-  const written = writing.then(() => (isAcknowledged = true))
-  endBurst()
-  fireTimers()
-  await nextTurn()
-  expect(transactions).toEqual([['a']])
-  expect(isAcknowledged).toBe(false)
-  release()
-  await written
-})
+test.each(['write', 'writeLater', 'writeDurably'] as const)(
+  '%s resolves only after its transaction is fsynced',
+  async (way) => {
+    const { commit, database, put, endBurst, fireTimers, holdDisk, transactions } = createFixture()
+    const release = holdDisk()
+    let isAcknowledged = false
+    const writing = way === 'writeDurably' ? writeDurably(database, put('a')) : commit[way](put('a'))
+    const written = writing.then(() => (isAcknowledged = true))
+    endBurst()
+    fireTimers()
+    await nextTurn()
+    expect(transactions).toEqual([['a']])
+    expect(isAcknowledged).toBe(false)
+    release()
+    await written
+  },
+)
 
 test('writes of successive event loop iterations share a transaction, and wait for no timer', async () => {
   const { commit, put, endTurn, transactions, timers } = createFixture()
@@ -113,7 +116,7 @@ test('writes of successive event loop iterations share a transaction, and wait f
   await Promise.all(written)
 })
 
-test('a write waits for only one slice of a long task', async () => {
+test('a write does not wait for further writes to batch with if the event loop was just busy for 10 ms', async () => {
   const { commit, put, endTurn, advance, transactions } = createFixture()
   const written = commit.write(put('a'))
   advance(10)
@@ -123,7 +126,7 @@ test('a write waits for only one slice of a long task', async () => {
 })
 
 describe('deferred writes', () => {
-  test('get their transaction even if their delay ends during an fsync', async () => {
+  test('are written even if their delay ends during an fsync', async () => {
     const { commit, put, endBurst, fireTimers, transactions } = createFixture()
     const first = commit.write(put('edit'))
     endBurst()

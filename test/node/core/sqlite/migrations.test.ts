@@ -26,7 +26,7 @@ function createFile() {
   }
 }
 
-test('migrations run step by step, once', () => {
+test('each migration runs once, in order', () => {
   const open = createFile()
   const release = { first: [createA, addColumn, 'UPDATE a SET b = b + c'] }
   for (const _ of [1, 2]) expect(open(release)).toEqual({ rows: [{ b: 3, c: 2 }], count: 3 })
@@ -54,7 +54,7 @@ test('an older release can use the file while all later migrations are additive'
     expect(() => open(release)).toThrow('schema 3 of module added is newer than this release')
 })
 
-test('a failed migration leaves the file to the previous release', () => {
+test('after a failed migration, the previous release can still use the file', () => {
   const open = createFile()
   const release = { first: [createA, addColumn], second: ['UPDATE a SET b = 7; SELECT nothing FROM nowhere'] }
   expect(() => open(release)).toThrow('syntax error')

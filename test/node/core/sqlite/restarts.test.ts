@@ -30,7 +30,7 @@ function write(connection: Connection, pages: number): void {
 const readPages = ({ database }: Connection) =>
   (database.pragma('wal_checkpoint(NOOP)') as [{ log: number; checkpointed: number }])[0]
 
-test('no write restarts the WAL or blocks for an fsync, whether or not the thread catches up', async () => {
+test('a writer that awaits pendingRestart never restarts the WAL itself or blocks on an fsync, even if the checkpoint thread lags', async () => {
   const connection = open()
   const blocking = vi.spyOn(FileFlusher.prototype, 'flush')
   const counts = { paused: 0, byWrites: 0 }
@@ -66,7 +66,7 @@ test('no write restarts the WAL or blocks for an fsync, whether or not the threa
   expect(blocking).not.toHaveBeenCalled()
 })
 
-test('a restart fsyncs the WAL, the database and the new header, each before the next step', async () => {
+test('a WAL restart fsyncs the WAL, the database and the new WAL header, each before its next step', async () => {
   const connection = open()
   write(connection, 10)
   const { log } = readPages(connection)
@@ -85,20 +85,23 @@ test('a restart fsyncs the WAL, the database and the new header, each before the
   expect(connection.database.pragma('synchronous', { simple: true })).toBe(1)
 })
 
-test.for([2, 3])('a write during fsync %i of a restart performs that fsync first', async (number) => {
-  const connection = open()
-  write(connection, 10)
-  const blocking = vi.spyOn(FileFlusher.prototype, 'flush')
-  const flushed = vi.spyOn(FileFlusher.prototype, 'flushed')
-  flushed.mockImplementation(async () => {
-    if (flushed.mock.calls.length === number) write(connection, 10)
-  })
-  await connection.wipe(async () => undefined)
-  expect(blocking).toHaveBeenCalledOnce()
-  expect(blocking.mock.contexts[0]).toBe(flushed.mock.contexts[number - 1])
-})
+test.for([2, 3])(
+  'a write that interrupts fsync number %i of a WAL restart first completes that fsync synchronously',
+  async (number) => {
+    const connection = open()
+    write(connection, 10)
+    const blocking = vi.spyOn(FileFlusher.prototype, 'flush')
+    const flushed = vi.spyOn(FileFlusher.prototype, 'flushed')
+    flushed.mockImplementation(async () => {
+      if (flushed.mock.calls.length === number) write(connection, 10)
+    })
+    await connection.wipe(async () => undefined)
+    expect(blocking).toHaveBeenCalledOnce()
+    expect(blocking.mock.contexts[0]).toBe(flushed.mock.contexts[number - 1])
+  },
+)
 
-test('a power failure before the new header is durable loses no row', async () => {
+test('a power failure during a WAL restart, before the new header is durable, loses no row', async () => {
   const connection = open()
   for (let count = 0; count < 5; count += 1) write(connection, 2)
   connection.database.pragma('wal_checkpoint(PASSIVE)')

@@ -32,7 +32,7 @@ vi.mock('node:fs', async (load) => {
   return { ...real, read, readSync }
 })
 
-test('only the first step of a wipe reads pages that were not prefetched', async () => {
+test('when deleted rows are erased from a file, every step but the first reads only pages that were prefetched', async () => {
   const file = join(temporaryDirectory(), 'test.db')
   const schema = {
     title: 'test.db',

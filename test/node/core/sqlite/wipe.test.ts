@@ -136,7 +136,7 @@ class Twins {
 }
 
 test.each(Array.from({ length: cases(4) }, (_, number) => seed + number))(
-  'random changes between the steps lose no row and keep no deleted one, seed %i',
+  'erasing deleted rows while random writes continue loses no live row and leaves no deleted one (seed %i)',
   async (caseSeed) => {
     const twins = new Twins(caseSeed)
     const { connection } = twins
@@ -157,7 +157,7 @@ test.each(Array.from({ length: cases(4) }, (_, number) => seed + number))(
   },
 )
 
-test('wiping waits for a reader of an older snapshot, which still sees its rows', async () => {
+test('erasing deleted rows waits for a reader with an older snapshot, and that reader still sees its rows', async () => {
   const twins = new Twins(1)
   const { connection } = twins
   twins.insert(100, () => 'gone')
@@ -177,7 +177,7 @@ test('wiping waits for a reader of an older snapshot, which still sees its rows'
   expect(twins.hasDeleted()).toBe(false)
 })
 
-test('a page with a flipped bit loses no byte that the intact page needs', () => {
+test('zeroing the unused bytes of a page whose header has a flipped bit never overwrites live data', () => {
   const file = join(temporaryDirectory(), 'test.db')
   const database = openFile(file, schema, true)
   database.exec(`PRAGMA secure_delete = OFF;

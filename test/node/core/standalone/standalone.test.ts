@@ -55,7 +55,7 @@ test('a non-voter that joins late gets the earlier increments and follows later 
   expect(late.parts.stores.log.lastIndex()).toBe(0)
 })
 
-test('a voter that missed compacted entries catches up by snapshot, with deduplication state', async () => {
+test('a voter that has missed compacted entries catches up by snapshot, including the stored results of earlier commands', async () => {
   const { cluster, primary, secondary } = await startVoters()
   const missedIndex = secondary.parts.stores.log.lastIndex() + 1
   cluster.kill(secondary)
@@ -80,7 +80,7 @@ test('a voter that missed compacted entries catches up by snapshot, with dedupli
   expect(await cluster.run(restarted.services.counter.read('visits'))).toBe(count)
 })
 
-test('none of this loads a file of the shop', () => {
+test('the core runs without importing any file of the shop', () => {
   const loaded = new Set(['test/node/core/standalone/standalone.test.ts'])
   // A Set's iterator also visits what is added during the iteration.
   for (const path of loaded)

@@ -76,7 +76,7 @@ class Fleet extends CounterCluster {
   }
 }
 
-test('the rules of the primary decide for all, and it drops no field that it does not know', async () => {
+test('during an upgrade, commands run with the primary’s release, and an older primary refuses a field that it does not know', async () => {
   const fleet = await new Fleet().boot()
   const { selfId, raftDriver } = fleet.primary.parts
   await fleet.install(second, ...names.filter((name) => name !== selfId))
@@ -92,7 +92,7 @@ test('the rules of the primary decide for all, and it drops no field that it doe
   expect(await addFive()).toBe(5)
 })
 
-test('until the upgrade is finalized, any node can go back', async () => {
+test('any node can be downgraded until the upgrade is finalized, and none can afterward', async () => {
   const fleet = await new Fleet().boot()
   const upgrades = () => fleet.get('n4').parts.upgrades
   await fleet.install(second, 'n1', 'n2', 'n4')
@@ -119,7 +119,7 @@ test('until the upgrade is finalized, any node can go back', async () => {
   }
 })
 
-test('an upgrade is finalized a day after the last node, even if it skips a release', async () => {
+test('an upgrade is finalized automatically a day after the last node was upgraded, even if it skips a release', async () => {
   const fleet = await new Fleet().boot()
   await fleet.install(third, ...names)
   await fleet.measureStep()
@@ -134,7 +134,7 @@ test('an upgrade is finalized a day after the last node, even if it skips a rele
   expect(await fleet.measureStep()).toBe(10)
 })
 
-test('a voter that goes back during finalization halts before the entries of the new level', async () => {
+test('a voter that was downgraded while the upgrade was finalized halts before it applies entries of the new feature level', async () => {
   const fleet = await new Fleet().boot()
   await fleet.install(second, ...names)
   await fleet.measureStep()

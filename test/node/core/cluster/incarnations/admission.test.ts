@@ -7,7 +7,7 @@ import type { Host } from '#test/sim/machines/host.ts'
 const isRefused = (cluster: { events: readonly string[] }): boolean =>
   cluster.events.some((event) => event.includes('went back in time'))
 
-test('a disk copy that lacks acknowledged entries is rejected, whatever its start count', async () => {
+test('a node that starts from an old copy of its disk, which lacks entries that it had acknowledged, is rejected', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const primary = cluster.primary as Host
@@ -23,7 +23,7 @@ test('a disk copy that lacks acknowledged entries is rejected, whatever its star
   expect(primary.parts.failureDetector.alive(victim.id)).toBe(false)
 })
 
-test('a member that lost nothing is accepted, even with entries that were never committed', async () => {
+test('a restarted member whose disk is current is accepted, even if its log has entries that were never committed', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const old = cluster.primary as Host

@@ -36,7 +36,7 @@ async function wipeAndRejoin(cluster: SimulatedCluster, copy: Host, version: num
   await cluster.waitFor('three vote', () => cluster.voters().length === 3)
 }
 
-test('a copy taken between a stop and the next start is rejected, and later writes survive', async () => {
+test('a node restored from a disk copy that was taken while it was stopped is rejected, and later writes are not lost', async () => {
   const cluster = await startCluster({ nodes: 3 })
   cluster.mayLog = /no member accepts this node/
   const [n1, n2, n3] = await threeVoters(cluster)
@@ -62,7 +62,7 @@ test('a copy taken between a stop and the next start is rejected, and later writ
   expect(getCatalogVersion(n2)).toBe(version)
 })
 
-test('a copy of a running voter is rejected by all others, even if the former primary is dead', async () => {
+test('a voter restored from a disk copy that was taken while it ran is rejected, even if the former primary is dead', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const [n1, n2, n3] = await threeVoters(cluster)
   const copy = n2.image()
@@ -78,7 +78,7 @@ test('a copy of a running voter is rejected by all others, even if the former pr
   expect(getCatalogVersion(n2)).toBe(version)
 })
 
-test('a copy of a non-voter is rejected too', async () => {
+test('a non-voter that is restored from an old copy of its disk is rejected', async () => {
   const cluster = await startCluster({ nodes: 4 })
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const voters = cluster.voters()
@@ -113,7 +113,7 @@ test('a member is accepted by a peer that missed many of its restarts', async ()
 
 /** Two returning nodes keep requesting votes. Each seed varies their timing. */
 test.each([1, 2, 3, 4, 5, 6])(
-  'a stale copy grants no vote before the voter that can detect it has connected: %i',
+  'a voter restored from an old disk copy does not vote before the peer that can detect the rollback has connected (seed %i)',
   async (seed) => {
     const cluster = await startCluster({ nodes: 5, seed })
     await cluster.waitFor('five voters', () => cluster.voters().length === 5)

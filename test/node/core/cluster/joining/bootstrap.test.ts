@@ -24,8 +24,8 @@ const self: DialResult = { kind: 'self' }
 const silent: DialResult = { kind: 'silent' }
 const all = { 'a:1': self, 'b:1': empty('b'), 'c:1': empty('c') }
 
-describe('an empty node', () => {
-  test('asks for consent once it has met all expected nodes', () => {
+describe('a node without data', () => {
+  test('asks the other nodes for consent to create a cluster once it has met all expected nodes', () => {
     expect(createBootstrap('a', all).next()).toMatchObject({ kind: 'ask', others: ['b', 'c'] })
     // The node's own address need not be in `--join`.
     const others = { 'b:1': empty('b'), 'c:1': empty('c') }
@@ -50,7 +50,7 @@ describe('an empty node', () => {
     ],
     ['no --expect', all, { expect: null }, 'waiting for a cluster member'],
     ['no right to vote', all, { eligible: false }, 'an eligible node'],
-  ])('waits and gives the reason: %s', (_what, dialResults, more, reason) => {
+  ])('does not create a cluster, and reports why it is waiting: %s', (_what, dialResults, more, reason) => {
     const step = createBootstrap('a', dialResults, more).next()
     expect(step).toMatchObject({ kind: 'wait', reason: expect.stringContaining(reason) })
   })
@@ -60,7 +60,7 @@ describe('an empty node', () => {
     expect(createBootstrap('a', { 'b:1': silent }, { expect: 1 }).next().kind).toBe('wait')
   })
 
-  test('consents to a node that has met the same nodes unless a module objects', () => {
+  test('consents to a peer creating the cluster only if both have met the same nodes and no module objects', () => {
     const proposal = ['a', 'b', 'c'].map(id)
     const findRefusal = (dialResults: { readonly [address: string]: DialResult }): string | null =>
       createBootstrap('a', dialResults).refusal(id('b'), proposal)
@@ -215,7 +215,7 @@ class Simulation {
   }
 }
 
-describe('several empty nodes', () => {
+describe('several nodes without data', () => {
   test('create exactly one cluster under any interleaving', () => {
     const runs = cases(2_000)
     let begun = 0

@@ -10,7 +10,7 @@ import {
 } from '#test/fixtures/stores.ts'
 
 describe('the initial Raft configuration', () => {
-  test('counts as applied, so announcements, snapshots and a compacted log name the first voter', () => {
+  test('is copied to shop.db after bootstrap, so that the applied state names the first voter', () => {
     const stores = memoryBackend().open()
     stores.log.bootstrap(clusterId)
     // A single write creates the cluster. The next start completes whatever a crash interrupted.
@@ -22,7 +22,7 @@ describe('the initial Raft configuration', () => {
     expect(stores.shop.applied()).toEqual({ index: 0, term: 0, config: { voters: [self], learners: [] } })
   })
 
-  test('is restored when shop.db was lost or lacks it', () => {
+  test('is copied to shop.db again at startup if shop.db lacks it', () => {
     const stores = memoryBackend().open()
     stores.log.bootstrap(clusterId)
     prepareStores(stores)
@@ -33,14 +33,14 @@ describe('the initial Raft configuration', () => {
   })
 })
 
-describe('a snapshot that was installed before the log was reset', () => {
+describe('after a crash between installing a snapshot and resetting the log', () => {
   const config = { voters: [], learners: [] }
 
   test.each([
     ['a short log', 'log', 2],
     ['a long log of an earlier term, which was never committed', 'log', 7],
     ['a node that has gone back to the broadcast meanwhile', 'broadcast', 2],
-  ] as const)('%s: the next start does it', (_title, feed, length) => {
+  ] as const)('the next start resets the log to the snapshot: %s', (_title, feed, length) => {
     const stores = memoryStores()
     const append = Array.from(
       { length },
@@ -56,7 +56,7 @@ describe('a snapshot that was installed before the log was reset', () => {
   })
 })
 
-describe('a shop.db that follows the log again', () => {
+describe('switching a node from the catalog broadcast to the Raft log', () => {
   const member = { ...memberJoin('n7'), draining: false, joinedIndex: 30 }
   const gossip = (stores: ShopStores): void =>
     stores.shop.transaction((tables) => {
@@ -65,7 +65,7 @@ describe('a shop.db that follows the log again', () => {
       tables.members.setVersion(30)
     })
 
-  test('replays from the first entry with empty tables, like every other voter', () => {
+  test('empties the tables, so that the node replays the log from its first entry like every other voter', () => {
     const stores = memoryStores()
     gossip(stores)
     stores.shop.startFromLog()
@@ -80,7 +80,7 @@ describe('a shop.db that follows the log again', () => {
     expect(begun.index).toBe(1)
   })
 
-  test('forgets the newest revision of the settings that it pulled', () => {
+  test('resets the revision of the settings that the node had fetched as a non-voter', () => {
     const { shop } = memoryStores()
     shop.settings.put({ name: 'brand', revision: 20, json: '{}' })
     expect(shop.settings.newestIndex()).toBe(20)
@@ -88,7 +88,7 @@ describe('a shop.db that follows the log again', () => {
     expect(shop.settings.newestIndex()).toBe(0)
   })
 
-  test('a former voter stays on the catalog broadcast, whatever its log holds', () => {
+  test('does not happen at startup for a former voter, even though its log still has entries', () => {
     const stores = memoryStores()
     stores.shop.setApplied({ index: 5, term: 1, config: { voters: [], learners: [] } })
     stores.log.persist({

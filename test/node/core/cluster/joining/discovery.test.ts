@@ -66,7 +66,7 @@ test('three nodes create one cluster despite crashes and partitions', async () =
   }
 })
 
-test('nodes that share one host name in --join create one cluster once it resolves to all', async () => {
+test('nodes that share one host name in --join create one cluster once that name resolves to all of them', async () => {
   const cluster = newCluster({ nodes: 3, nodeConfig: { join: ['souk:7000'] } })
   try {
     const addresses = cluster.hosts.map(({ nodeConfig }) => nodeConfig.p2p)
@@ -90,7 +90,7 @@ test('nodes that share one host name in --join create one cluster once it resolv
   }
 })
 
-test('a wiped node does not bootstrap while the others are down, and names those it awaits', async () => {
+test('a wiped node does not create a new cluster while the other nodes are down, and reports which nodes it is waiting for', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const [lost, ...others] = cluster.hosts as [Host, Host, Host]
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)

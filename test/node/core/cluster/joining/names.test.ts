@@ -41,7 +41,7 @@ test('a second host with a member’s name is refused, and the member rejoins af
   expect(second.stores.log.identity().clusterId).toBeNull()
 })
 
-test('a wiped node marked replaceable regains its name and vote; the voter count never drops', async () => {
+test('a wiped node that was marked as replaceable regains its name and its vote, and the number of voters never drops', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const [primary, lost] = await threeVoters(cluster)
   const control = primary.api.cluster
@@ -68,7 +68,7 @@ test('a wiped node marked replaceable regains its name and vote; the voter count
   })
 })
 
-test('a replaceable member that returns with its data keeps its name', async () => {
+test('a member that was marked as replaceable keeps its name if it returns with its data', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const [primary, real] = await threeVoters(cluster)
   real.kill()

@@ -5,7 +5,7 @@ import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { dayMs } from '#util/durations.ts'
 import { SoukError } from '#util/errors.ts'
 
-test('a new member knows the earlier server sets that may still hold a cart', async () => {
+test('a new member knows which nodes stored a cart before it joined, because they may still hold that cart', async () => {
   const cluster = await stockedCluster(3)
   const before = cluster.hosts.map(({ id }) => id).toSorted()
   const newcomer = cluster.addHost()
@@ -17,7 +17,7 @@ test('a new member knows the earlier server sets that may still hold a cart', as
   expect(homes.earlierSets(user as never).map((set) => set.toSorted())).toContainEqual(before)
 })
 
-test('a logout at a node that has not joined yet later applies everywhere, whatever its clock', async () => {
+test('a logout at a node that has not joined yet reaches all nodes after the join, even if that node’s clock is wrong', async () => {
   const cluster = await stockedCluster(3)
   const newcomer = cluster.addHost()
   newcomer.setClock(1_000 * dayMs)

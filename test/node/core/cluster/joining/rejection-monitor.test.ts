@@ -43,7 +43,7 @@ test('a node with a wrong secret is not ready, logs that once, and serves no car
   await cluster.run(odd.api.carts.view(user))
 })
 
-test('a member serves while its only accepting peer restarts and a third has another secret', async () => {
+test('a member keeps serving while one peer rejects it because of a different secret and its only other peer restarts', async () => {
   const cluster = await startCluster({ nodes: 3 })
   cluster.mayLog = /no member accepts this node/
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)

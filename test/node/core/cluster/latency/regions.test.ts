@@ -23,27 +23,30 @@ async function arrive(cluster: SimulatedCluster, at: Host) {
   return { user: user.id, zone: cluster.host(assignment.home.node).nodeConfig.zone }
 }
 
-test.for([3, 9])('among %i nodes, a purchase waits only for the next region', async (nodes) => {
-  const { cluster } = await start(nodes)
-  const countRoundTrips = async (step: Promise<unknown>): Promise<number> => {
-    const startMs = cluster.nowMs
-    await step
-    return Math.round((cluster.nowMs - startMs) / 40)
-  }
-  const entries = cluster.hosts.filter(({ nodeConfig }) => nodeConfig.zone === 'a')
-  for (const at of [...entries, ...entries, ...entries, ...entries]) {
-    const { user } = await arrive(cluster, at)
-    const { orders } = at.api
-    expect({
-      addition: await countRoundTrips(cluster.add(user, at)),
-      order: await countRoundTrips(cluster.run(orders.place(user, { key: 'k', hash: '*' }))),
-      page: await countRoundTrips(cluster.run(orders.getNew(orders.computeId(user, 'k'), user))),
-      list: await countRoundTrips(cluster.run(orders.list({ user, limit: 10 }))),
-    }).toEqual({ addition: 1, order: 1, page: 0, list: expect.toBeOneOf([1, 2]) })
-  }
-})
+test.for([3, 9])(
+  'in a multi-region cluster of %i nodes, adding to a cart and ordering each wait for one round trip to the nearest other region',
+  async (nodes) => {
+    const { cluster } = await start(nodes)
+    const countRoundTrips = async (step: Promise<unknown>): Promise<number> => {
+      const startMs = cluster.nowMs
+      await step
+      return Math.round((cluster.nowMs - startMs) / 40)
+    }
+    const entries = cluster.hosts.filter(({ nodeConfig }) => nodeConfig.zone === 'a')
+    for (const at of [...entries, ...entries, ...entries, ...entries]) {
+      const { user } = await arrive(cluster, at)
+      const { orders } = at.api
+      expect({
+        addition: await countRoundTrips(cluster.add(user, at)),
+        order: await countRoundTrips(cluster.run(orders.place(user, { key: 'k', hash: '*' }))),
+        page: await countRoundTrips(cluster.run(orders.getNew(orders.computeId(user, 'k'), user))),
+        list: await countRoundTrips(cluster.run(orders.list({ user, limit: 10 }))),
+      }).toEqual({ addition: 1, order: 1, page: 0, list: expect.toBeOneOf([1, 2]) })
+    }
+  },
+)
 
-test('shoppers leave their region only while it is overloaded, and then return', async () => {
+test('shoppers get a home server in another region only while their own region is overloaded, and then move back', async () => {
   const { cluster, c } = await start(3, 2)
   for (let count = 0; count < 300; count += 1) expect((await arrive(cluster, c)).zone).toBe('c')
   c.loadPercent = 95
@@ -61,7 +64,7 @@ test('shoppers leave their region only while it is overloaded, and then return',
   expect(cluster.totals().get('slow_periods_total') ?? 0).toBe(0)
 })
 
-test('a far primary moves to the shoppers, once', async () => {
+test('the primary role moves from a distant region to the shoppers’ region, and stays there', async () => {
   const { cluster, a, c } = await start()
   for (let count = 0; count < 10; count += 1) await cluster.add((await arrive(cluster, a)).user, a)
   await cluster.run(a.parts.raftDriver.transfer(c.id))
@@ -73,7 +76,7 @@ test('a far primary moves to the shoppers, once', async () => {
   expect(cluster.events.join()).toContain('n3 handed over, because orders commit sooner there')
 })
 
-test('the operator’s choice outlasts a restart, until it is withdrawn', async () => {
+test('the primary that the operator has chosen gets its role back after a restart, until the choice is withdrawn', async () => {
   const { cluster, a, c } = await start()
   await cluster.makePrimary(c)
   await cluster.run(c.stop())

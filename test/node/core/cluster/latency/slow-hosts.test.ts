@@ -10,7 +10,7 @@ import type { Handle } from '#util/ids.ts'
 import { startWithPrimary } from './cluster.ts'
 
 test.for(slowHostKinds.flatMap((kind) => ['n1', 'n2'].map((name) => [kind, name] as const)))(
-  'shoppers do not wait with %s at %s',
+  'shoppers are not kept waiting by a host that is slow because of %s (host %s)',
   async ([kind, name]) => {
     const { cluster, n1 } = await startWithPrimary(seed)
     await checkSlowHost(

@@ -14,7 +14,7 @@ const listSlow = ({ up }: SimulatedCluster): string[] =>
 const listUnready = ({ up }: SimulatedCluster): string[] =>
   up.filter(({ api }) => !api.cluster.ready().ready).map(({ name }) => name)
 
-test('a primary that always waits for its disk transfers its role in one election', async () => {
+test('a primary with a constantly slow disk transfers its role, with only one election', async () => {
   const { cluster, n1, n2 } = await start()
   const { term } = n1.api.cluster.view()
   n1.diskThrottleMs = 3_000
@@ -31,18 +31,21 @@ test.for([
   { nodes: 2, throttled: 1, slow: ['n1'], unready: ['n1'] },
   { nodes: 3, throttled: 2, slow: ['n1', 'n2'], unready: [] },
   { nodes: 3, throttled: 3, slow: [], unready: [] },
-])('$throttled slow disks of $nodes cost no election', async ({ nodes, throttled, slow, unready }) => {
-  const { cluster, n1 } = await start(nodes)
-  const { term } = n1.api.cluster.view()
-  for (const host of cluster.hosts.slice(0, throttled)) host.diskThrottleMs = 1_500
-  await cluster.runFor(30_000)
-  await cluster.run(changeCatalog(n1))
-  await cluster.add(cluster.guest(), n1)
-  expect({ slow: listSlow(cluster), unready: listUnready(cluster) }).toEqual({ slow, unready })
-  expect(n1.api.cluster.view().term).toBe(term)
-})
+])(
+  'no election is held when $throttled of $nodes nodes have slow disks',
+  async ({ nodes, throttled, slow, unready }) => {
+    const { cluster, n1 } = await start(nodes)
+    const { term } = n1.api.cluster.view()
+    for (const host of cluster.hosts.slice(0, throttled)) host.diskThrottleMs = 1_500
+    await cluster.runFor(30_000)
+    await cluster.run(changeCatalog(n1))
+    await cluster.add(cluster.guest(), n1)
+    expect({ slow: listSlow(cluster), unready: listUnready(cluster) }).toEqual({ slow, unready })
+    expect(n1.api.cluster.view().term).toBe(term)
+  },
+)
 
-test('a voter that dies during the slow fsync of another costs no election', async () => {
+test('no election is held when one voter dies while another is waiting for a slow fsync', async () => {
   const { cluster, n1, n2, n3 } = await start()
   const { term } = n1.api.cluster.view()
   n2.diskThrottleMs = 3_000
@@ -52,19 +55,22 @@ test('a voter that dies during the slow fsync of another costs no election', asy
   expect(n1.api.cluster.view()).toMatchObject({ term, primary: { node: 'n1' } })
 })
 
-test.for([1_000, 3_000])('an election ends although it needs a vote that takes %i ms', async (fsyncMs) => {
-  const { cluster, n1, n2, n3 } = await start()
-  n3.diskThrottleMs = fsyncMs
-  // n3 misses an entry, so only n2 can win.
-  n3.kill()
-  await cluster.run(changeCatalog(n2))
-  n1.kill()
-  n3.start()
-  expect(await cluster.until(() => cluster.primary === n2, 60_000)).toBe(true)
-  await cluster.run(changeCatalog(n2))
-})
+test.for([1_000, 3_000])(
+  'an election succeeds even if a needed voter takes %i ms to write its vote to disk',
+  async (fsyncMs) => {
+    const { cluster, n1, n2, n3 } = await start()
+    n3.diskThrottleMs = fsyncMs
+    // n3 misses an entry, so only n2 can win.
+    n3.kill()
+    await cluster.run(changeCatalog(n2))
+    n1.kill()
+    n3.start()
+    expect(await cluster.until(() => cluster.primary === n2, 60_000)).toBe(true)
+    await cluster.run(changeCatalog(n2))
+  },
+)
 
-test('a slow node serves while the others are drained, and its return ends no drain', async () => {
+test('a slow node serves users when all nodes are drained, and an operator’s drain stays in effect when it is fast again', async () => {
   const { cluster, n1, n2, n3 } = await start()
   n3.diskThrottleMs = 500
   await cluster.poll('n3 is out', () => listUnready(cluster).includes('n3'))
@@ -77,7 +83,7 @@ test('a slow node serves while the others are drained, and its return ends no dr
 })
 
 test.for(['throttled disk', 'black hole'] as const)(
-  'a node that restarts with a %s is named',
+  'a node that restarts with a %s is taken out of service, and the status names the cause',
   async (kind) => {
     const { cluster, n1, n3 } = await start()
     n3.kill()
@@ -89,14 +95,14 @@ test.for(['throttled disk', 'black hole'] as const)(
   },
 )
 
-test('of the two ends of a lossy link, the primary stays', async () => {
+test('if the link between the primary and a secondary loses packets, the secondary is marked as slow and the primary is not', async () => {
   const { cluster, n1, n3 } = await start()
   degradeLinks(cluster, n3, [n1], { loss: 0.6 }, true)
   await cluster.runFor(40_000)
   expect(listSlow(cluster)).toEqual(['n3'])
 })
 
-test('a secondary that has lost one link, and loses packets on the other, is slow', async () => {
+test('a secondary is marked as slow if one of its two links is down and the other loses packets', async () => {
   const cluster = await stockedCluster(3, { seed: 1 })
   const [n1, n2, n3] = cluster.hosts as [Host, Host, Host]
   await cluster.makePrimary(n1)
@@ -108,31 +114,37 @@ test('a secondary that has lost one link, and loses packets on the other, is slo
 })
 
 // With these seeds, one link is slow for long enough, before most of them are.
-test.for([1, 3, 4])('moderate loss at the primary is not blamed on a secondary (seed %i)', async (fixed) => {
-  const cluster = await stockedCluster(3, { seed: fixed })
-  await cluster.makePrimary(cluster.host('n1'))
-  await cluster.runFor(6_000)
-  degradeLinks(cluster, cluster.host('n1'), cluster.hosts, { loss: 0.15 })
-  for (let count = 0; count < 12; count += 1) {
-    changeCatalog(cluster.host('n3')).catch(() => undefined)
-    await cluster.runFor(3_500)
-    expect(listSlow(cluster).filter((name) => name !== 'n1')).toEqual([])
-  }
-})
+test.for([1, 3, 4])(
+  'moderate packet loss at the primary does not get a secondary marked as slow (seed %i)',
+  async (fixed) => {
+    const cluster = await stockedCluster(3, { seed: fixed })
+    await cluster.makePrimary(cluster.host('n1'))
+    await cluster.runFor(6_000)
+    degradeLinks(cluster, cluster.host('n1'), cluster.hosts, { loss: 0.15 })
+    for (let count = 0; count < 12; count += 1) {
+      changeCatalog(cluster.host('n3')).catch(() => undefined)
+      await cluster.runFor(3_500)
+      expect(listSlow(cluster).filter((name) => name !== 'n1')).toEqual([])
+    }
+  },
+)
 
 test.for([
   ['throttled CPU', 'n1', ['n1']],
   ['throttled CPU', 'n2', ['n2']],
   ['lossy links', 'n1', []],
-] as const)('of two nodes with %s at %s, %j are slow', async ([kind, name, slow]) => {
-  const { cluster } = await start(2)
-  const end = slowHosts[kind].begin(cluster, cluster.host(name))
-  await cluster.runFor(30_000)
-  end()
-  expect(listSlow(cluster)).toEqual(slow)
-})
+] as const)(
+  'in a cluster of two nodes with %s at %s, the nodes marked as slow are %j',
+  async ([kind, name, slow]) => {
+    const { cluster } = await start(2)
+    const end = slowHosts[kind].begin(cluster, cluster.host(name))
+    await cluster.runFor(30_000)
+    end()
+    expect(listSlow(cluster)).toEqual(slow)
+  },
+)
 
-test('one link that drops full-size packets is relayed', async () => {
+test('if one link drops full-size packets, its traffic is relayed through a third member and no node leaves service', async () => {
   const { cluster, n1, n3 } = await start()
   degradeLinks(cluster, n3, [n1], { frameSizeBytesMax: 1_400 })
   await cluster.runFor(20_000)
@@ -144,7 +156,7 @@ test('one link that drops full-size packets is relayed', async () => {
   expect(n1.api.cluster.health().sentence).toBe('The link between n1 and n3 is cut.')
 })
 
-test('a far node is not slow, and neither is one that has lost its peers', async () => {
+test('a node is not marked as slow for being far away, or because its peers have died', async () => {
   const { cluster, n1, n2, n3 } = await start()
   n3.kill()
   cluster.network.distanceMs = (from, to) => (from === n3.id || to === n3.id ? 160 : 0)

@@ -26,16 +26,16 @@ test.for([
   ['busy voters beside an idle node', toCheck({ disk: 900 }, [800, 900, 5]), null],
   ['a disk that is only slower', toCheck({ disk: 100 }, [1, 1]), null],
   ['a single node', toCheck({ disk: 3_000 }, []), null],
-] as const)('judges %s', ([, check, cause]) => {
+] as const)('the slowness check finds the right cause, or none, for %s', ([, check, cause]) => {
   expect(judge(60, () => check).at(-1)).toBe(cause)
 })
 
-test('a few slow seconds each minute change nothing', () => {
+test('a node whose disk is slow for only a few seconds each minute is not marked as slow', () => {
   const verdicts = judge(600, (second) => toCheck({ disk: second % 60 < 8 ? 5_000 : 2 }))
   expect(new Set(verdicts)).toEqual(new Set([null]))
 })
 
-test('a disk that stalls for a third of the time is slow, unless its peers stall too', () => {
+test('a disk that stalls for a third of the time is marked as slow, unless the peers’ disks stall too', () => {
   const stallMs = (second: number): number => (second % 12 < 4 ? 3_000 : 2)
   const alone = judge(600, (second) => toCheck({ disk: stallMs(second) }))
   expect(new Set(alone.slice(60))).toEqual(new Set(['disk']))
@@ -45,12 +45,12 @@ test('a disk that stalls for a third of the time is slow, unless its peers stall
   expect(new Set(inTurn)).toEqual(new Set([null]))
 })
 
-test('a node near the limit stays out', () => {
+test('a slow node whose delay hovers around the threshold stays marked as slow, and does not flap', () => {
   const verdicts = judge(600, (second) => toCheck({ disk: second % 60 < 30 ? 200 : 120 }))
   expect(new Set(verdicts.slice(10))).toEqual(new Set(['disk']))
 })
 
-test('a node that is slow only with shoppers returns more and more rarely', () => {
+test('a node that becomes slow whenever it serves shoppers is kept out of service for longer each time', () => {
   const verdicts = judge(3_600, (_second, isSlow) => toCheck({ disk: isSlow ? 2 : 3_000 }))
   const inService = verdicts.filter((cause) => cause === null).length
   expect(inService).toBeGreaterThan(50)

@@ -34,7 +34,7 @@ async function waitUntilFenced(cluster: SimulatedCluster, hosts: readonly Host[]
   await cluster.waitFor('the old members give up', () => hosts.every((host) => isFenced(cluster, host)))
 }
 
-test('a returning majority of old members stops permanently and logs the remedy', async () => {
+test('after souk recover, old members that return stop permanently and say why, even if they form a majority', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const { survivor, others } = await recovered(cluster)
   for (const host of others) host.start()
@@ -49,7 +49,7 @@ test('a returning majority of old members stops permanently and logs the remedy'
   await cluster.waitFor('three vote again', () => cluster.voters().length === 3)
 })
 
-test('the survivor fences old members even from a new address', async () => {
+test('after souk recover, the recovered node makes the old members stop even if it has a new address', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const { others } = await recovered(cluster, '10.0.0.99:7000')
   for (const host of others) host.start()
@@ -57,7 +57,7 @@ test('the survivor fences old members even from a new address', async () => {
   expect(cluster.violations).toEqual([])
 })
 
-test('a member that joined later fences old members when the survivor is dead', async () => {
+test('after souk recover, a member that joined later makes the old members stop even if the recovered node is dead', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const { survivor, others } = await recovered(cluster)
   const later = cluster.addHost()
@@ -70,7 +70,7 @@ test('a member that joined later fences old members when the survivor is dead', 
   expect(cluster.violations).toEqual([])
 })
 
-test('old members pass the fencing record to each other', async () => {
+test('after souk recover, an old member that learns that its cluster was replaced makes the other old members stop too', async () => {
   const cluster = await startCluster({ nodes: 5 })
   const { survivor, others } = await recovered(cluster)
   const [near, ...far] = others as [Host, ...Host[]]
@@ -90,7 +90,7 @@ test('old members pass the fencing record to each other', async () => {
   expect(cluster.violations).toEqual([])
 })
 
-test('a fencing record is ignored unless its signature covers it', async () => {
+test('a record that says this cluster was replaced is ignored unless its signature is valid for its content', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const host = cluster.host('n1')
   const [own, other] = [getClusterId(host), 'f'.repeat(32)] as [ClusterId, ClusterId]
@@ -105,7 +105,7 @@ test('a fencing record is ignored unless its signature covers it', async () => {
 })
 
 test.each(['the network', 'the bucket'])(
-  'a restore from a file stops the old host through %s',
+  'after a restore from a file, the old host learns through %s that it was replaced, and stops',
   async (way) => {
     const bucket = new SimBucket()
     const backup = way === 'the network' ? undefined : { bucket }

@@ -20,7 +20,7 @@ async function restoreBeside(cluster: SimulatedCluster, keys: readonly string[])
   return host
 }
 
-test('two restores of one backup see each other, until one of them stops', async () => {
+test('two clusters restored from one backup report each other as a second shop, until one of them stops', async () => {
   const original = await stockedCluster(1)
   const file = await original.run(takeBackup(original.host('n1')))
   const cluster = await restoredCluster(file)
@@ -40,14 +40,14 @@ test('two restores of one backup see each other, until one of them stops', async
   )
 })
 
-test('a restored shop with another secret recognizes a former member by its identity', async () => {
+test('a restored cluster with a different secret still detects the original cluster, by a former member’s peer id', async () => {
   const cluster = await stockedCluster(1)
   const copy = await restoreBeside(cluster, ['another'])
   await cluster.waitFor('the copy sees the original', () => seesSibling(copy))
   expect(sentence(cluster.host('n1'))).toBe('The cluster is healthy.')
 })
 
-test('two survivors that were recovered separately see each other', async () => {
+test('two nodes of one cluster that were recovered separately report each other as a second shop', async () => {
   const cluster = await stockedCluster(3)
   for (const host of cluster.hosts) host.kill()
   const survivors = cluster.hosts.slice(0, 2)
@@ -58,7 +58,7 @@ test('two survivors that were recovered separately see each other', async () => 
   expect(await cluster.until(() => survivors.every(seesSibling))).toBe(true)
 })
 
-test('a former member that is fenced after a recovery is not reported as a sibling', async () => {
+test('a former member that stops because of a recovery is not reported as a second shop', async () => {
   const cluster = await stockedCluster(3)
   const [survivor, former] = cluster.hosts as [Host, Host]
   for (const host of cluster.hosts) host.kill()

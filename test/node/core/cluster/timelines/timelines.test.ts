@@ -29,7 +29,7 @@ async function recover(cluster: SimulatedCluster, survivor: Host, images?: Seria
   await cluster.waitFor('the survivor is primary', () => cluster.primary === survivor)
 }
 
-test('a backup restored twice, then an older one, and a restored shop’s backup share no number', async () => {
+test('shops restored from the same, older or later backups never reuse each other’s order numbers, event numbers or versions', async () => {
   const original = await stockedCluster(1)
   const older = await backUp(original)
   expect(await sellLamp(original)).toBe('S-000001')
@@ -50,7 +50,7 @@ test('a backup restored twice, then an older one, and a restored shop’s backup
     expect(new Set(values.map((value) => Math.floor(value / 1e9))).size).toBe(shops.length)
 })
 
-test('a reader continues up to the fork, and is given the fork if it has read lost events', async () => {
+test('after a restore, the event feed continues from a position in the backup, and rejects a later position with the last shared event', async () => {
   const cluster = await stockedCluster(1)
   await sellLamp(cluster)
   const fork = newestEvent(cluster)
@@ -65,7 +65,7 @@ test('a reader continues up to the fork, and is given the fork if it has read lo
   await expect(foreign).rejects.toMatchObject({ code: 'other-timeline', data: { fork: null } })
 })
 
-test('a lagging survivor reuses no number, and neither does a copy of its directory', async () => {
+test('recovering from a node that lacks the latest order reuses no order or event number, even if it is done twice from one disk', async () => {
   const cluster = await stockedCluster(3)
   const survivor = cluster.up.findLast((host) => host !== cluster.primary) as Host
   const numbers = [await sellLamp(cluster)]
@@ -84,7 +84,7 @@ test('a lagging survivor reuses no number, and neither does a copy of its direct
   expect(new Set(numbers).size).toBe(4)
 })
 
-test('an order that only the partitioned primary has loses a number that the others reassigned', async () => {
+test('when an isolated primary is recovered, its uncommitted order gets a new number, since the other nodes may have used the old one', async () => {
   const cluster = await stockedCluster(3)
   const survivor = cluster.primary as Host
   const others = cluster.hosts.filter((host) => host !== survivor)
@@ -101,7 +101,7 @@ test('an order that only the partitioned primary has loses a number that the oth
   expect(survivor.start().stores.shop.orders.get(order.id)?.number).toMatch(/^S-\d{12}$/)
 })
 
-test('an acknowledged order keeps its number at a follower that had not applied it', async () => {
+test('an acknowledged order keeps its number when the cluster is recovered from a follower that had not applied it yet', async () => {
   const cluster = await stockedCluster(3)
   const primary = cluster.primary as Host
   const [survivor, other] = cluster.hosts.filter((host) => host !== primary) as [Host, Host]
@@ -117,7 +117,7 @@ test('an acknowledged order keeps its number at a follower that had not applied 
   expect(survivor.stores.shop.orders.get(order.id)?.number).toBe('S-000001')
 })
 
-test('a recovered non-voter does not restart order and event numbers', async () => {
+test('a cluster recovered from a non-voter does not start its order and event numbers from the beginning', async () => {
   const cluster = await stockedCluster(2, { eligible: 1 })
   await sellLamp(cluster)
   const known = newestEvent(cluster)
@@ -126,7 +126,7 @@ test('a recovered non-voter does not restart order and event numbers', async () 
   await expect(read(cluster, known)).rejects.toMatchObject({ code: 'too-old' })
 })
 
-test('a thousand forks in a row stay within 15 digits, and each skips more than a timeline uses', () => {
+test('over a thousand consecutive restores, counters skip more than a billion each time and stay within 15 digits', () => {
   let newest = 0
   for (let count = 0; count < 1_000; count += 1) {
     const id = createHash('md5').update(String(count)).digest('hex') as ClusterId

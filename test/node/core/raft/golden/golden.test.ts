@@ -30,11 +30,11 @@ function replay(text: string): string {
   return lines.join('\n')
 }
 
-test.each(files)('%s', (file) => {
+test.each(files)('replaying the recorded Raft scenario %s gives the same transcript', (file) => {
   const text = readFileSync(join(directory, file), 'utf8')
   expect(replay(text)).toBe(text)
 })
 
-test('there are transcripts', () => {
+test('the folder of recorded Raft scenarios is not empty', () => {
   expect(files.length).toBeGreaterThan(5)
 })

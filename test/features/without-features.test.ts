@@ -39,7 +39,7 @@ async function sellAndBackUp() {
   return { id: id as OrderId, order: await readOrder(app), readOrder, file: await takeBackup(app.host) }
 }
 
-test('a purchase is in the shop that is restored from a backup, and can be erased there', async () => {
+test('without optional features, an order survives a backup and restore, and its customer can then be erased', async () => {
   const { order, readOrder, file } = await sellAndBackUp()
   expect(order).toMatchObject({ number: 'S-000001', status: 'shipped', contact: { email } })
 
@@ -72,12 +72,12 @@ test('a renamed product keeps the id by which collections and discounts name it'
   expect(toProductId(stores.shop.records, 'light')).toBe('lamp')
 })
 
-test('a feature that asks for the services of a missing module gets an error', async () => {
+test('asking for the services of a module that is not installed throws an error', async () => {
   const { api } = (await stockedCluster(1, { application })).primary!
   expect(() => api.servicesOf(subscribersModule)).toThrow('the node has the module subscribers')
 })
 
-describe('the data of a shop with an optional module', () => {
+describe('a build without an optional module, given the data of a shop that had it,', () => {
   const refusal = 'table subscribers has rows, but this program lacks the modules subscribers'
 
   async function startWithList(addresses: readonly string[]) {
@@ -91,13 +91,13 @@ describe('the data of a shop with an optional module', () => {
     return { open, file: await cluster.run(takeBackup(host)) }
   }
 
-  test('is refused if the module has rows, both as a data directory and as a backup', async () => {
+  test('rejects both the data directory and a backup if the module’s tables have rows', async () => {
     const { open, file } = await startWithList([email])
     expect(open).toThrow(refusal)
     await expect(restoreShop(file)).rejects.toThrow(refusal)
   })
 
-  test('is accepted if the module has no rows', async () => {
+  test('accepts the data directory if the module’s tables are empty', async () => {
     const { open } = await startWithList([])
     expect(open).not.toThrow()
   })

@@ -14,7 +14,7 @@ async function register(app: TestNode, email: string): Promise<string> {
   return String((await fetchFrom(app, '/api/accounts', { json: { email, password } })).json['token'])
 }
 
-test('a customer is an address in any case, with order sums; accounts without orders are last', async () => {
+test('orders and accounts are grouped into one customer per e-mail address, ignoring case, with the sums of their orders', async () => {
   const app = await mailingShop()
   await register(app, 'new@example.org')
   await register(app, contact.email)
@@ -50,7 +50,7 @@ test('a customer is an address in any case, with order sums; accounts without or
   expect((await call(app, `orders?email=${contact.email}`)).json['items']).toHaveLength(3)
 })
 
-test('a whole address finds its customer alone', async () => {
+test('searching for a complete e-mail address finds only that customer, and not addresses that contain it', async () => {
   const app = await mailingShop()
   for (const email of ['bob@example.org', 'jimbob@example.org']) await orderAs(app, email)
   const find = async (q: string) => (await call(app, `customers?q=${q}`)).json['items']
@@ -58,7 +58,7 @@ test('a whole address finds its customer alone', async () => {
   expect(await find('bob@example')).toHaveLength(2)
 })
 
-test('a note on a customer outlasts an earlier order that is deleted as spam', async () => {
+test('a note about a customer is attached to their paid order, and not to an earlier unpaid order that may be deleted as spam', async () => {
   const app = await mailingShop()
   const spam = await orderAs(app, contact.email)
   const id = await orderAs(app, contact.email)
@@ -67,7 +67,7 @@ test('a note on a customer outlasts an earlier order that is deleted as spam', a
   expect(app.host.stores.shop.notes.list(id)).toMatchObject([{ text: 'Regular' }])
 })
 
-test('a note is added once, is not shown to the customer, and goes with the erasure', async () => {
+test('a staff note is stored once despite a retry, is visible only to staff, and is deleted when the customer is erased', async () => {
   const app = await mailingShop()
   const clerk = await AdminClient.at(app)
   const id = await orderAs(app, contact.email)
@@ -93,7 +93,7 @@ test('a note is added once, is not shown to the customer, and goes with the eras
   expect(app.host.stores.shop.notes.list(id)).toEqual([])
 })
 
-test('the notes on a customer stay with the address, unless its only order is corrected', async () => {
+test('when an order’s e-mail address is corrected, notes about the customer move to another order with the old address, if there is one', async () => {
   const app = await mailingShop()
   const ids = [await orderAs(app, contact.email), await orderAs(app, contact.email)] as const
   await call(app, `customers/${ids[1]}/notes`, { json: { text: 'Prefers the phone' } })
@@ -107,7 +107,7 @@ test('the notes on a customer stay with the address, unless its only order is co
   }
 })
 
-describe('an account', () => {
+describe('verifying an account’s e-mail address', () => {
   const listOrders = async (app: TestNode, token: string) =>
     (await fetchFrom(app, '/api/orders', { token })).json['items']!.map((item) => item['id'])
 
@@ -118,12 +118,12 @@ describe('an account', () => {
   const finish = async (app: TestNode, token: string, link: string) =>
     (await fetchFrom(app, '/api/account/verifications/finish', { token, json: { token: link } })).status
 
-  test('returns to its link after the login', async () => {
+  test('a visitor who opens the verification link while logged out is sent back to it after logging in', async () => {
     const { text } = await followLink(await mailingShop(), '/verify-email?token=abc')
     expect(text).toContain(`/login?next=${encodeURIComponent('/verify-email?link=')}`)
   })
 
-  test('has the guests’ orders of its address only while that is verified', async () => {
+  test('an account can see the guest orders placed with its e-mail address only while that address is verified', async () => {
     const app = await mailingShop()
     const id = await orderAs(app, 'ADA@example.org')
     const foreign = await orderAs(app, 'bob@example.org')
@@ -152,7 +152,7 @@ describe('an account', () => {
   })
 
   test.each([true, false])(
-    'takes them along when it is deleted, if it is verified: %s',
+    'deleting an account erases the guest orders with its e-mail address only if the address is verified (verified: %s)',
     async (isVerified) => {
       const app = await mailingShop()
       const id = await orderAs(app, contact.email)

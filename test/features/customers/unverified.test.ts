@@ -69,8 +69,8 @@ async function readAsStaff(app: TestNode, id: string): Promise<string> {
   return [page, form.text, text, (await clerk.get('/admin/customers')).text].join()
 }
 
-describe('a stranger’s guest order', () => {
-  test('is listed for the verified account with a warning, and fills in nothing', async () => {
+describe('a guest order that a stranger placed with a customer’s e-mail address', () => {
+  test('is shown to the customer’s verified account with a warning, and its address never prefills a form', async () => {
     const app = await mailingShop()
     const ada = await register(app, { name: 'Ada' })
     await verify(app, ada)
@@ -91,23 +91,26 @@ describe('a stranger’s guest order', () => {
     expect(await readAsStaff(app, id)).not.toContain('Mallory')
   })
 
-  test.for(['verified', 'paid', 'first'])('does not displace a customer who is %s', async (kind) => {
-    const app = await mailingShop()
-    if (kind !== 'first') await order(app, { contact: hisContact })
-    const ada = await register(app)
-    if (kind === 'verified') await verify(app, ada)
-    const own = await orderIn(app, ada, contact)
-    if (kind === 'paid') await app.node.orders.change(own, { to: 'paid', reference: 'a' })
-    const shown = await readAsStaff(app, (await order(app, { contact: hisContact })).id)
-    expect(shown).not.toContain('Mallory')
-    expect(shown).toContain(`value="${contact.address}"`)
-    const found = await app.node.customers.list({ q: 'lovelace', limit: 9 })
-    expect(found.items).toMatchObject([{ name: contact.name }])
-    expect((await (await logIn(app, password)).open('/checkout')).text).toContain(contact.address)
-  })
+  test.for(['verified', 'paid', 'first'])(
+    'does not replace the name and address that staff see for the real customer (recognized as: %s)',
+    async (kind) => {
+      const app = await mailingShop()
+      if (kind !== 'first') await order(app, { contact: hisContact })
+      const ada = await register(app)
+      if (kind === 'verified') await verify(app, ada)
+      const own = await orderIn(app, ada, contact)
+      if (kind === 'paid') await app.node.orders.change(own, { to: 'paid', reference: 'a' })
+      const shown = await readAsStaff(app, (await order(app, { contact: hisContact })).id)
+      expect(shown).not.toContain('Mallory')
+      expect(shown).toContain(`value="${contact.address}"`)
+      const found = await app.node.customers.list({ q: 'lovelace', limit: 9 })
+      expect(found.items).toMatchObject([{ name: contact.name }])
+      expect((await (await logIn(app, password)).open('/checkout')).text).toContain(contact.address)
+    },
+  )
 })
 
-test('a stranger’s account does not show as a customer who has ordered as a guest', async () => {
+test('staff don’t see the name or address of a stranger who registered an account with a paying guest’s e-mail address', async () => {
   const app = await mailingShop()
   const { user } = await register(app, { name: 'Mallory' })
   await app.node.addresses.save(user, { ...hisAddress, id: 'a' })
@@ -115,44 +118,55 @@ test('a stranger’s account does not show as a customer who has ordered as a gu
   expect(await readAsStaff(app, user)).not.toContain('Mallory')
 })
 
-describe('proving the address', () => {
-  test.for(['registered', 'changed'])('leaves nothing of a stranger who has %s it', async (how) => {
-    const app = await mailingShop({ nodes: 2 })
-    const own = 'mallory@example.org'
-    let mallory = await register(app, { name: 'Mallory', ...(how === 'changed' && { email: own }) })
-    if (how === 'changed') {
-      await verify(app, mallory)
-      const request = { method: 'PUT', token: mallory.token, json: { email, password } }
-      const { json } = await fetchFrom(app, '/api/account/email', request)
-      mallory = { ...mallory, token: String(json['token']) }
-    }
-    await app.node.addresses.save(mallory.user, { ...hisAddress, id: 'a' })
-    await orderIn(app, mallory, { ...hisAddress, email: own })
-    const inHerName = await orderIn(app, mallory, hisContact)
-    await addLamp(app, mallory)
-    await app.node.customers.addNote({ subject: mallory.user, isAboutCustomer: true, text: 'VIP', by: 'Zoë' })
+describe('proving ownership of an account’s e-mail address', () => {
+  test.for(['registered', 'changed'])(
+    'a password reset removes the data and sessions of a stranger who held the account with that address (how they got it: %s)',
+    async (how) => {
+      const app = await mailingShop({ nodes: 2 })
+      const own = 'mallory@example.org'
+      let mallory = await register(app, { name: 'Mallory', ...(how === 'changed' && { email: own }) })
+      if (how === 'changed') {
+        await verify(app, mallory)
+        const request = { method: 'PUT', token: mallory.token, json: { email, password } }
+        const { json } = await fetchFrom(app, '/api/account/email', request)
+        mallory = { ...mallory, token: String(json['token']) }
+      }
+      await app.node.addresses.save(mallory.user, { ...hisAddress, id: 'a' })
+      await orderIn(app, mallory, { ...hisAddress, email: own })
+      const inHerName = await orderIn(app, mallory, hisContact)
+      await addLamp(app, mallory)
+      await app.node.customers.addNote({
+        subject: mallory.user,
+        isAboutCustomer: true,
+        text: 'VIP',
+        by: 'Zoë',
+      })
 
-    const ada = await reset(app)
-    const { json } = await fetchFrom(app, '/api/orders', { token: ada.token })
-    expect(json['items']).toMatchObject([{ id: inHerName, isMatchedByEmail: true }])
-    const shopper = await logIn(app, newPassword)
-    for (const path of ['/account', '/cart', '/checkout'])
-      expect((await shopper.open(path)).text).not.toMatch(/Mallory|Brass Lamp/)
-    expect((await fetchFrom(app, '/api/admin/accounts/export', { headers: asAdmin })).text).not.toMatch(
-      /mallory/i,
-    )
-    expect(await app.node.customers.get(ada.user)).toMatchObject({ addresses: [], notes: [{ text: 'VIP' }] })
-    expect((await fetchFrom(app, '/api/cart', { token: mallory.token })).status).toBe(401)
-    // A node may not have learned yet that his session is revoked.
-    await expect(app.node.addresses.save(mallory.user, { ...hisAddress, id: 'b' })).rejects.toMatchObject({
-      code: 'not-found',
-    })
-    const { accounts } = app.host.stores.shop
-    expect(accounts.loggedOutSince(0, 9)).toEqual([{ user: mallory.user, index: accounts.newestIndex() }])
-  })
+      const ada = await reset(app)
+      const { json } = await fetchFrom(app, '/api/orders', { token: ada.token })
+      expect(json['items']).toMatchObject([{ id: inHerName, isMatchedByEmail: true }])
+      const shopper = await logIn(app, newPassword)
+      for (const path of ['/account', '/cart', '/checkout'])
+        expect((await shopper.open(path)).text).not.toMatch(/Mallory|Brass Lamp/)
+      expect((await fetchFrom(app, '/api/admin/accounts/export', { headers: asAdmin })).text).not.toMatch(
+        /mallory/i,
+      )
+      expect(await app.node.customers.get(ada.user)).toMatchObject({
+        addresses: [],
+        notes: [{ text: 'VIP' }],
+      })
+      expect((await fetchFrom(app, '/api/cart', { token: mallory.token })).status).toBe(401)
+      // A node may not have learned yet that his session is revoked.
+      await expect(app.node.addresses.save(mallory.user, { ...hisAddress, id: 'b' })).rejects.toMatchObject({
+        code: 'not-found',
+      })
+      const { accounts } = app.host.stores.shop
+      expect(accounts.loggedOutSince(0, 9)).toEqual([{ user: mallory.user, index: accounts.newestIndex() }])
+    },
+  )
 
   test.for(['a verification', 'a reset in its session', 'a verification and a reset'])(
-    'by %s keeps the account',
+    'the account and its saved addresses are preserved if its own user proves the address by %s',
     async (how) => {
       const app = await mailingShop()
       const ada = await register(app)
@@ -169,7 +183,7 @@ describe('proving the address', () => {
     },
   )
 
-  test('does not work with a link to the old address, even if the change overtakes the reset', async () => {
+  test('a password reset link that was sent to the account’s previous e-mail address is rejected', async () => {
     const app = await mailingShop()
     const { user } = await register(app, { email: 'mallory@example.org' })
     await app.node.users.changeEmail(user, { email, password })
@@ -177,7 +191,7 @@ describe('proving the address', () => {
     await expect(app.host.parts.log.submit(resetPassword, body)).rejects.toMatchObject({ code: 'forbidden' })
   })
 
-  test('does not hide the replaced account from an erasure', async () => {
+  test('deleting an account that a password reset created also erases the orders and cart of the account that it replaced', async () => {
     const { app, cluster } = await stockedShop()
     const before = await register(app)
     const id = await orderIn(app, before, { ...contact, email: 'work@example.org' })

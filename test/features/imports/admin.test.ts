@@ -25,7 +25,7 @@ async function preview(clerk: AdminClient, app: TestNode, text = file, more = {}
   return address
 }
 
-test('the preview shows prices and errors, and confirming on any node imports the file once', async () => {
+test('the import preview shows price changes and errors, and confirming it on any node imports the file exactly once', async () => {
   const { apps } = await stockedShop({ nodes: 2 })
   const [one, other] = apps as [TestNode, TestNode]
   const clerk = await AdminClient.at(one)
@@ -46,7 +46,7 @@ test('the preview shows prices and errors, and confirming on any node imports th
   expect((await clerk.get(address)).text).toContain(`<a href="${imported}">imported</a>`)
 })
 
-test('the preview and the import show what is not kept, and delete variants only if asked', async () => {
+test('the preview and the result list the values that are not imported, and variants are deleted only if staff ask for that', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
   const prices = 'Handle,Variant SKU,Variant Price,Cost per item\nshirt,SHIRT-S,€5,2\n'
@@ -65,7 +65,7 @@ test('the preview and the import show what is not kept, and delete variants only
   expect((await clerk.get(imported)).text).toMatch(losses)
 })
 
-test('confirming an evicted preview asks for the file again and changes nothing', async () => {
+test('confirming a preview whose file was evicted asks staff to upload it again, and changes nothing', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
   const first = await preview(clerk, app)
@@ -80,7 +80,7 @@ test('confirming an evicted preview asks for the file again and changes nothing'
   expect((await clerk.get('/admin')).text).not.toContain('Needs attention')
 })
 
-test('staff choose the columns of an unknown file on any node, and then import it', async () => {
+test('staff can map the columns of an unrecognized file by hand, through any node, and then import it', async () => {
   const { apps } = await stockedShop({ nodes: 2 })
   const [one, other] = apps as [TestNode, TestNode]
   const clerk = await AdminClient.at(one)
@@ -106,7 +106,7 @@ test('staff choose the columns of an unknown file on any node, and then import i
   expect(json['variants']).toMatchObject([{ price: { amount: 10_000 } }])
 })
 
-test('a refused upload returns to its form, with the reason', async () => {
+test('an upload without a file shows the import form again with an error', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
   const data = new FormData()

@@ -75,7 +75,7 @@ describe('a dry run', () => {
   })
 })
 
-test('SKU conflicts of a batch that was committed out of order are retried', () => {
+test('a product rejected for a conflict is retried if its batch committed ahead of an earlier batch', () => {
   const tally = new ImportTally(0)
   const items = ['a', 'b'].map((name, line) => ({ line, change: remove(name) }))
   const rejected = { outcome: 'rejected', code: 'conflict', reason: 'SKU x belongs to product y' } as const
@@ -87,7 +87,7 @@ test('SKU conflicts of a batch that was committed out of order are retried', () 
 })
 
 describe('an import as a job', () => {
-  test('respond-async returns the job’s URL, which reports progress and the result', async () => {
+  test('with `Prefer: respond-async`, an import returns the URL of a job that reports its progress and result', async () => {
     const { load, get, app } = await shop()
     const accepted = await load(csv(450), '', { prefer: 'wait=1, respond-async', 'souk-admin': 'Ada' })
     expect(accepted.status).toBe(202)
@@ -113,7 +113,7 @@ describe('an import as a job', () => {
     expect((await fetchFrom(app, `${address}/events`)).status).toBe(401)
   })
 
-  test('any node reports the progress and the result', async () => {
+  test('an import’s progress and result can be read from a node other than the one that runs it', async () => {
     const { load, get, apps } = await shop(2)
     const [one, other] = apps as [TestNode, TestNode]
     const change = one.node.catalog.change.bind(one.node.catalog)
@@ -135,7 +135,7 @@ describe('an import as a job', () => {
     ])
   })
 
-  test('records a failure, and a file that is malformed at the end changes nothing', async () => {
+  test('a file that is malformed in its last line fails the job, and no product is changed', async () => {
     const { load, get, app } = await shop()
     const broken = `${csv(450)}"never closed`
     expect((await load(broken)).status).toBe(400)
@@ -146,7 +146,7 @@ describe('an import as a job', () => {
     expect(app.node.catalog.version()).toBe(0)
   })
 
-  test('resumes on another node with the same idempotency key, counting each product once', async () => {
+  test('a failed import resumes on another node with the same idempotency key, and counts each product once', async () => {
     const { load, apps } = await shop(2)
     const [one, other] = apps as [TestNode, TestNode]
     const change = one.node.catalog.change.bind(one.node.catalog)
@@ -178,7 +178,7 @@ describe('an import as a job', () => {
 })
 
 describe('reading', () => {
-  test('records and line numbers do not depend on chunk boundaries', async () => {
+  test('parsing a CSV file gives the same records and line numbers however its bytes are split into chunks', async () => {
     const cell = fc.constantFrom('a', '"b\r\nc"', '"d\ne"', 'é', '"x ""y"""', '', '漢')
     const row = fc.array(cell, { minLength: 2, maxLength: 3 }).map((cells) => cells.join(','))
     const file = fc
@@ -209,7 +209,7 @@ describe('reading', () => {
     expect((await get('/api/admin/products/a')).json['variants']).toHaveLength(2)
   })
 
-  test('a spool can be read repeatedly and leaves no file behind', async () => {
+  test('a spool (the temporary file of an import) returns the same lines each time that it is read', async () => {
     const spool = await Spool.open()
     const lines = Array.from({ length: 5_000 }, (_, index) => `${index} ${'é漢😀'.repeat(index % 40)}`)
     for (const line of lines) await spool.appendLine(line)

@@ -42,7 +42,7 @@ test('variants that share a SKU are sold separately', async () => {
   expect(await column('Variant SKU')).toEqual(['CLOG-7', 'CLOG-7', 'CLOG-7', 'LACE-1'])
 })
 
-test('stock is kept, and comes back in the export', async () => {
+test('imported stock levels appear unchanged in the export', async () => {
   const { report, column } = await importCase('sold-out')
   expect(report.ignoredValues).toBeUndefined()
   expect(report.stockUpdated).toBe(3)
@@ -50,7 +50,7 @@ test('stock is kept, and comes back in the export', async () => {
   expect(await column('Variant Inventory Qty')).toEqual(['0', '1', '0', '0'])
 })
 
-test('the attributes of variants come back in the export, and other columns are counted', async () => {
+test('imported variant attributes appear unchanged in the export, and unsupported columns are reported as ignored', async () => {
   const { report, column } = await importCase('unread-columns')
   expect(report.ignoredValues).toEqual({
     'Cost per item': 2,
@@ -70,21 +70,24 @@ test.each([
     'application/jsonl',
     '{"handle":"stone-jar","variants":[{"sku":"JAR-M","price":{"amount":1500,"currency":"USD"}}]}',
   ],
-])('a price list as %s deletes variants only if asked, and counts them', async (type, file) => {
-  const { load, prices, product } = await importCase('price-list.before')
-  expect(await load(file, '', type)).toMatchObject({ updated: 1, variantsKept: 2 })
-  expect(await load(file, '?deleteVariants=true&dryRun=true', type)).toMatchObject({ variantsDeleted: 2 })
-  expect(prices('stone-jar')).toEqual([1_000, 1_500, 1_900])
-  expect(await load(file, '?deleteVariants=true', type)).toMatchObject({ updated: 1, variantsDeleted: 2 })
-  expect(product('stone-jar').options).toEqual([{ name: 'Size', values: ['Medium'] }])
-})
+])(
+  'a price list (%s) that omits variants deletes them only with `deleteVariants`, and reports how many',
+  async (type, file) => {
+    const { load, prices, product } = await importCase('price-list.before')
+    expect(await load(file, '', type)).toMatchObject({ updated: 1, variantsKept: 2 })
+    expect(await load(file, '?deleteVariants=true&dryRun=true', type)).toMatchObject({ variantsDeleted: 2 })
+    expect(prices('stone-jar')).toEqual([1_000, 1_500, 1_900])
+    expect(await load(file, '?deleteVariants=true', type)).toMatchObject({ updated: 1, variantsDeleted: 2 })
+    expect(product('stone-jar').options).toEqual([{ name: 'Size', values: ['Medium'] }])
+  },
+)
 
-test('each variant has its own image', async () => {
+test('each variant’s own image is imported and exported', async () => {
   const { column } = await importCase('variant-pictures')
   expect(await column('Variant Image')).toEqual([1, 2, 3].map((n) => `https://pictures.example/hat-${n}.jpg`))
 })
 
-test('the apostrophe before a SKU is not part of it', async () => {
+test('the apostrophe that spreadsheets put before a numeric SKU is removed on import', async () => {
   const { app, product } = await importCase('apostrophe-sku')
   expect(product('brass-knob').variants[0]?.sku).toBe('00982')
   expect((await addToCart(app, { sku: '40417' })).json['items']).toMatchObject([{ handle: 'brass-hook' }])
@@ -93,7 +96,7 @@ test('the apostrophe before a SKU is not part of it', async () => {
   ])
 })
 
-test('Shopify’s current headers', async () => {
+test('a file with Shopify’s current column titles is imported', async () => {
   const { product, prices } = await importCase('new-headers')
   expect(prices('linen-apron')).toEqual([3_400, 3_800])
   expect(prices('oven-cloth')).toEqual([950])
@@ -107,7 +110,7 @@ test('Shopify’s current headers', async () => {
   expect(product('oven-cloth')).toMatchObject({ status: 'draft', options: [] })
 })
 
-test('descriptions keep their markup, and what pages can’t show is named', async () => {
+test('descriptions retain their HTML, and the import warns of markup that pages won’t show', async () => {
   const { app, report, load } = await importCase('description-media')
   expect(report.warnings).toBeUndefined()
   expect((await fetchFrom(app, '/products/floor-mat')).text).toContain('<sup>2</sup>')
@@ -121,7 +124,7 @@ test('descriptions keep their markup, and what pages can’t show is named', asy
   ])
 })
 
-test('no SKU is made up, and the line of a deleted variant keeps its title', async () => {
+test('variants without a SKU get none, and a cart item keeps its title after an import deletes its variant', async () => {
   const { app, column, load, product } = await importCase('no-sku')
   expect(await column('Variant SKU')).toEqual(['', '', ''])
   const { token } = await addToCart(app, { variant: product('wool-throw').variants[0]?.id })
@@ -133,12 +136,12 @@ test('no SKU is made up, and the line of a deleted variant keeps its title', asy
   ])
 })
 
-test('products with linked options are named', async () => {
+test('the import warns of products whose options are linked to Shopify metafields', async () => {
   const { report } = await importCase('linked-options')
   expect(report.warnings).toMatchObject([{ code: 'linked-options', products: [{ handle: 'paper-kite' }] }])
 })
 
-test('WooCommerce’s export', async () => {
+test('a WooCommerce export is imported with its variations, sale prices and statuses', async () => {
   const { report, product, prices } = await importCase('woocommerce')
   expect(report.created).toBe(3)
   expect(product('enamel-kettle')).toMatchObject({
@@ -158,7 +161,7 @@ test('WooCommerce’s export', async () => {
 })
 
 test.each(['Harici URL', 'Harici adres'])(
-  'WooCommerce’s Turkish export, with the title %s',
+  'a Turkish WooCommerce export is recognized when its external URL column is titled %s',
   async (title) => {
     const { load, app } = await startImportingShop()
     expect(await load(read('woocommerce-turkish').replace('Harici URL', title))).toMatchObject({

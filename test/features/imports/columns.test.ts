@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { startImportingShop } from './importing-shop.ts'
 
-test('products, a price list and customers are read by the chosen columns', async () => {
+test('the `columns` parameter maps unrecognized columns for files of products, prices and customers', async () => {
   const { app, load, product, prices } = await startImportingShop()
   const products = 'Nazwa;Kod;Cena;Price\nKubek;K-1;11,90;1\n'
   expect(await load(products, '?columns=title=Nazwa,sku=2,price=cena')).toMatchObject({
@@ -29,7 +29,7 @@ test.each([
     'a,b,c,d,e,f,g,h',
     '?kind=woocommerce&columns=type=1,sku=2,title=3,price=4,parent=5,option1Name=6,option1Value=7',
   ],
-])('%s is read as WooCommerce’s', async (header, query) => {
+])('a file with the header %s is imported as a WooCommerce export', async (header, query) => {
   const { load, prices } = await startImportingShop()
   const rows = [
     'variable,T,Tee,,,Size,"S, M",',

@@ -92,7 +92,7 @@ async function load(app: TestNode, body: string, format = 'csv'): Promise<Json> 
   return (await fetchFrom(app, '/api/admin/import', { body, type, headers: asAdmin })).json
 }
 
-test('export and import round-trip: an empty shop exports the same, the source is unchanged', async () => {
+test('importing an export reproduces the catalog in an empty shop, and changes nothing in the original shop', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(shape, { minLength: 1, maxLength: 16 }),

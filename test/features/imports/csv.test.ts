@@ -37,7 +37,7 @@ describe('prices', () => {
     ['JPY', '1500.00', 1_500],
     ['BHD', '1.234', 1_234],
     ['USD', '90071992547.99', 9_007_199_254_799],
-  ])('%s %s is %i', (currency, text, amount) => {
+  ])('the %s price "%s" is parsed as %i minor units', (currency, text, amount) => {
     expect(parsePrice(text, initialCurrency(currency).digits)).toBe(amount)
   })
 
@@ -50,11 +50,11 @@ describe('prices', () => {
     ['USD', ''],
     ['USD', '.5'],
     ['USD', '$5'],
-  ])('%s %s is invalid', (currency, text) => {
+  ])('the %s price "%s" is rejected', (currency, text) => {
     expect(typeof parsePrice(text, initialCurrency(currency).digits)).toBe('string')
   })
 
-  test('round-trip through formatting and parsing', () => {
+  test('are formatted with the currency’s number of decimal places', () => {
     expect(formatPrice(5, 2)).toBe('0.05')
     expect(formatPrice(12_999, 2)).toBe('129.99')
     expect(formatPrice(1_500, 0)).toBe('1500')
@@ -63,7 +63,7 @@ describe('prices', () => {
 })
 
 describe('importing CSV', () => {
-  test('continuation rows are variants and images of the product', async () => {
+  test('further rows with the same handle become variants and images of that product', async () => {
     const { load, product } = await shop()
     const file = [
       head,
@@ -110,7 +110,7 @@ describe('importing CSV', () => {
     })
   })
 
-  test('missing columns keep their values, and unlisted products are kept', async () => {
+  test('fields without a column in the file, and products that are not in the file, are left unchanged', async () => {
     const { load, product, app } = await shop()
     await stock(app)
     const before = await product('shirt')
@@ -131,7 +131,7 @@ describe('importing CSV', () => {
     expect((await load('Handle,Title\nfresh,Fresh\n')).json['rejected']).toMatchObject([{ line: 2 }])
   })
 
-  test('status: archived takes precedence, then Published=FALSE or draft', async () => {
+  test('Status=archived makes a product archived, and otherwise Published=FALSE or Status=draft makes it a draft', async () => {
     const { load, product } = await shop()
     const rows = [
       'a,A,1,TRUE,archived',
@@ -148,7 +148,7 @@ describe('importing CSV', () => {
     expect(statuses).toEqual(['archived', 'draft', 'draft', 'active', 'active', 'archived'])
   })
 
-  test('a product with a rejected line is unchanged, and line numbers match the file', async () => {
+  test('a product with an invalid line is left unchanged, and the error has that line’s number in the file', async () => {
     const { load, product, app } = await shop()
     await stock(app)
     const file = [
@@ -228,7 +228,7 @@ describe('importing CSV', () => {
     )
   })
 
-  test('prices have the digits of the currency', async () => {
+  test('a price with more decimal places than the currency has is rejected', async () => {
     const { load, product } = await shop('JPY')
     const { json } = await load('Handle,Title,Variant Price\na,A,1500.00\nb,B,15.50\n')
     expect(json['rejected']).toMatchObject([{ line: 3 }])
@@ -254,7 +254,7 @@ describe('importing CSV', () => {
 })
 
 describe('JSON Lines', () => {
-  test('one product per line: absent fields are kept and invalid lines reported', async () => {
+  test('each line updates or creates one product, absent fields are left unchanged, and invalid lines are reported', async () => {
     const { load, product, app } = await shop()
     await stock(app)
     const lines = [

@@ -16,7 +16,7 @@ async function findCustomer({ node }: TestNode, q: string) {
   return found && (await node.customers.get(found.id))
 }
 
-test('Shopify’s customers cause no event; the report has what is dropped but nothing personal', async () => {
+test('importing Shopify’s customers creates their accounts without events, and the report contains no personal data', async () => {
   const { app, load } = await startImportingShop()
   const { diff, ...preview } = await load(file, '?dryRun=true')
   expect(diff).toEqual([])
@@ -62,7 +62,7 @@ test('Shopify’s customers cause no event; the report has what is dropped but n
   expect(app.host.stores.shop.notes.list(customer!.id)).toEqual([])
 })
 
-test('an imported note has an id that no log entry has, is the oldest, and can be deleted', async () => {
+test('an imported customer note has a negative id, is listed as the oldest note, and can be deleted', async () => {
   const { app, load } = await startImportingShop()
   await load(file)
   const path = `/api/admin/customers/${(await findCustomer(app, ada.email))!.id}/notes`
@@ -72,7 +72,7 @@ test('an imported note has an id that no log entry has, is the oldest, and can b
   expect((await findCustomer(app, ada.email))?.notes).toMatchObject([{ text: 'Called.' }])
 })
 
-test('only the link to the address opens an imported account, and a second import skips it', async () => {
+test('an imported customer can log in only after a password reset by e-mail, and a second import leaves the account unchanged', async () => {
   const { app, load } = await startImportingShop()
   await fetchFrom(app, '/api/accounts', { json: { ...ada, email: 'bo@example.org' } })
   await load(file)
@@ -96,7 +96,7 @@ test('only the link to the address opens an imported account, and a second impor
   expect(await logIn(ada)).toContain('"token"')
 })
 
-test('older files of Shopify and those of WooCommerce are read, and a retry resumes', async () => {
+test('customer files in Shopify’s older format and in WooCommerce’s formats are imported, and a retry reports the same result', async () => {
   const { app, load } = await startImportingShop()
   await load(
     'First Name,Last Name,Email,Address1,City,Province,Country,Zip\n' +

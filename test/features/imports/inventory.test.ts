@@ -43,7 +43,7 @@ test.each([
     ),
   ],
 ])(
-  '%s of Shopify’s inventory sets the available units of variants without a SKU, and nothing else',
+  'Shopify’s inventory export (%s) sets the stock of variants without a SKU, and leaves the catalog unchanged',
   async (_name, file) => {
     const { load, quantities, app } = await begin()
     expect((await load(file, '?dryRun=true')).stockUpdated).toBe(3)
@@ -54,14 +54,14 @@ test.each([
   },
 )
 
-test('a variant whose option is linked to a metafield is found by the name that shoppers saw', async () => {
+test('an inventory row with the option value "Sky Blue" matches the variant that Shopify’s product export calls "sky-blue"', async () => {
   const { load } = await startImportingShop()
   await load('Handle,Title,Option1 Name,Option1 Value,Variant Price\ncord-cap,Cap,Color,sky-blue,5\n')
   const report = await load(`${start},Shop\ncord-cap,Cap,Color,Sky Blue,,,,2\n`)
   expect(report).toMatchObject({ stockUpdated: 1, rejected: [] })
 })
 
-test('an inventory file creates and deletes nothing, and reports what it can’t use', async () => {
+test('an inventory file never creates or deletes products or variants, and its unusable lines are reported', async () => {
   const { load, quantities } = await begin()
   const report = await load(
     `${toFile('Shop,Depot', 'S 2,many', 'XL 1,1', 'L 1,')}hat,Hat,Size,S,,,,1,1\n`,

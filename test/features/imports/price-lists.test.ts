@@ -18,7 +18,7 @@ test.each([
   'Type,SKU,Name,Regular price,Weight (g),Parent\nvariation,007,Jar - M,9,,JAR\n',
   'Type,SKU,Name,Regular price\nvariable,JAR,Jar,\nvariation,007,Jar - M,9\n',
   'Type,SKU,Name,Regular price,Parent\nvariable,JAR,Jar,,\nvariation,007,Jar - M,9,JAR\n',
-])('%j changes one price and nothing else', async (file) => {
+])('importing the price list %j changes one variant’s price and nothing else', async (file) => {
   const { load, exported } = await startImportingShop()
   await load(catalog)
   const before = await exported()
@@ -26,7 +26,7 @@ test.each([
   expect(await exported()).toBe(before.replace(',2.00,', ',9.00,'))
 })
 
-test('an unknown or repeated SKU is rejected', async () => {
+test('a price list’s line is rejected if no variant or several variants have its SKU', async () => {
   const { load } = await startImportingShop()
   await load(catalog)
   const { rejected, updated } = await load('SKU,Price\nTWICE,9\nNONE,9\nJAR-S,9\n')

@@ -24,7 +24,7 @@ test.each([
   expect(product('hat')).toMatchObject({ ...before, variants: repriced })
 })
 
-test('an empty cell clears its field, but not the price, the status or the images', async () => {
+test('an empty cell clears its field, except for the price, the status and the images, which stay unchanged', async () => {
   const { load, product } = await startImportingShop()
   await load(hats)
   const id = product('hat').variants[0]?.id
@@ -38,7 +38,7 @@ test('an empty cell clears its field, but not the price, the status or the image
   })
 })
 
-test('a SKU that several variants have does not identify one', async () => {
+test('a row is rejected if it identifies its variant only by a SKU that several variants share', async () => {
   const { load, prices } = await startImportingShop()
   await load(hats.replaceAll(/H-./g, 'H'))
   expect((await load('Handle,SKU,Price\nhat,H,9\n')).rejected).toHaveLength(1)
@@ -46,7 +46,7 @@ test('a SKU that several variants have does not identify one', async () => {
 })
 
 test.each(['Product Category', 'Standard Product Type', 'STANDARDIZED PRODUCT TYPE'])(
-  '%s is the category of a product without a type',
+  'the column "%s" provides the category of a product that has no product type',
   async (title) => {
     const { load, product } = await startImportingShop()
     const rows = ['a,A,1,Home > Lamps,', 'b,B,1,Home > Lamps,Lanterns', 'c,C,1,Uncategorized,', 'd,D,1,594,']
@@ -61,14 +61,14 @@ test.each(['Product Category', 'Standard Product Type', 'STANDARDIZED PRODUCT TY
   },
 )
 
-test('without handles, titles stand in for them', async () => {
+test('in a file without a handle column, handles are derived from the titles', async () => {
   const { load, prices } = await startImportingShop()
   const rows = ['Men’s Café Cap,Size,S,1', ',,M,2', 'Men’s Café Cap,,L,3', '緑茶,,,4', '緑茶,,,5']
   await load(['Title,Option1 name,Option1 value,Price', ...rows].join('\n'))
   expect(['mens-cafe-cap', '緑茶', '緑茶-2'].map(prices)).toEqual([[100, 200, 300], [400], [500]])
 })
 
-test('sorted rows: the title may come last, and images follow their positions', async () => {
+test('a product’s rows may be in any order, and its images are sorted by their Image Position', async () => {
   const { load, product } = await startImportingShop()
   const rows = ['a,,,,2.jpg,2', 'b,B,,1,,', 'a,,Other,,3.jpg,10', 'a,A,Acme,1,1.jpg,1']
   const report = await load(['Handle,Title,Vendor,Price,Image Src,Image Position', ...rows].join('\n'))
@@ -80,7 +80,7 @@ test('sorted rows: the title may come last, and images follow their positions', 
   expect(report.ignoredValues).toEqual({ Vendor: 1 })
 })
 
-test('what arrives with less is named by product', async () => {
+test('the import warns of each product that loses or changes a value', async () => {
   const { load, product } = await startImportingShop()
   const report = await load(
     [
@@ -99,7 +99,7 @@ test('what arrives with less is named by product', async () => {
   )
 })
 
-test('images that no page can show are named by product, in a dry run too', async () => {
+test('the import and its dry run warn of each product with an image that has no full URL', async () => {
   const { load } = await startImportingShop()
   const file = `Handle,Title,Price,Image Src,Variant Image
 a,A,1,a.jpg,
@@ -112,7 +112,7 @@ c,C,1,//cdn.example/c.jpg,
   expect(listWarnings(await load(line, '', 'application/jsonl'))).toMatch(/^Images without a full URL.* c$/)
 })
 
-test('warnings are bounded, and still count every product', () => {
+test('the list of warnings is limited in size, but still counts every affected product', () => {
   const warnings = new Warnings()
   for (let line = 1; line <= 200_000; line += 1)
     warnings.add('markup', `kind ${line % 200}`, { handle: 'h'.repeat(255), line })
@@ -122,7 +122,7 @@ test('warnings are bounded, and still count every product', () => {
   expect(JSON.stringify(list).length).toBeLessThan(500_000)
 })
 
-test('other formats are refused by name', async () => {
+test('a file in an unsupported format is rejected with an error that names the format', async () => {
   const { load, app } = await startImportingShop()
   const files = {
     'Shopify’s order': 'Name,Email,Financial Status,Lineitem name\n',
@@ -146,7 +146,7 @@ test('other formats are refused by name', async () => {
   expect(app.node.catalog.version()).toBe(0)
 })
 
-test('a price that a program computed loses its noise, but a fraction of a cent is rejected', async () => {
+test('a price with floating-point error, such as 12.340000000000002, is rounded, but a real fraction of a cent is rejected', async () => {
   const { load, prices } = await startImportingShop()
   const cells = ['12.340000000000002', '12.339999999999998', '19.989999771118164', '12.3456', '12.3400001']
   const report = await load(

@@ -8,7 +8,7 @@ import { initialCurrency } from '#util/currencies.ts'
 import { isMessage } from '#util/message.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
-test('delimiters, Unicode encodings, lines before the header, and empty rows and columns', async () => {
+test('a file imports the same whatever its delimiter, Unicode encoding, lines before the header, or empty rows and columns', async () => {
   const { load, product } = await startImportingShop()
   const file =
     'Handle;Title;Published;Variant Price;Variant Taxable\r\ncup;"Tässchen, 杯";WAHR;1.299,50;FAUX\r\n'
@@ -37,7 +37,7 @@ test('delimiters, Unicode encodings, lines before the header, and empty rows and
     })
 })
 
-test('a code page is recognized by its words, and named', async () => {
+test('a file in a legacy encoding such as windows-1252 is decoded correctly, and a warning names the detected encoding', async () => {
   const { load, product } = await startImportingShop()
   const titles = [
     ['windows-1252', 'Größe 5 € – Übertopf', '4772f6df6520352080209620dc626572746f7066'],
@@ -86,16 +86,19 @@ test.each([
   ['JPY', ',', ['1,500'], [1_500], 1],
   ['JPY', ',', ['\\980', '\\1,500'], [980, 1_500], 3],
   ['BHD', ',', ['1.500', '1,500'], [1_500, null], 0],
-])('%s prices, delimiter %j: %j', (code, delimiter, cells, amounts, warningsCount) => {
-  const numbers = new NumberReader(initialCurrency(code), delimiter)
-  for (const cell of cells) numbers.observe(cell)
-  let count = 0
-  const prices = cells.map((cell) => numbers.readPrice(cell, () => void (count += 1)))
-  expect(prices.map((price) => (isMessage(price) ? null : price.amount))).toEqual(amounts)
-  expect(count).toEqual(warningsCount)
-})
+])(
+  'the decimal mark is inferred for %s prices in a file with the delimiter %j: %j',
+  (code, delimiter, cells, amounts, warningsCount) => {
+    const numbers = new NumberReader(initialCurrency(code), delimiter)
+    for (const cell of cells) numbers.observe(cell)
+    let count = 0
+    const prices = cells.map((cell) => numbers.readPrice(cell, () => void (count += 1)))
+    expect(prices.map((price) => (isMessage(price) ? null : price.amount))).toEqual(amounts)
+    expect(count).toEqual(warningsCount)
+  },
+)
 
-test('a rounded SKU or barcode is named, and does not replace the stored one', async () => {
+test('a SKU or barcode that a spreadsheet rounded to scientific notation causes a warning, and does not replace the stored value', async () => {
   const { load, product } = await startImportingShop()
   await load('Handle,Title,Price,SKU,Barcode\na,A,1,"=""007""",4006381333931\n')
   const report = await load('Handle;Price;SKU;Barcode\na;2;1E+15;4,00638E+12\n')
@@ -105,7 +108,7 @@ test('a rounded SKU or barcode is named, and does not replace the stored one', a
   expect(listWarnings(report)).toMatch(/rounded values in "SKU".* a\n.*"Barcode".* a/)
 })
 
-test('lines that a program has saved in one column are restored, with their numbers', async () => {
+test('a file in which a spreadsheet put each whole line into the first column is repaired, with correct line numbers in errors', async () => {
   const { load, product } = await startImportingShop()
   const padded =
     'Handle,Title,Description,Price;\r\n"a,A,""x, y&amp";" z";\r\n;\r\n"end"",1";\r\nb,B,,none;\r\n'
@@ -121,7 +124,7 @@ test('lines that a program has saved in one column are restored, with their numb
     expect(await load(file)).toEqual(expect.not.objectContaining({ warnings: expect.anything() }))
 })
 
-test('text that became an error value or a date is named', async () => {
+test('the import warns of text that a spreadsheet turned into an error value or a date, such as "#NAME?" or "4-Mar"', async () => {
   const { load } = await startImportingShop()
   const rows = ['a,#NAME?,S', 'b,B,4-Mar', 'c,C,03. Apr', 'd,#1 Dad,3-4', 'e,E,2-Decks']
   const report = await load(
@@ -130,14 +133,14 @@ test('text that became an error value or a date is named', async () => {
   expect(listWarnings(report)).toMatch(/formula or a date\. a,b,c$/)
 })
 
-test('a row may lack its last cells, unless the file was cut off in it', async () => {
+test('a row with fewer cells than the header is accepted with a warning, unless the file ends in the middle of it', async () => {
   const { load } = await startImportingShop()
   const report = await load('Handle,Title,Price,Vendor\na,A,129\nb,B,12')
   expect(report).toMatchObject({ created: 1, rejected: [{ line: 3 }] })
   expect(listWarnings(report)).toMatch(/fewer cells.* a/)
 })
 
-test('an unreadable file gets its line, its column and advice, and changes nothing', async () => {
+test('a malformed file is rejected with the line, the column and advice, and changes nothing', async () => {
   const { load, app } = await startImportingShop()
   const start = 'Handle,Title,Price\r\na,"Ä\r\nÖ",1\r\n'
   const files = [
@@ -154,7 +157,7 @@ test('an unreadable file gets its line, its column and advice, and changes nothi
   expect(app.node.catalog.version()).toBe(0)
 })
 
-test('an export has a byte order mark, no formula, and no number that would lose digits', async () => {
+test('a CSV export has a byte order mark, and escapes cells that a spreadsheet would treat as formulas or numbers', async () => {
   const { app, load, exported } = await startImportingShop()
   const variants = [
     { sku: '00982', barcode: '4006381333931', options: { '+': '08' }, price: { amount: 1, currency: 'USD' } },

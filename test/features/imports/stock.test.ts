@@ -25,7 +25,7 @@ async function buy(app: TestNode, sku: string): Promise<number> {
   ).status
 }
 
-test('a Shopify export sells what it has left, and a retry of its import gives nothing back', async () => {
+test('imported stock limits sales, and retrying the import with the same idempotency key does not restore sold units', async () => {
   const { app, load } = await startImportingShop()
   const send = () =>
     fetchFrom(app, '/api/admin/import', {
@@ -64,7 +64,7 @@ test('a Shopify export sells what it has left, and a retry of its import gives n
 test.for([
   ['csv', 'text/csv'],
   ['jsonl', 'application/jsonl'],
-])('an export as %s imports to the same stock', async ([format, type]) => {
+])('importing a %s export reproduces the stock levels', async ([format, type]) => {
   const { app, load } = await startImportingShop()
   await load(trays.replace(',0,continue', ',-2,continue'))
   const before = await readStock(app)
@@ -78,7 +78,7 @@ test.for([
   }
 })
 
-test('missing columns, empty cells and bad values leave stock alone', async () => {
+test('missing columns, empty cells and invalid values leave the stock unchanged', async () => {
   const { app, load } = await startImportingShop()
   await load(trays)
   const header = 'SKU,Inventory tracker,Inventory quantity,Continue selling when out of stock'
@@ -99,7 +99,7 @@ test('missing columns, empty cells and bad values leave stock alone', async () =
   expect(await readStock(app)).toBe('TRAY-OIL null, TRAY-BLK 1, TRAY-WHT 0+, TRAY-RAW 1200+')
 })
 
-test('a stock list in any order changes only the stock', async () => {
+test('a list of SKUs and quantities in any order changes only the stock, and not the order of variants', async () => {
   const { app, load } = await startImportingShop()
   await load(trays)
   const report = await load(lines('sku;qty', 'TRAY-WHT;3', 'TRAY-RAW;4', 'TRAY-BLK;2', 'TRAY-OIL;1'))
@@ -107,15 +107,18 @@ test('a stock list in any order changes only the stock', async () => {
   expect(await readStock(app)).toBe('TRAY-OIL 1, TRAY-BLK 2, TRAY-WHT 3+, TRAY-RAW 4')
 })
 
-test.for(['Quantity', 'Stock', 'Price'])('a list of SKU and %s rejects a repeated SKU', async (column) => {
-  const { app, load } = await startImportingShop()
-  await load(lines('Handle,Title,Variant SKU,Variant Price', 'jar,Jar,JAR,9'))
-  const { rejected } = await load(lines(`SKU,${column}`, 'JAR,2', 'JAR,5'))
-  expect(rejected).toEqual([{ line: 3, reason: 'the SKU "JAR" is also in line 2' }])
-  expect(await readStock(app)).toBe('JAR null')
-})
+test.for(['Quantity', 'Stock', 'Price'])(
+  'a list with the columns SKU and %s is rejected where a SKU occurs twice',
+  async (column) => {
+    const { app, load } = await startImportingShop()
+    await load(lines('Handle,Title,Variant SKU,Variant Price', 'jar,Jar,JAR,9'))
+    const { rejected } = await load(lines(`SKU,${column}`, 'JAR,2', 'JAR,5'))
+    expect(rejected).toEqual([{ line: 3, reason: 'the SKU "JAR" is also in line 2' }])
+    expect(await readStock(app)).toBe('JAR null')
+  },
+)
 
-test('WooCommerce’s stock is kept, except for a quantity that variations share', async () => {
+test('WooCommerce’s stock is imported, except for a quantity that several variations share', async () => {
   const { app, load } = await startImportingShop()
   const header =
     'Type,SKU,Name,Parent,Regular price,In stock?,Stock,Backorders allowed?,' +
@@ -142,7 +145,7 @@ test('WooCommerce’s stock is kept, except for a quantity that variations share
   expect(await readStock(app)).toMatch(/^A 4, B -1\+, C null/)
 })
 
-test('without a quorum, an export has no stock and says so', async () => {
+test('without a quorum of voters, an export omits the stock and is marked as stale', async () => {
   const { app, cluster } = await stockedShop({ nodes: 3 })
   cluster.isolate(app.host)
   const { headers, text } = await fetchFrom(app, '/api/admin/export?format=jsonl', { headers: asAdmin })

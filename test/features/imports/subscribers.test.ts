@@ -103,7 +103,7 @@ test.for([
     lines: ['email,status,unsubscribed', 'a@,subscribed,false', 'b@,subscribed'],
     expected: { subscribed: 'a', rejectedLines: [3] },
   },
-])('reads the file of $name', async ({ lines, expected }) => {
+])('the consent status of each subscriber is read from the export of $name', async ({ lines, expected }) => {
   expect(await (await start()).upload(lines)).toMatchObject({ rejectedLines: [], ...expected })
 })
 
@@ -113,14 +113,17 @@ test.for([
   ['email,status', 'a@,enabled', 'b@,enabled'],
   ['a@', 'b@'],
   ['Ada;a@', 'Bob;b@'],
-])('a file that starts with %s is what staff say', async (lines) => {
-  const { upload } = await start()
-  expect(await upload(lines)).toMatchObject({ subscribed: '', left: '' })
-  expect(await upload(lines, { consent: 'agreed' })).toMatchObject({ subscribed: 'ab', left: '' })
-  expect(await upload(lines, { consent: 'left' })).toMatchObject({ subscribed: '', left: 'ab' })
-})
+])(
+  'in a file without a consent status, such as one that starts with %s, everybody gets the status that staff choose',
+  async (lines) => {
+    const { upload } = await start()
+    expect(await upload(lines)).toMatchObject({ subscribed: '', left: '' })
+    expect(await upload(lines, { consent: 'agreed' })).toMatchObject({ subscribed: 'ab', left: '' })
+    expect(await upload(lines, { consent: 'left' })).toMatchObject({ subscribed: '', left: 'ab' })
+  },
+)
 
-test('a file is refused as a whole if a status contradicts what staff say', async () => {
+test('the whole file is rejected if a line’s status contradicts the consent that staff stated for the file', async () => {
   const { upload } = await start()
   for (const [consent, status] of [
     ['agreed', 'unsubscribed'],
@@ -136,13 +139,13 @@ test('a file is refused as a whole if a status contradicts what staff say', asyn
     })
 })
 
-test('staff must say who is in a file', async () => {
+test('a subscriber file is rejected unless staff state whether its people have consented or unsubscribed', async () => {
   const { load } = await start()
   expect((await load(toFile(['Email', 'a@']), '?kind=subscribers')).detail).toContain('say who is in')
   expect((await load(toFile(['a@']))).detail).toContain('say who is in')
 })
 
-test('staff must say how people agreed, unless the file only unsubscribes', async () => {
+test('staff must describe how people consented, unless the file only unsubscribes them', async () => {
   const { upload } = await start()
   expect(await upload(['a@'], { consent: 'agreed', wording: ' ' })).toMatchObject({
     detail: expect.stringContaining('say how these people agreed'),
@@ -151,7 +154,7 @@ test('staff must say how people agreed, unless the file only unsubscribes', asyn
   expect(await upload(['a@'], { consent: 'left', wording: '' })).toMatchObject({ left: 'a' })
 })
 
-test('staff decide what yes and no mean under an unknown title', async () => {
+test('staff can map an unrecognized yes/no column to either "has agreed" or "has left"', async () => {
   const { upload } = await start()
   const optOuts = ['email,opt_out', 'a@,no', 'b@,yes', 'c@,NO']
   expect((await upload(optOuts)).detail).toContain('choose the column that says who has agreed')
@@ -169,13 +172,13 @@ test('a file with the same status column twice is refused', async () => {
   expect((await upload(['email,status,status', 'a@,subscribed,unsubscribed'])).detail).toContain('twice')
 })
 
-test('an unused column that calls a subscriber unsubscribed is reported', async () => {
+test('the import warns if a column that it does not use suggests that a new subscriber has unsubscribed', async () => {
   const lines = ['email,state,EMAIL_BLACKLISTED,opt_out,VIP', 'a@,Unsubscribed,Yes,No,Yes']
   const { warned } = await (await start()).upload(lines, { consent: 'agreed' })
   expect(warned.match(/column \d/g)).toEqual(['column 2', 'column 3'])
 })
 
-test('an old export resubscribes nobody', async () => {
+test('importing an old export does not resubscribe people who have unsubscribed since', async () => {
   const { app, upload } = await start()
   await upload(['a@', 'b@'], { consent: 'agreed' })
   const { text } = await fetchFrom(app, '/api/admin/subscribers/export', { headers: asAdmin })
@@ -188,7 +191,7 @@ test('an old export resubscribes nobody', async () => {
   })
 })
 
-test('an address that a later batch unsubscribes is never subscribed in between', async () => {
+test('an address that a later line unsubscribes is never subscribed, even if the lines are in different batches', async () => {
   const { app, upload } = await start()
   const others = Array.from({ length: subscribersPerPageMax }, (_, index) => `b${index}@,unsubscribed`)
   expect(await upload(['email,status', 'a@,subscribed', ...others, 'A@,unsubscribed'])).toMatchObject({
@@ -206,7 +209,7 @@ test('a preview counts each address once, and changes nothing', async () => {
   expect(report).toMatchObject({ created: 1, updated: 1, subscribed: '', left: '' })
 })
 
-test('the wording and a readable time of consent are kept', async () => {
+test('the consent wording and a valid confirmation time are stored, and an invalid time causes a warning', async () => {
   const { app, upload } = await start()
   const lines = ['Email Address,CONFIRM_TIME', 'a@,2024-03-05 14:22:01', 'b@,1/5/26', 'c@,']
   expect((await upload(lines, { consent: 'agreed' })).warnings).toMatchObject([
@@ -233,7 +236,7 @@ test('the catalog role can’t import subscribers', async () => {
   expect(await listLetters(app, 'unsubscribed')).toBe('')
 })
 
-test('a job, which every role can read, has nothing of a file without titles', async () => {
+test('the import job, which every role can read, reveals no personal data from a file that has no header row', async () => {
   const { app, upload } = await start()
   await upload(['Quill;a@;unsubscribed', 'Quill;b.example.org;x'], { consent: 'agreed' })
   const read = (path: string) => fetchFrom(app, `/api/admin/imports${path}`, { headers: asAdmin })
@@ -242,7 +245,7 @@ test('a job, which every role can read, has nothing of a file without titles', a
   expect(text).not.toMatch(/Quill|example\.org/)
 })
 
-test('the admin imports what its last preview has shown, in the name of its author, from any node', async () => {
+test('confirming a subscriber import on any node uses the choices of the latest preview, and audits the staff member’s name', async () => {
   const { apps } = await stockedShop({ nodes: 2 })
   const [app, other] = apps as [TestNode, TestNode]
   const clerk = await AdminClient.at(app)

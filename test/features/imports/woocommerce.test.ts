@@ -23,7 +23,7 @@ function variation(color: string, size: string, more: Cells): Cells {
   }
 }
 
-test('variations: before their parent, for any value, disabled, and without a parent', async () => {
+test('WooCommerce variations become variants even before their parent row, while disabled, unpriced and orphaned ones are skipped', async () => {
   const { load, product } = await startImportingShop()
   const report = await load(
     toCsv(
@@ -92,7 +92,7 @@ test('a sale price applies only between its dates', async () => {
   expect(product('p3').variants[0]).not.toHaveProperty('scheduledSale')
 })
 
-test('types, statuses and visibility', async () => {
+test('WooCommerce’s private, hidden and external products become drafts, and grouped products are rejected', async () => {
   const { load, product } = await startImportingShop()
   const rows = [
     { Type: 'simple, downloadable, virtual' },
@@ -111,7 +111,7 @@ test('types, statuses and visibility', async () => {
   expect(listWarnings(report)).toMatch(/hidden.* p3\nExternal.* p4/)
 })
 
-test('texts, categories and images', async () => {
+test('WooCommerce’s escaped names, descriptions, category lists and image lists are decoded', async () => {
   const { load, product } = await startImportingShop()
   await load(
     toCsv({
@@ -135,7 +135,7 @@ test('texts, categories and images', async () => {
   })
 })
 
-test('products with the same name stay apart, also in a later file with one of them', async () => {
+test('WooCommerce products with the same name get distinct handles, and a later file with only one of them updates the right product', async () => {
   const { load, prices } = await startImportingShop()
   await load('ID,Name,Regular price\n1,Mug,1\n2,Mug,2\n')
   await load('ID,Name,Regular price\n2,Mug,3\n')
@@ -143,7 +143,7 @@ test('products with the same name stay apart, also in a later file with one of t
   expect(prices('mug-2')).toEqual([300])
 })
 
-test('translated titles are found by their words, or by their order in a complete export', async () => {
+test('translated column titles are recognized by name, or by their position in a complete export', async () => {
   const { load, product } = await startImportingShop()
   await load(
     'Typ;Artikelnummer;Name;Veröffentlicht;Gewicht (kg);Regulärer Preis\nsimple;T;Tasse;1;1.250;7,50\n',
@@ -179,7 +179,7 @@ test('translated titles are found by their words, or by their order in a complet
   })
 })
 
-test('tax classes: inherited, standard, and kept by a file without the parent', async () => {
+test('a variation’s tax class "parent" inherits the product’s class, and is left unchanged if the file lacks the parent row', async () => {
   const { app, load, product } = await startImportingShop()
   const classes = () => product('tee').variants.map(({ taxClass }) => taxClass)
   const parent = { ID: 7, Type: 'variable', Name: 'Tee', 'Tax class': 'reduced-rate' }

@@ -16,7 +16,7 @@ async function setUp() {
   return { ...shop, ...createMover(shop.app) }
 }
 
-test('a column with the old URL or slug gets its redirects, whatever its title', async () => {
+test('importing products with a column for their old URL or slug creates redirects, under any of the usual column titles', async () => {
   const { load, visit } = await setUp()
   const file = read('woocommerce-own-urls')
   expect((await load(file)).ignoredColumns).not.toContain('Custom URI')
@@ -36,14 +36,14 @@ test('a column with the old URL or slug gets its redirects, whatever its title',
   expect(await load(standard)).not.toHaveProperty('redirectsCreated')
 })
 
-test('an earlier slug adds its link to the one that the name gives', async () => {
+test('a product imported with `_wp_old_slug` is reachable both at that earlier slug and at the slug derived from its name', async () => {
   const { load, visitAll } = await setUp()
   await load('ID,Name,Regular price,Meta: _wp_old_slug\n1,"Fern 1,5 m",22,small-fern\n')
   const links = await visitAll({ '/product/small-fern/': '', '/product/fern-15-m/': '' })
   expect(Object.values(links)).toEqual(['/products/fern-1-5-m', '/products/fern-1-5-m'])
 })
 
-test('the 404 page of a product has what a search finds for its URL', async () => {
+test('the 404 page of a product URL suggests the products that a search finds for the words in the URL', async () => {
   const { app, load } = await setUp()
   await load(read('woocommerce-own-urls').replace('Custom URI', 'Other'))
   const open = (path: string) => fetchFrom(app, path, { headers: { accept: 'text/html' } })
@@ -52,7 +52,7 @@ test('the 404 page of a product has what a search finds for its URL', async () =
   expect((await open('/blog/tulips')).text).not.toContain('Yellow Tulips')
 })
 
-test('the redirect with the most of a request’s parameters applies', async () => {
+test('if several redirects match a URL, the redirect with the most query parameters wins', async () => {
   const { add, visitAll } = await setUp()
   await add('/item.php?id=7', '/products/mug')
   await add('/item.php?id=7&view=lamp', '/products/lamp')
@@ -70,13 +70,13 @@ test('the redirect with the most of a request’s parameters applies', async () 
   expect(await visitAll(expected)).toEqual(expected)
 })
 
-test('Yoast’s file has two redirects, and the other lines are rejected by their number', async () => {
+test('importing a redirect export of the plugin Yoast creates its two plain redirects, and rejects the other lines by line number', async () => {
   const { load, list } = await setUp()
   expect((await load(read('yoast-redirects'))).rejected.map(({ line }) => line)).toEqual([4, 5])
   expect(await list()).toEqual(['/lighting/desk-lamp /products/lamp', '/our-best-mug /products/mug'])
 })
 
-test('the files of other plugins have one redirect, and one line that is none', async () => {
+test('in the exports of other redirect plugins, a plain redirect is accepted, and a disabled, pattern or non-redirect line is rejected', async () => {
   const { load } = await setUp()
   for (const [file, query = ''] of [
     ['id,source,matching,destination,type,status\n1,a/,exact,/cart,301,active\n2,b,start,/cart,301,active'],
@@ -96,7 +96,7 @@ test('the files of other plugins have one redirect, and one line that is none', 
   }
 })
 
-test('a repeat is no error, and a missing target is counted and replaces no link that works', async () => {
+test('a redirect import ignores duplicate lines, and a missing target causes a warning without replacing a working redirect', async () => {
   const { load, visitAll } = await setUp()
   const missing = (line: number) => [{ code: 'missing-target', count: 1, products: [{ line }] }]
   for (const query of ['?dryRun', ''])

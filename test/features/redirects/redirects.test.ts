@@ -43,7 +43,7 @@ test('a redirect matches all spellings of its path, passes the query on, and is 
   expect(await visit('/products/lamp')).toBe(200)
 })
 
-test('loops and unsafe URLs are refused, and a loop through a standard URL is a 404', async () => {
+test('a redirect with a loop or an unsafe URL is rejected, and a loop through a built-in WooCommerce URL ends in a 404', async () => {
   const { app } = await stockedShop()
   const { add, visit, list } = createMover(app)
   await add('/a', '/b')
@@ -69,7 +69,7 @@ test('loops and unsafe URLs are refused, and a loop through a standard URL is a 
   expect(await visit('/a')).toBe('/b')
 })
 
-test('staff list, search, edit and delete redirects, and only a manager leads to another site', async () => {
+test('staff can list, search, edit and delete redirects, but a catalog editor can’t redirect to another site', async () => {
   const { app } = await stockedShop()
   const { add, send, list } = createMover(app)
   const { client } = await hire(app, 'Cat', 'catalog')
@@ -97,7 +97,7 @@ test('staff list, search, edit and delete redirects, and only a manager leads to
   )
 })
 
-test('a new handle keeps the variants, stock and collections, by form, API and import', async () => {
+test('changing a product’s handle, by form, API or import, preserves its variants, stock and collections', async () => {
   const { app } = await stockedShop()
   const { send, visit, list } = createMover(app)
   const load = (body: string, type: string) =>
@@ -128,7 +128,7 @@ test('a new handle keeps the variants, stock and collections, by form, API and i
   expect((await list()).length).toBe(3)
 })
 
-test('a collection’s or a page’s new handle leaves a redirect, and the settings follow it', async () => {
+test('changing the handle of a collection or page creates a redirect, and updates the settings that refer to it', async () => {
   const { app } = await stockedShop()
   const { send, visit, list } = createMover(app)
   await send('PUT', 'collections/sale', { title: 'Sale' })
@@ -167,7 +167,7 @@ test('a collection’s or a page’s new handle leaves a redirect, and the setti
   expect(await visit('/collections/sale/red')).toBe('/products/lamp')
 })
 
-test('the theme and its draft follow changed handles, also when products swap theirs', async () => {
+test('references in the theme and its draft are updated when handles change, even if two products swap handles', async () => {
   const { app } = await stockedShop()
   const { send } = createMover(app)
   const putPage = (name: string) =>
@@ -197,14 +197,14 @@ test('the theme and its draft follow changed handles, also when products swap th
   })
 })
 
-test('a handle that changed only its case is a target like any other', async () => {
+test('a redirect can lead to a product whose handle was changed only in case, without counting as a loop', async () => {
   const { send, add, visit } = createMover((await stockedShop()).app)
   await send('PATCH', 'products/lamp', { handle: 'Lamp' })
   expect((await add('/old', '/products/lamp')).status).toBe(201)
   expect(await visit('/old')).toBe('/products/Lamp')
 })
 
-test('an import warns of a product under its old handle, and of a redirect the home page hides', async () => {
+test('an import warns of a product whose handle has since been renamed, and of a redirect that the home page overrides', async () => {
   const { app, load } = await startImportingShop()
   const file = 'Handle,Title,Variant Price\ncap,Cap,5\n'
   expect(listWarnings(await load(file))).toBe('')
@@ -215,7 +215,7 @@ test('an import warns of a product under its old handle, and of a redirect the h
   ])
 })
 
-test('files of redirects import like their dry runs, and an export imports again unchanged', async () => {
+test('a redirect import gives the same result as its dry run, and reimporting an export changes nothing', async () => {
   const { app, load } = await startImportingShop()
   const { list, send } = createMover(app)
   const shopify =
@@ -247,7 +247,7 @@ test('files of redirects import like their dry runs, and an export imports again
   })
 })
 
-test('broken links are summed over the cluster, without noise and personal data, until fixed', async () => {
+test('the list of broken links adds up all nodes’ 404s, omits scanner probes and personal data, and drops links that were fixed', async () => {
   const { apps, app } = await stockedShop({ nodes: 2 })
   const { visit, add, send } = createMover(app)
   const other = createMover(apps[1]!)
@@ -280,7 +280,7 @@ test('broken links are summed over the cluster, without noise and personal data,
   expect(await read()).toMatchObject([{ path: '/?p=12' }])
 })
 
-test('scanners can neither grow the list of broken links nor evict a link that people follow', async () => {
+test('scanners can’t grow the list of broken links beyond its limit, or evict a link that several visitors follow', async () => {
   const { brokenLinks } = (await stockedShop()).app.node
   for (const visitor of ['a', 'b']) brokenLinks.count('/real', visitor)
   for (let at = 0; at < 100; at += 1) brokenLinks.count(`/scan-${at}`, 'scanner')

@@ -26,7 +26,7 @@ async function begin() {
   return mover
 }
 
-test('Shopify’s URLs lead to their pages with one permanent redirect', async () => {
+test('Shopify’s standard URLs reach the matching Souk page with a single permanent redirect', async () => {
   const expected = {
     '/products/lamp': 200,
     '/products/lamp/': '/products/lamp',
@@ -60,7 +60,7 @@ test('Shopify’s URLs lead to their pages with one permanent redirect', async (
   expect(await (await begin()).visitAll(expected)).toEqual(expected)
 })
 
-test('so do those of WooCommerce, in its languages and with WordPress’s slugs', async () => {
+test('WooCommerce’s standard URLs reach the matching Souk page, including translated prefixes and WordPress’s slugs', async () => {
   const hats = '/products?category=H%C3%BCte+%26+M%C3%BCtzen'
   const expected = {
     '/product/lamp/?utm_medium=mail': '/products/lamp?utm_medium=mail',
@@ -97,7 +97,7 @@ test('so do those of WooCommerce, in its languages and with WordPress’s slugs'
   expect(await (await begin()).visitAll(expected)).toEqual(expected)
 })
 
-test('what has no counterpart, or is not published, stays a 404', async () => {
+test('an old URL stays a 404 if Souk has no matching page, or the page is not published', async () => {
   const paths = `/product/nothing/ /product/secret/ /products/secret/ /collections/summer
     /product-category/nothing/ /?p=7 /blogs/news /products/lamp.json /wp-login.php /policies/shipping-policy
     /de/admin /zz/products/lamp /api/products/ /de//evil.example /collections/sale/a+b+c+d+e+f
@@ -106,7 +106,7 @@ test('what has no counterpart, or is not published, stays a 404', async () => {
   expect(await (await begin()).visitAll(expected)).toEqual(expected)
 })
 
-test('an import from WooCommerce keeps the links by id, by WordPress’s slug and to a variation', async () => {
+test('after a WooCommerce import, old product links by id, by WordPress slug and to a variation still work', async () => {
   const { app, load, product } = await startImportingShop()
   const file = `ID,Type,SKU,Name,Published,Regular price,Parent,Attribute 1 name,Attribute 1 value(s)
 12,simple,,"Smørrebrød™ 1,5 kg",1,5,,,

@@ -18,7 +18,7 @@ async function waitUntilIdle(app: TestNode): Promise<Json> {
   return await vi.waitFor(read, { timeout: 20_000 })
 }
 
-test('an import copies its images, lists the failures, and is unchanged when it is repeated', async () => {
+test('an import copies its remote images into the shop and lists the failures, and repeating it changes nothing', async () => {
   const create = { width: 3_000, height: 100, channels: 3, background: 'teal' } as const
   const photo = await sharp({ create }).jpeg().toBuffer()
   const files = new Map([

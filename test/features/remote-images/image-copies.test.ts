@@ -31,7 +31,7 @@ async function openForm() {
 }
 
 test.each([true, false])(
-  'an edit is saved once, and keeps the copies; version retained: %s',
+  'a product form that was opened before the product’s images were copied saves once and preserves the copies (old version retained: %s)',
   async (isRetained) => {
     const { catalog, clerk, fields, read, copyImages } = await openForm()
     await copyImages()
@@ -55,18 +55,21 @@ test.each([true, false])(
   },
 )
 
-test('the product can be deleted', async () => {
+test('a product can be deleted from a form that was opened before its images were copied', async () => {
   const { clerk, version, read, copyImages } = await openForm()
   await copyImages()
   await clerk.post(`${path}/delete`, { key: 'k', version: String(version) })
   expect(read()).toBeNull()
 })
 
-test.each(['before', 'after'])('an edit by someone else %s the copy is still a conflict', async (when) => {
-  const { catalog, clerk, fields, read, copyImages } = await openForm()
-  if (when === 'after') await copyImages()
-  await catalog.change([merge('hat', { title: 'Theirs' })], 'image copy')
-  if (when === 'before') await copyImages()
-  expect((await clerk.post(path, { ...fields, title: 'Mine' })).status).toBe(412)
-  expect(read()?.title).toBe('Theirs')
-})
+test.each(['before', 'after'])(
+  'another person’s edit %s the images were copied still makes saving an open form a conflict',
+  async (when) => {
+    const { catalog, clerk, fields, read, copyImages } = await openForm()
+    if (when === 'after') await copyImages()
+    await catalog.change([merge('hat', { title: 'Theirs' })], 'image copy')
+    if (when === 'before') await copyImages()
+    expect((await clerk.post(path, { ...fields, title: 'Mine' })).status).toBe(412)
+    expect(read()?.title).toBe('Theirs')
+  },
+)

@@ -57,7 +57,7 @@ async function openSample() {
 
 const steps = ['storefront', 'products', 'seller', 'shipping', 'tax', 'payment', 'email', 'legal', 'alerts']
 
-test('the sample completes no step, and one click removes all of it but the rates', async () => {
+test('sample content completes no checklist step, and one click removes all of it except the shipping and tax rates', async () => {
   const { app, clerk, read, listOpen } = await openSample()
   for (const path of ['/admin/checkout', '/admin/payments']) {
     const fields = readFormFields((await clerk.get(path)).text, 'settings-form')
@@ -78,7 +78,7 @@ test('the sample completes no step, and one click removes all of it but the rate
   expect((await read()).sample).toMatchObject({ shippingRates: 3, taxRates: 4 })
 })
 
-test('removing the sample keeps what the merchant added or edited', async () => {
+test('removing the sample content preserves everything that the merchant added or edited', async () => {
   const { app, send, listOpen } = await openSample()
   const { quotes, catalog, discounts } = app.node
   await send('PATCH', 'products/a', { title: 'Mine now' })
@@ -115,7 +115,7 @@ test('removing the sample keeps what the merchant added or edited', async () => 
   expect(await listOpen()).toEqual(['storefront', 'shipping', 'tax', 'email', 'legal', 'alerts'])
 })
 
-test('sample rates count once they are kept, or deleted and entered again', async () => {
+test('the shipping and tax steps are done once the merchant keeps the sample’s rates, or deletes them and enters their own', async () => {
   const { app, clerk, listOpen } = await openSample()
   const { quotes } = app.node
   const { taxRates } = quotes.settings().value
@@ -176,14 +176,14 @@ test('the dashboard shows the checklist until every step is done or skipped', as
   expect(await isShown()).toBe(false)
 })
 
-test('an empty list of orders to ship points to those that await payment', async () => {
+test('an empty list of orders to ship links to the orders that await payment', async () => {
   const { clerk } = await openSample()
   const hint = 'View orders that await payment'
   expect((await clerk.get('/admin/orders?open=to-ship&sort=oldest')).text).toContain(hint)
   expect((await clerk.get('/admin/orders?open=to-ship&q=ada')).text).not.toContain(hint)
 })
 
-test('the dashboard asks for the recovery file until its code is entered, and again if renewed', async () => {
+test('the dashboard asks for the recovery file until its code is entered, and asks again when the file changes', async () => {
   let current = 'ABCD-0123'
   const { app } = await startShop({ http: { readRecoveryCode: () => current } })
   const clerk = await AdminClient.at(app)

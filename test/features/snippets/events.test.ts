@@ -14,7 +14,7 @@ test.each([
   { pricesIncludeTax: true, freeFrom: null, view: 85.71, added: 171.43, value: 154.28, shipping: 4.12 },
   { pricesIncludeTax: false, freeFrom: null, view: 102, added: 204, value: 183.6, shipping: 4.9 },
 ])(
-  'events have the feed’s ids, and their items add up to a value without tax: %o',
+  'analytics events use the product feed’s ids, and their items add up to the value without tax: %o',
   async ({ pricesIncludeTax, freeFrom, view, added, value, shipping }) => {
     const { app } = await startShop()
     const shippingRates = [{ ...invoicingSettings.shippingRates[0]!, freeFrom }]

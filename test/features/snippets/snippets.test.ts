@@ -18,7 +18,7 @@ const tracker = {
 }
 const page = { headers: { accept: 'text/html' } }
 
-test('only shared pages allow the origins and scripts of their snippets', async () => {
+test('snippets run and are allowed by the content security policy only on public pages, and never in the cart, account or admin', async () => {
   const { app } = await stockedShop()
   const { id, token } = await placeGuestOrder(app, 'Ada')
   await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
@@ -46,7 +46,7 @@ test('only shared pages allow the origins and scripts of their snippets', async 
   }
 })
 
-test('a purchase is the return from paying, in the session that has ordered', async () => {
+test('the purchase event is sent only when the shopper who ordered returns from a successful payment', async () => {
   const { app } = await stockedShop(withGateway())
   await putSnippets(app, [tracker])
   const { id, token } = await placeGuestOrder(app, 'Ada')
@@ -64,7 +64,7 @@ test('a purchase is the return from paying, in the session that has ordered', as
   expect(headers.get('content-security-policy')).toMatch(/; sandbox (?!.*allow-(same-origin|top))/)
 })
 
-test('with snippets gone or disabled, a shop serves as before; a verification needs no banner', async () => {
+test('pages have no snippet code or consent banner if snippets are disabled, and need no banner for a site verification tag', async () => {
   const { app } = await stockedShop()
   const read = async (path: string) => {
     const { headers, text } = await fetchFrom(app, path, page)
@@ -86,7 +86,7 @@ test('with snippets gone or disabled, a shop serves as before; a verification ne
   expect(text).not.toMatch(/snippet|consent/)
 })
 
-test('an origin can’t widen the policy, and a refusal changes nothing', async () => {
+test('snippets with a wildcard, malformed origin or excessive size are rejected, and nothing is stored', async () => {
   const { app } = await stockedShop()
   const wrong = [
     ..."* https: https://*.a.example https://a.example:* 'unsafe-inline' data: a.example".split(' '),
@@ -107,7 +107,7 @@ test('an origin can’t widen the policy, and a refusal changes nothing', async 
   expect(json).toEqual({ snippets: [], warnings: [], revision: 0 })
 })
 
-test('only an owner writes snippets, whatever the route', async () => {
+test('`writeSnippets` itself rejects a staff member who is not an owner', async () => {
   const staff = { ...toTokenStaff(null), role: 'manager' } as const
   await expect(writeSnippets({ shop: {} as AppContext, staff }, { snippets: [] }, 0)).rejects.toMatchObject({
     code: 'forbidden',
@@ -128,7 +128,7 @@ test.each([
   ['<noscript><img src="https://a.example/pixel"></noscript>', /noscript part is left out/],
   ['<p>{{ order.total }}</p>', /no value in this position: {{ order.total }}/],
   ['gtag("js")', /put it in a script element/],
-])('saving %s says what won’t work', async (html, message) => {
+])('saving the snippet %s returns a warning about the part that won’t work', async (html, message) => {
   const { app } = await stockedShop({ http: { hasAdminPort: true } })
   const { json } = await putSnippets(app, [{ html }])
   expect(json['warnings']).toEqual([{ name: '0', message: expect.stringMatching(message) }])
@@ -159,7 +159,7 @@ test('an owner adds, edits and deletes a snippet, and the audit log has each cha
   expect(JSON.stringify(json)).toContain(`${origin}/t.js`)
 })
 
-test('every admin route refuses a script without the page token, also once no snippet is left', async () => {
+test('every admin route rejects a script’s request that lacks the page token, even after all snippets were deleted', async () => {
   const { app } = await stockedShop()
   await putSnippets(app, [tracker])
   await putSnippets(app, [])

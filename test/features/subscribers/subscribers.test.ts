@@ -25,7 +25,7 @@ async function setUp(): Promise<TestNode> {
   return app
 }
 
-test('cached pages offer the list only while it is on and mail works', async () => {
+test('cached pages show the sign-up form only while the mailing list is enabled and e-mail is set up', async () => {
   const app = await mailingShop()
   const isOffered = async () => (await fetchFrom(app, '/')).text.includes('action="/subscribe"')
   await switchListOn(app)
@@ -37,7 +37,7 @@ test('cached pages offer the list only while it is on and mail works', async () 
   expect(await isOffered()).toBe(false)
 })
 
-test('opening a link changes nothing, its button does, and the form tells no membership', async () => {
+test('confirmation and unsubscribe links act only when their button is pressed, and the sign-up form doesn’t reveal who is subscribed', async () => {
   const app = await setUp()
   const shopper = new Shopper(app)
   await shopper.open('/')
@@ -60,7 +60,7 @@ test('opening a link changes nothing, its button does, and the form tells no mem
   expect((await readAdmin(app, 'subscribers/export')).text).not.toContain(email)
 })
 
-test('the checkout’s box is unchecked, and its request neither delays nor fails the order', async () => {
+test('the checkout requests a subscription only if its box is checked, and a slow or failed request doesn’t affect the order', async () => {
   const app = await setUp()
   const buy = async (fields: object) => {
     const shopper = new Shopper(app)
@@ -90,7 +90,7 @@ test('the checkout’s box is unchecked, and its request neither delays nor fail
   })
 })
 
-test('an address that the API gets in both states is never announced as subscribed', async () => {
+test('an address that an API import lists as both subscribed and unsubscribed causes no `subscribed` event', async () => {
   const app = await setUp()
   const json = { wording, subscribers: [{ email }, { email, status: 'unsubscribed' }] }
   await fetchFrom(app, '/api/admin/subscribers/import', { headers: asAdmin, json })
@@ -98,7 +98,7 @@ test('an address that the API gets in both states is never announced as subscrib
   expect(text.match(/subscriber\.\w+/g)).toEqual(['subscriber.unsubscribed'])
 })
 
-test('a role that only reads gets no link that unsubscribes, and no cell is a formula', async () => {
+test('a read-only role gets no unsubscribe links in the export or events, and exported cells can’t run as formulas', async () => {
   const app = await setUp()
   await app.node.subscribers.import([{ email: `+${email}`, isSubscribed: true, confirmedAt: null }], '=1+1')
   for (const role of ['reader', 'orders']) {

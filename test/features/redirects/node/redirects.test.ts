@@ -10,7 +10,7 @@ import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import type { Handle } from '#util/ids.ts'
 
-test('redirects, deletions and a command’s most changed handles reach a returning non-voter', async () => {
+test('a non-voter that was down catches up on added and deleted redirects, even after the largest possible batch of renames', async () => {
   const cluster = await startCluster({ nodes: 3, eligible: 1 })
   const [voter, follower, away] = cluster.hosts as [Host, Host, Host]
   const { id } = await cluster.run(follower.api.redirects.put({ path: '/old', target: '/new' }))
@@ -52,7 +52,7 @@ test('redirects, deletions and a command’s most changed handles reach a return
   expect(await cluster.run(away.api.redirects.count())).toBe(redirectsPerCommandMax)
 })
 
-test('a full table takes no new redirect, and a chain has an end', () => {
+test('a new redirect is rejected if the table is full, or if it would make a chain of redirects too long', () => {
   const next = (path: string): string | null =>
     /^\/\d+$/.test(path) ? `/${Number(path.slice(1)) + 1}` : null
   expect(inEnglish(planImport({ path: '/a', target: '/b' }, next, redirectsMax))).toEqual({
@@ -64,7 +64,7 @@ test('a full table takes no new redirect, and a chain has an end', () => {
   })
 })
 
-test('a canonical path is its own canonical path', () => {
+test('normalizing an already canonical path does not change it', () => {
   for (const url of ['/A%2Fb/%2541/100%/a b?z=%26&a=1+2&utm_id=1#x', '/%3F%23?%23', '/%ff'])
     expect(toCanonicalPath(toCanonicalPath(url))).toBe(toCanonicalPath(url))
 })

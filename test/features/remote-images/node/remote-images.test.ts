@@ -68,7 +68,7 @@ const hat = replace('hat', {
   description: '<p><img src="//old.example/chart.jpg?a=1&amp;b=2" alt="Sizes"></p>',
 })
 
-test('all images are copied once, and a second import changes nothing, also on a non-voter', async () => {
+test('each remote image is downloaded once, and importing the same file again changes nothing on any node', async () => {
   const { cluster, hosts } = await start(4, { eligible: 3 })
   const file = [hat, withImages('cap', old('front'))]
   await importChanges(cluster, ...file)
@@ -92,7 +92,7 @@ test('all images are copied once, and a second import changes nothing, also on a
   expect(hosts.requests).toHaveLength(3)
 })
 
-test('copies in descriptions and variants survive garbage collection, and a backup', async () => {
+test('copied images that only descriptions and variants use survive garbage collection and a restore from backup', async () => {
   const { cluster } = await start(1)
   await importChanges(cluster, hat)
   await waitForStatus(cluster)
@@ -105,7 +105,7 @@ test('copies in descriptions and variants survive garbage collection, and a back
   expect(first(restored).api.catalog.preview([hat]).outcomes).toMatchObject([{ outcome: 'unchanged' }])
 })
 
-test('a plain change copies nothing until an admin asks, and versions cover many images', async () => {
+test('images in ordinary product changes are copied only when staff ask, and many copies share one catalog version', async () => {
   const { cluster, hosts } = await start(1)
   await cluster.changeCatalog(...range(150).map((index) => withImages(`a${index}`, old(index), old('logo'))))
   await cluster.changeCatalog(...range(150).map((index) => withImages(`b${index}`, old('logo'))))
@@ -120,7 +120,7 @@ test('a plain change copies nothing until an admin asks, and versions cover many
   expect(catalog.version() - before).toBeLessThan(10)
 })
 
-test('the next primary finishes the work, and every copy outlives the node that made it', async () => {
+test('if the primary fails while copying images, the new primary finishes the work and no copy is lost', async () => {
   const { cluster, hosts } = await start(3)
   await importChanges(cluster, ...range(100).map((index) => withImages(`p${index}`, old(index))))
   await cluster.waitFor('some products are rewritten', () => hosts.requests.length >= 70)
@@ -135,7 +135,7 @@ test('the next primary finishes the work, and every copy outlives the node that 
   }
 })
 
-test('edits and deletions during a download are kept', async () => {
+test('product edits and deletions made while their images are downloading are preserved', async () => {
   const { cluster, hosts } = await start(1)
   const gate = Promise.withResolvers<void>()
   hosts.respond = (url) => gate.promise.then(() => photo(url))
@@ -171,7 +171,7 @@ test('temporary failures are retried, and no request is sent before Retry-After'
   expect((timesMs[2] ?? 0) - (timesMs[0] ?? 0)).toBeGreaterThan(39_000)
 })
 
-test('a permanent failure stays linked and listed until retried or the product is corrected', async () => {
+test('an image that fails permanently keeps its remote URL, and is listed as failed until it is retried or removed from the product', async () => {
   const { cluster, hosts } = await start(1)
   const secret = 'https://user:secret@old.example/private.jpg'
   const responses = new Map<string, DownloadResult>([
@@ -202,7 +202,7 @@ test('a permanent failure stays linked and listed until retried or the product i
   expect(cluster.events.join()).not.toContain('secret@')
 })
 
-test('a dead host costs a few requests, delays no other host, and its images fail in the end', async () => {
+test('an unreachable host gets only a few requests and delays no other host, and its images are eventually marked as failed', async () => {
   const { cluster, hosts } = await start(1)
   hosts.respond = (url) => (url.includes('//old') ? { kind: 'no-response', reason: 'refused' } : photo(url))
   const many = range(6).map((product) =>
@@ -219,7 +219,7 @@ test('a dead host costs a few requests, delays no other host, and its images fai
   await waitForStatus(cluster, ({ state, pending }) => state === 'copying' && pending === 1_200)
 })
 
-test('an image that keeps failing is given up', async () => {
+test('an image whose download keeps failing is abandoned after the maximum number of attempts', async () => {
   const { cluster, hosts } = await start(1)
   hosts.respond = () => httpStatus(500)
   await importChanges(cluster, withImages('hat', old(1)))
@@ -227,7 +227,7 @@ test('an image that keeps failing is given up', async () => {
   expect(hosts.requests).toHaveLength(attemptsMax)
 })
 
-test('downloads are limited across hosts', async () => {
+test('the number of concurrent downloads is limited even if each image is on a different host', async () => {
   const { cluster, hosts } = await start(1)
   hosts.respond = () => new Promise(() => undefined)
   await importChanges(cluster, withImages('hat', ...range(20).map((index) => `https://h${index}.example/`)))
@@ -250,7 +250,7 @@ test.each(['the primary', 'the other members'])(
   },
 )
 
-test('an image fails if its new URL does not fit into the description', async () => {
+test('copying an image fails if its new URL would make the product’s description too long', async () => {
   const { cluster } = await start(1)
   await importChanges(cluster, replace('hat', { description: '<img src=//a>'.padEnd(descriptionLengthMax) }))
   expect(inEnglish((await waitForStatus(cluster)).failures)).toMatchObject([

@@ -39,7 +39,7 @@ async function isInFilesAfterPurge(cluster: SimulatedCluster, text: string): Pro
     .some((bytes) => bytes.includes(text))
 }
 
-test('only its own link subscribes an address, and nothing but a new request undoes leaving', async () => {
+test('an address is subscribed only by its own confirmation link, and after unsubscribing only a new request can resubscribe it', async () => {
   const cluster = await stockedCluster(2, { eligible: 1 })
   const list = useList(cluster)
   const token = await list.request()
@@ -91,7 +91,7 @@ function openList() {
   return { machine, request }
 }
 
-test('requests are bounded, and a new one replaces the oldest', () => {
+test('when the limit of unconfirmed requests to subscribe is reached, a new request replaces the oldest', () => {
   const { machine, request } = openList()
   const { subscribers } = machine.shop
   const pending = subscribers.find('2')!
@@ -109,7 +109,7 @@ test('requests are bounded, and a new one replaces the oldest', () => {
   expect(subscribers.countRequests()).toBe(0)
 })
 
-test('requests expire after three days', () => {
+test('an unconfirmed request to subscribe expires after three days', () => {
   const { machine } = openList()
   const { subscribers, erasures } = machine.shop
   machine.extraTimeMs = 3 * dayMs - hourMs
@@ -129,7 +129,7 @@ test('requests expire after three days', () => {
   expect(erasures.newestIndex()).toBeGreaterThan(0)
 })
 
-test('a subscriber who never ordered is erased from every file, also of a restored backup', async () => {
+test('erasing a subscriber who never ordered removes their address from every file, also after an older backup is restored', async () => {
   const cluster = await stockedCluster(1)
   const list = useList(cluster)
   await list.confirm(await list.request())
@@ -159,7 +159,7 @@ test('deleting an account erases its subscription only if its address is verifie
   }
 })
 
-test('a deletion during an election erases the subscription, and does not deny that it has', async () => {
+test('deleting an account during an election still erases its subscription, and reports `outcome-unknown` instead of a failure', async () => {
   const cluster = await stockedCluster(1)
   const { api, parts } = cluster.primary!
   const list = useList(cluster)
@@ -181,7 +181,7 @@ test('a deletion during an election erases the subscription, and does not deny t
   await erase()
 })
 
-test('confirmations are limited, and use up no limit of password resets', async () => {
+test('confirmation e-mails are rate-limited per address, and don’t count toward the limit on password reset e-mails', async () => {
   const cluster = await stockedCluster(1)
   const { api } = cluster.primary!
   cluster.network.hasSmtp = () => true
@@ -196,7 +196,7 @@ test('confirmations are limited, and use up no limit of password resets', async 
   expect(types.toSorted()).toEqual(['account.password-forgotten', 'subscriber.requested'])
 })
 
-test('a request that nobody waits for outlasts a time without a primary, but not half an hour', async () => {
+test('a background request to subscribe is retried while there is no primary, and is abandoned after half an hour', async () => {
   const cluster = await stockedCluster(2, { eligible: 1 })
   const host = cluster.up.find((one) => one !== cluster.primary)!
   cluster.isolate(host)

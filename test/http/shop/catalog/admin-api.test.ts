@@ -31,7 +31,7 @@ describe('product administration', () => {
     expect((await fetchFrom(app, '/api/admin/products/secret', { headers: asAdmin })).status).toBe(200)
   })
 
-  test('a change responds with its own result, despite a concurrent update or deletion', async () => {
+  test('the response to a change shows that change’s result, even if the product is updated or deleted right afterward', async () => {
     const { app } = await stockedShop()
     const { catalog } = app.node
     const change = catalog.change.bind(catalog)
@@ -117,7 +117,7 @@ describe('product administration', () => {
     expect((await patch({ title: 'x' }, 'shirt', 'text/plain')).status).toBe(415)
   })
 
-  test('DELETE succeeds only once', async () => {
+  test('DELETE returns 204 the first time, and 404 after that', async () => {
     const { app } = await stockedShop()
     const gone = async () =>
       await fetchFrom(app, '/api/admin/products/lamp', { method: 'DELETE', headers: asAdmin })

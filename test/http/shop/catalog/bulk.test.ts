@@ -32,11 +32,11 @@ describe('rounding', () => {
     [0, 10, 0],
     [12_999, -100, 0],
     [999_999_999, 0.01, null],
-  ])('%i %d %% is %s', (amount, by, wanted) => {
+  ])('the price %i changed by %d %% becomes %s', (amount, by, wanted) => {
     expect(applyPriceChange(amount, percent(by))).toBe(wanted)
   })
 
-  test('matches exact arithmetic, half up', () => {
+  test('a percentage change equals the exact result, rounded half up', () => {
     fc.assert(
       fc.property(fc.nat(1_000_000_000), fc.integer({ min: -10_000, max: 100_000 }), (amount, hundredths) => {
         const exact = (BigInt(amount) * BigInt(10_000 + hundredths) * 2n + 10_000n) / 20_000n
@@ -89,7 +89,7 @@ describe('POST /api/admin/products/bulk', () => {
     })
   })
 
-  test('a price dry run returns the diff and version; confirming changes every variant once', async () => {
+  test('a price change is previewed with its diff and catalog version, and confirming it twice changes each price only once', async () => {
     const { apps, bulk, prices } = await shop(2)
     const [one, other] = apps as [TestNode, TestNode]
     const raise = { filter: {}, change: percent(10) }

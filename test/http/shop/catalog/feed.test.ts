@@ -33,7 +33,7 @@ async function readItems(app: TestNode): Promise<{ [attribute: string]: string }
   )
 }
 
-test('the feed has an item per variant of an active product, whose link opens that variant', async () => {
+test('the product feed has one item per variant of each active product, with a link that selects that variant', async () => {
   const { app } = await stockedShop()
   await setStock(app.node, 'SHIRT-M', 0)
   const [lamp, ...shirts] = await readItems(app)
@@ -57,7 +57,7 @@ test('the feed has an item per variant of an active product, whose link opens th
   expect((await fetchFrom(app, `/products/shirt${search}`)).text).toContain('SKU: SHIRT-M')
 })
 
-test('a barcode becomes the GTIN that Google accepts, and never an item without an identifier', async () => {
+test('a valid barcode is converted to a GTIN, and an item with any barcode is never marked as having no identifier', async () => {
   const { app } = await startShop()
   const gtins = {
     '36000291452': '036000291452',
@@ -78,7 +78,7 @@ test('a barcode becomes the GTIN that Google accepts, and never an item without 
   expect(items.filter((item) => 'identifier_exists' in item)).toEqual([])
 })
 
-test('values are escaped, and keep to Google’s limits and units', async () => {
+test('the feed’s values are escaped, and fit Google’s length limits and units', async () => {
   const { app } = await startShop()
   const measured = (
     quantityValue: number,
@@ -124,7 +124,7 @@ test('values are escaped, and keep to Google’s limits and units', async () => 
   expect(tile?.['unit_pricing_base_measure']).toBeUndefined()
 })
 
-test('concurrent downloads share a bounded step per tick, also over drafts and large products', async () => {
+test('concurrent feed downloads together do a bounded amount of work per event loop tick, even with many drafts or a large product', async () => {
   const { app } = await startShop()
   const drafts = Array.from({ length: 600 }, (_, at) => ({
     handle: `d${at}`,
@@ -174,7 +174,7 @@ async function startSegmentedShop() {
   return { app, renders: vi.spyOn(app.node.catalog, 'allProducts') }
 }
 
-test('a repeated download is current, and renders only the segments that have changed', async () => {
+test('a repeated feed download is up to date, and renders only the segments that have changed', async () => {
   const { app, renders } = await startSegmentedShop()
   const { node } = app
   const readAfter = async (change: Promise<unknown>, handle = 'p300') => {
@@ -207,7 +207,7 @@ test('a repeated download is current, and renders only the segments that have ch
   expect(await readAfter(taxed)).toMatchObject({ price: '5.39 USD' })
 })
 
-test('no request makes the node render a segment twice, or changes the links', async () => {
+test('a feed request with a forged host or query neither bypasses the cache nor changes the feed’s links', async () => {
   const { app, renders } = await startSegmentedShop()
   const forged = new Request(`http://evil.example${path}?new`, { headers: { 'accept-encoding': 'gzip' } })
   const response = await app.app.fetch(forged)
@@ -217,7 +217,7 @@ test('no request makes the node render a segment twice, or changes the links', a
   expect(renders.mock.calls.flat()).toEqual([...new Set(renders.mock.calls.flat())])
 })
 
-test('the segments beyond the memory limit are rendered for each download', async () => {
+test('feed segments that don’t fit the cache’s memory limit are rendered again for each download', async () => {
   const { app, renders } = await startSegmentedShop()
   const segments = new FeedSegments(30_000)
   const read = () =>
@@ -230,7 +230,7 @@ test('the segments beyond the memory limit are rendered for each download', asyn
   expect(renders.mock.calls.length).toBeLessThan(all)
 })
 
-test('inflated texts are kept in the free memory, and give way to new segments', async () => {
+test('the feed cache holds uncompressed texts only in spare memory, and drops them to make room for new segments', async () => {
   const { app, renders } = await startSegmentedShop()
   const sizeBytesMax = 200_000
   const segments = new FeedSegments(sizeBytesMax)
@@ -251,7 +251,7 @@ test('inflated texts are kept in the free memory, and give way to new segments',
   expect(renders).not.toHaveBeenCalled()
 })
 
-test('the feed is compressed on request, and its downloads are limited', async () => {
+test('the feed is gzip-compressed if the client accepts that, and its downloads are rate-limited', async () => {
   const { app } = await stockedShop({
     http: { budgets: { feeds: { address: { perSecond: 0.001, burst: 2 } } } },
   })
@@ -263,17 +263,20 @@ test('the feed is compressed on request, and its downloads are limited', async (
   expect((await fetchFrom(app, path)).status).toBe(429)
 })
 
-test.each(['gzip', 'identity'])('a failure aborts the download in %s', async (encoding) => {
-  const { app } = await stockedShop()
-  vi.spyOn(app.node.catalog, 'allProducts').mockImplementation(() => {
-    throw new Error('unreadable')
-  })
-  await expect(fetchFrom(app, path, { headers: { 'accept-encoding': encoding } })).rejects.toThrow(
-    'unreadable',
-  )
-})
+test.each(['gzip', 'identity'])(
+  'an error while rendering the feed aborts the download (encoding: %s)',
+  async (encoding) => {
+    const { app } = await stockedShop()
+    vi.spyOn(app.node.catalog, 'allProducts').mockImplementation(() => {
+      throw new Error('unreadable')
+    })
+    await expect(fetchFrom(app, path, { headers: { 'accept-encoding': encoding } })).rejects.toThrow(
+      'unreadable',
+    )
+  },
+)
 
-test('the admin gives the URL, and warns of prices that Google would reject', async () => {
+test('the admin’s feed page shows the feed’s URL, and warns if Google would reject prices that include tax', async () => {
   const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
   const clerk = await AdminClient.at(app)
   await configure(app.node)

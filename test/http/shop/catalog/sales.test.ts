@@ -56,7 +56,7 @@ async function setUp(settings: Partial<CheckoutSettings> = {}) {
   return { app, clerk, put, bulk, read, stored, shown }
 }
 
-test('a sale ends by itself, everywhere', async () => {
+test('when a sale’s end time passes, the product page and new orders return to the regular price automatically', async () => {
   const { app, put, bulk, read, shown } = await setUp()
   await put({ price: usd(9_900) })
   const start = (inMs: number) => {
@@ -100,11 +100,11 @@ test.each([
   [196, 99, 196],
   [80, 99, 80],
   [0, 95, 0],
-])('%i rounded to the ending %i is %i', (amount, ending, expected) => {
+])('the price %i, rounded down to the price ending %i, is %i', (amount, ending, expected) => {
   expect(roundToEnding(amount, ending, 100)).toBe(expected)
 })
 
-test('in the EU, shoppers see at most the lowest price of 30 days, and staff see why', async () => {
+test('in the EU, the struck-through price is at most the lowest price of the previous 30 days, and the admin explains why', async () => {
   const { app, put, bulk, read, stored, shown } = await setUp()
   const readApi = async () => {
     const one = await fetchFrom(app, '/api/products/lamp')
@@ -135,7 +135,7 @@ test('in the EU, shoppers see at most the lowest price of 30 days, and staff see
   expect(await bulk({ ...sale, percent: 40 })).not.toHaveProperty('warnings')
 })
 
-test('an import is trusted for the products that it creates, and says so', async () => {
+test('in the EU, an import’s compare-at prices are shown as given for new products, with a warning, but limited for existing products', async () => {
   const { app, shown } = await setUp()
   const load = async (prices: string) => {
     const body = `Handle,Title,Variant Price,Variant Compare At Price\nlamp,lamp,${prices}\n`
@@ -149,7 +149,7 @@ test('an import is trusted for the products that it creates, and says so', async
   expect([await load('30,60'), await shown()]).toMatchObject([[{ code: 'prior-price' }], ['30.00', '35.00']])
 })
 
-test('the admin sets the last day in the shop’s zone, and a new price in the editor keeps it', async () => {
+test('a sale’s last day is interpreted in the shop’s time zone, and is preserved when staff edit the price', async () => {
   const { app, clerk, put, read, stored } = await setUp()
   await put({ price: usd(10_000) })
   const save = async (fields: { [name: string]: string }) =>
@@ -169,7 +169,7 @@ test('the admin sets the last day in the shop’s zone, and a new price in the e
   expect(await stored()).toMatchObject({ price: usd(8_000), saleEndsAt: null })
 })
 
-test('a sale keeps its end, however its price is changed', async () => {
+test('a sale keeps its end time when its price is changed by a bulk edit, an import or the API', async () => {
   const { app, clerk, put, bulk, stored } = await setUp()
   await put({ price: usd(10_000) })
   const saleEndsAt = '2099-07-31T22:00:00.000Z'
@@ -190,7 +190,7 @@ test('a sale keeps its end, however its price is changed', async () => {
   expect(await stored()).toMatchObject({ compareAtPrice: null, saleEndsAt: null })
 })
 
-test('a size that is added during a sale takes its end with its price', async () => {
+test('a variant that is added during a sale gets both the sale price and the sale’s end time', async () => {
   const { app, clerk, put, bulk } = await setUp()
   await put({ price: usd(10_000), options: { Size: 'S' } })
   const saleEndsAt = '2099-07-31T22:00:00.000Z'
@@ -202,7 +202,7 @@ test('a size that is added during a sale takes its end with its price', async ()
   expect(json['variants']).toMatchObject([{ saleEndsAt }, { price: usd(8_000), saleEndsAt }])
 })
 
-test('a German shop that enters net prices shows gross ones', async () => {
+test('a German shop that enters prices without tax shows them to shoppers with tax', async () => {
   const { app, clerk, put, bulk, read, shown } = await setUp({ pricesIncludeTax: false })
   const unitPriceMeasurement = {
     quantityValue: 500,
@@ -230,7 +230,7 @@ test('a German shop that enters net prices shows gross ones', async () => {
   await vi.waitFor(async () => expect(await shown()).toEqual(['8.40', '10.00']), 20_000)
 })
 
-test('removeTax returns the highest amount that stays within a gross one', () => {
+test('`removeTax` returns the highest net amount whose price with tax does not exceed the given amount', () => {
   fc.assert(
     fc.property(fc.nat(1_000_000_000), fc.constantFrom('0', '7', '8.875', '19', '100'), (gross, rate) => {
       const net = removeTax(gross, rate)
@@ -240,7 +240,7 @@ test('removeTax returns the highest amount that stays within a gross one', () =>
   )
 })
 
-test('an import counts the variants that it makes untaxed, and a bulk action taxes them', async () => {
+test('an import reports how many variants it makes untaxed, and a bulk action makes them taxable again', async () => {
   const { app, clerk, put, read } = await setUp()
   await put({ price: usd(100) })
   await put({ price: usd(100) }, 'mug')
@@ -266,7 +266,7 @@ test('an import counts the variants that it makes untaxed, and a bulk action tax
   expect(await countUntaxed()).toBe(0)
 })
 
-test('a scheduled sale is hidden from shoppers, and then starts by itself, everywhere', async () => {
+test('a scheduled sale is hidden from shoppers until it starts, and then appears on pages, in filters and in the feed automatically', async () => {
   const { app, put, bulk, read, stored, shown } = await setUp()
   await put({ price: usd(10_000) })
   const endsAt = '2099-07-31T22:00:00.000Z'
@@ -285,7 +285,7 @@ test('a scheduled sale is hidden from shoppers, and then starts by itself, every
   await expect.poll(() => read('/feeds/google.xml')).toContain('70.00')
 })
 
-test('forms, files and the API schedule a sale in the shop’s zone, keep it and cancel it', async () => {
+test('a sale can be scheduled by form, import or API, survives price changes, and can be canceled', async () => {
   const { app, clerk, put, bulk, read, stored } = await setUp()
   const scheduledSale = {
     price: usd(8_000),

@@ -4,7 +4,7 @@ import { asAdmin, fetchFrom, lamp, shareStockedShop, stockedShop } from '#test/f
 const getShop = shareStockedShop()
 
 describe('the catalog', () => {
-  test('lists complete active products, with total, version and both Souk headers', async () => {
+  test('lists the active products, with the total, the catalog version, and the Souk-Node and Souk-Catalog-Version headers', async () => {
     const { app } = getShop()
     const { status, json, headers } = await fetchFrom(app, '/api/products')
     expect(status).toBe(200)
@@ -73,7 +73,7 @@ describe('the catalog', () => {
     'sort=cheap',
     'cursor=nonsense',
     'q=%00',
-  ])('rejects %s', async (query) => {
+  ])('rejects the invalid query %s with status 400', async (query) => {
     const { app } = getShop()
     const { status, json, headers } = await fetchFrom(app, `/api/products?${query}`)
     expect(status).toBe(400)
@@ -97,7 +97,7 @@ describe('the catalog', () => {
     expect(again.headers.get('souk-node')).toBe('n1')
   })
 
-  test('hides drafts, and is not confused by an option named status', async () => {
+  test('hides draft products, even if a variant has an option named "status" with the value "active"', async () => {
     const { app } = await stockedShop()
     const variants = [{ sku: 'X', options: { status: 'active' }, price: { amount: 1, currency: 'USD' } }]
     const json = { title: 'Trick', status: 'draft', variants }

@@ -38,8 +38,8 @@ async function visit(nodes = 1) {
   return { shop, app, admin, ids, user: user as UserId, send, add, order }
 }
 
-describe('a cart', () => {
-  test('takes an id or an unambiguous SKU, and the order has both', async () => {
+describe('adding variants to a cart', () => {
+  test('an item can be added by variant id or by an unambiguous SKU, and the order’s lines have both', async () => {
     const { app, admin, ids, add, order } = await visit(3)
     const ambiguous = await add({ sku: 'CLOG' })
     expect(ambiguous.status).toBe(409)
@@ -73,7 +73,7 @@ describe('a cart', () => {
     }
   })
 
-  test('a SKU is unambiguous if its other variants are not for sale', async () => {
+  test('a shared SKU is unambiguous if only one of its variants is for sale', async () => {
     const { admin, ids, add } = await visit()
     await admin(
       'PUT',
@@ -87,14 +87,14 @@ describe('a cart', () => {
     })
   })
 
-  test('a SKU that has been used becomes ambiguous when a second variant gets it', async () => {
+  test('a SKU that worked before is rejected as ambiguous once a second variant gets it', async () => {
     const { admin, add } = await visit()
     expect((await add({ sku: 'CLOG-40' })).status).toBe(200)
     await admin('PUT', { title: 'New', variants: [sized('CLOG-40', '40')] }, `${path}-new`)
     expect((await add({ sku: 'CLOG-40' })).status).toBe(409)
   })
 
-  test('an item’s path takes an id, or a SKU that is unambiguous within the cart', async () => {
+  test('`/api/cart/items/{item}` accepts a variant id, or a SKU that only one item in the cart has', async () => {
     const { ids, send } = await visit()
     const set = (name: string, quantity: number) => send('PUT', `/api/cart/items/${name}`, { quantity })
     expect((await set('CLOG', 1)).status).toBe(409)
@@ -108,7 +108,7 @@ describe('a cart', () => {
     expect((await send('DELETE', '/api/cart/items/CLOG')).json['items']).toEqual([])
   })
 
-  test('a line whose variant is gone keeps its title and SKU, and can be removed by that SKU', async () => {
+  test('a cart item whose variant was deleted keeps its title and SKU, and can be removed by that SKU', async () => {
     const { admin, ids, send, add, order } = await visit()
     await add({ sku: 'CLOG-40' })
     await admin('DELETE')
@@ -122,7 +122,7 @@ describe('a cart', () => {
     expect((await add({ sku: 'CLOG-40' })).json['items']).toMatchObject([{ sku: 'CLOG-40', forSale: true }])
   })
 
-  test('of two lines with one SKU, a quantity goes to the one for sale, a removal to the other', async () => {
+  test('if a deleted and a current variant in the cart share a SKU, setting the quantity affects the current one, and removing affects the deleted one', async () => {
     const { admin, send, add } = await visit()
     await add({ sku: 'CLOG-40' })
     await admin('DELETE')
@@ -139,23 +139,26 @@ describe('a cart', () => {
     ['changed', [sized('NEW', '40')]],
     ['moved to another variant', [sized('CLOG-40', '39'), sized('NEW', '40')]],
     ['deleted', [sized('CLOG', '38')]],
-  ])('a retry is recognized after its SKU was %s', async (_name, variants) => {
-    const { admin, ids, send, add } = await visit()
-    await add({ sku: 'CLOG-40' }, 'first')
-    await send('DELETE', '/api/cart/items/CLOG-40', undefined, 'removal')
-    await add({ sku: 'CLOG-40' }, 'second')
-    await admin('PUT', { title: 'Clog', variants })
-    const retries = [
-      await add({ sku: 'CLOG-40' }, 'first'),
-      await send('DELETE', '/api/cart/items/CLOG-40', undefined, 'removal'),
-      await add({ sku: 'CLOG-40' }, 'second'),
-    ]
-    for (const { json } of retries) expect(json['items']).toMatchObject([{ variant: ids[2], quantity: 1 }])
-    expect((await add({ sku: 'CLOG' }, 'second')).status).toBe(422)
-  })
+  ])(
+    'a retried cart request is still recognized as a duplicate after the SKU that it names was %s',
+    async (_name, variants) => {
+      const { admin, ids, send, add } = await visit()
+      await add({ sku: 'CLOG-40' }, 'first')
+      await send('DELETE', '/api/cart/items/CLOG-40', undefined, 'removal')
+      await add({ sku: 'CLOG-40' }, 'second')
+      await admin('PUT', { title: 'Clog', variants })
+      const retries = [
+        await add({ sku: 'CLOG-40' }, 'first'),
+        await send('DELETE', '/api/cart/items/CLOG-40', undefined, 'removal'),
+        await add({ sku: 'CLOG-40' }, 'second'),
+      ]
+      for (const { json } of retries) expect(json['items']).toMatchObject([{ variant: ids[2], quantity: 1 }])
+      expect((await add({ sku: 'CLOG' }, 'second')).status).toBe(422)
+    },
+  )
 })
 
-test('the storefront selects by id or SKU, and shows no id', async () => {
+test('the storefront selects a variant by id or SKU in the URL, and never shows a variant id as text', async () => {
   const { app, admin, ids } = await visit()
   const shopper = new Shopper(app)
   const readText = (): string => shopper.text.replace(/<script[^]*?<\/script>|<[^>]*>/g, '')
@@ -189,7 +192,7 @@ describe('a product', () => {
     },
   }
 
-  test('keeps ids and attributes through GET and PUT, PATCH, bulk change, form and restore', async () => {
+  test('keeps its variant ids and attributes through a GET and PUT, a PATCH, a bulk change, the form, and restoring a version', async () => {
     const { app, admin, ids } = await visit()
     const patches = ids.map((id) => ({ id, ...attributes }))
     const { json: product } = await admin('PATCH', { seoTitle: 'Clogs', variants: patches })

@@ -24,7 +24,7 @@ async function upload(app: TestNode, clerk: AdminClient, path: string, fields: o
   })
 }
 
-test('products are found, added, moved and removed, and each form can be sent twice', async () => {
+test('staff can find, add, move and remove a collection’s products, and submitting any form twice has no further effect', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
   const postTwice = async (path: string, fields: { [name: string]: string }): Promise<void> => {
@@ -53,7 +53,7 @@ test('products are found, added, moved and removed, and each form can be sent tw
   expect((await fetchFrom(app, '/collections/new')).status).toBe(404)
 })
 
-test('the product list’s filter is saved, and errors appear at their fields with the input', async () => {
+test('the product list’s filter can be saved as a collection, and invalid input is shown again with errors at its fields', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
   const link = `${addPath}?tag=linen`
@@ -78,24 +78,27 @@ test('the product list’s filter is saved, and errors appear at their fields wi
 test.each([
   ['/admin/collections/a', 'title', 'collections/a'],
   ['/admin/home/sections/banner-1', 'heading', 'home'],
-])('%s overwrites another edit only when it is saved again', async (path, name, apiPath) => {
-  const { app } = await stockedShop()
-  await put(app, 'collections/a', { title: 'A' })
-  const clerk = await AdminClient.at(app)
-  const read = async () => {
-    await publishTheme(app)
-    return (await fetchFrom(app, `/api/${apiPath}`)).json[name]
-  }
-  const fields = readSettingsForm(await clerk.get(path))
-  await put(app, apiPath, { [name]: 'Theirs' })
-  const stale = await clerk.post(path, { ...fields, [name]: 'Mine' })
-  expect(stale.status).toBe(412)
-  expect(await read()).toBe('Theirs')
-  await clerk.post(path, readSettingsForm(stale))
-  expect(await read()).toBe('Mine')
-})
+])(
+  'the form at %s reports a concurrent edit as a conflict, and overwrites it only when saved again',
+  async (path, name, apiPath) => {
+    const { app } = await stockedShop()
+    await put(app, 'collections/a', { title: 'A' })
+    const clerk = await AdminClient.at(app)
+    const read = async () => {
+      await publishTheme(app)
+      return (await fetchFrom(app, `/api/${apiPath}`)).json[name]
+    }
+    const fields = readSettingsForm(await clerk.get(path))
+    await put(app, apiPath, { [name]: 'Theirs' })
+    const stale = await clerk.post(path, { ...fields, [name]: 'Mine' })
+    expect(stale.status).toBe(412)
+    expect(await read()).toBe('Theirs')
+    await clerk.post(path, readSettingsForm(stale))
+    expect(await read()).toBe('Mine')
+  },
+)
 
-test('an uploaded image survives an error in the form, and garbage collection keeps it', async () => {
+test('an uploaded cover image survives a validation error in the form, and is not garbage-collected', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
   const broken = await upload(app, clerk, addPath, { title: 'A', ...visible }, new Uint8Array([1, 2]))

@@ -9,7 +9,7 @@ import { createPhoto, listHandles, put } from './client.ts'
 
 const remove = { method: 'DELETE', headers: asAdmin }
 
-test('a filter takes any value of each list, and follows the catalog on every node', async () => {
+test('a filter collection has the products that match any value of each condition, and updates on every node when products change', async () => {
   const { app, apps } = await stockedShop({ nodes: 2 })
   const cases: [filter: object, handles: string[]][] = [
     [{}, ['lamp', 'shirt']],
@@ -32,7 +32,7 @@ test('a filter takes any value of each list, and follows the catalog on every no
   )
 })
 
-test('chosen products keep their order across pages, and limit filters, facets and searches', async () => {
+test('a manual collection keeps its order across pages, and its filters, facets and searches cover only its products', async () => {
   const { app } = await stockedShop()
   await put(app, 'products/other', { ...lamp, title: 'Other Lamp' })
   await put(app, 'products/desk', { ...lamp, title: 'Desk Lamp' })
@@ -55,7 +55,7 @@ test('chosen products keep their order across pages, and limit filters, facets a
   expect((await fetchFrom(app, '/api/products')).json['total']).toBe(4)
 })
 
-test('a deleted product blocks no edit, and returns to its place', async () => {
+test('a collection can be edited after one of its products is deleted, and the product regains its position if it is recreated', async () => {
   const { app } = await stockedShop()
   const picks = { title: 'Picks', products: ['lamp', 'shirt'] }
   await put(app, 'collections/picks', picks)
@@ -89,7 +89,7 @@ test('invalid input is rejected at its field, and changes nothing', async () => 
   expect((await fetchFrom(app, '/api/admin/collections', { headers: asAdmin })).json['items']).toEqual([])
 })
 
-test('If-Match guards one collection, and a retry succeeds', async () => {
+test('If-Match protects each collection separately, and retrying a successful write with the old ETag succeeds', async () => {
   const { app } = await stockedShop()
   const etag = (await put(app, 'collections/a', { title: 'A' })).headers.get('etag') ?? ''
   await put(app, 'collections/b', { title: 'B' })
@@ -140,7 +140,7 @@ test('a restored shop has the collections, the home page and their images', asyn
   await stop()
 })
 
-test('long lists of collections and pages are sent in parts', async () => {
+test('long lists of collections and content pages are streamed in several chunks', async () => {
   const { app } = await stockedShop()
   const text = '“"'.repeat(3_000)
   const names = Array.from({ length: 60 }, (_, at) => `n${at}`)

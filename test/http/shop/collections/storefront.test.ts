@@ -20,7 +20,7 @@ function listMenu(text: string): unknown[] {
   return Array.from(menu.matchAll(/href="([^"]+)"/g), ([, href]) => href)
 }
 
-test('a default shop shows its name and newest products, and `/` with a query lists products', async () => {
+test('a new shop’s home page shows its name and newest products, and becomes the product list if it has a filter query', async () => {
   expect(await page((await startShop()).app, '/')).toContain('No products yet.')
   const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
   const home = await page(app, '/?utm_source=mail')
@@ -34,7 +34,7 @@ test('a default shop shows its name and newest products, and `/` with a query li
   expect(headers.get('location')).toBe('/products?sort=price')
 })
 
-test('the home page shows the welcome, and the chosen collections that have products', async () => {
+test('the home page shows the welcome text, and those of the chosen collections that have products', async () => {
   const { app } = await stockedShop()
   await put(app, 'collections/light', { title: 'Light', filter: { categories: ['lamps'] } })
   await put(app, 'collections/wear', { title: 'Wear', products: ['shirt'] })
@@ -50,7 +50,7 @@ test('the home page shows the welcome, and the chosen collections that have prod
   expect(listMenu(await page(app, '/cart'))).toEqual(['/collections/light', '/collections/wear', '/products'])
 })
 
-test('a collection’s page keeps its filters, sorting and paging to itself, and is indexed', async () => {
+test('the filter, sort and paging links on a collection’s page stay within the collection, and the unfiltered page is indexable', async () => {
   const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
   const path = '/collections/gr%C3%BCn'
   await put(app, path.slice(1), {
@@ -77,7 +77,7 @@ test('a collection’s page keeps its filters, sorting and paging to itself, and
   expect(await page(app, '/sitemap.xml')).toContain(`<loc>https://shop.example${path}</loc>`)
 })
 
-test('shoppers find no trace of an unpublished collection', async () => {
+test('an unpublished collection appears nowhere in the storefront, sitemap or public API', async () => {
   const { app } = await stockedShop()
   await put(app, 'collections/surprise', { title: 'surprise', filter: {} })
   await put(app, 'home', { collections: ['surprise'] })
@@ -92,7 +92,7 @@ test('shoppers find no trace of an unpublished collection', async () => {
     expect((await fetchFrom(app, path)).status).toBe(404)
 })
 
-test('many collections go into a submenu, which links to the pages that list all', async () => {
+test('with many collections, the menu puts them in a submenu that links to the paginated list of all collections', async () => {
   const { app } = await stockedShop()
   for (let index = 0; index < 25; index += 1) await put(app, `collections/c${index}`, { title: `C${index}` })
   const first = await page(app, '/collections')
@@ -104,7 +104,7 @@ test('many collections go into a submenu, which links to the pages that list all
   expect((await fetchFrom(app, '/collections?page=3')).status).toBe(404)
 })
 
-test('the collection list shows first products’ images, looked up again only after a change', async () => {
+test('the list of collections shows the image of each one’s first product, and looks it up again only after the catalog changes', async () => {
   const { app } = await stockedShop()
   for (const handle of ['a', 'b'])
     await put(app, `collections/${handle}`, { title: handle, products: ['shirt'] })
@@ -116,7 +116,7 @@ test('the collection list shows first products’ images, looked up again only a
   expect(await page(app, '/collections')).toContain('new.jpg')
 })
 
-test('the cached list of collections follows an image after its record was parsed again', async () => {
+test('the cached list of collections shows a changed product image, even if the collection was evicted from memory and parsed again', async () => {
   const { app } = await stockedShop()
   await put(app, 'collections/a', { title: 'a', products: ['shirt'] })
   expect(await page(app, '/collections')).toContain('shirt.jpg')
@@ -127,7 +127,7 @@ test('the cached list of collections follows an image after its record was parse
   expect(await page(app, '/collections')).toContain('new.jpg')
 })
 
-test('while the catalog keeps changing, the list of collections scans it only once for each', async () => {
+test('while the catalog changes constantly, rendering the list of collections scans the catalog only once per collection', async () => {
   const { app } = await stockedShop()
   const { catalog, search } = app.node
   for (const handle of ['a', 'b', 'c'])
@@ -153,7 +153,7 @@ async function taggedShop(): Promise<TestNode> {
   return app
 }
 
-test('names that differ only in case are one filter value, with the most frequent spelling', async () => {
+test('tags and vendors that differ only in case are one filter value, shown in their most frequent spelling', async () => {
   const app = await taggedShop()
   expect(listCards(await page(app, '/collections/sale'))).toEqual(['a', 'b', 'c'])
   expect(listCards(await page(app, '/products?tag=RED&vendor=acme'))).toEqual(['a', 'c'])

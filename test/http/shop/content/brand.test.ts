@@ -85,7 +85,7 @@ test('the second of two concurrent edits gets a conflict', async () => {
   expect(await page(app)).toContain('First')
 })
 
-test('the form keeps its input on error, and saves only what differs from the inherited brand', async () => {
+test('the branding form keeps its input after an error, and stores only the values that differ from the defaults', async () => {
   const { app } = await stockedShop()
   const headers = (await AdminClient.at(app)).headers()
   const send = async (fields: { [name: string]: string }, logo?: File): Promise<Response> => {
@@ -122,7 +122,7 @@ test.for([
   ['PUT', path, 'logo'],
   ['PUT', path, 'darkLogo'],
   ['PATCH', '/api/admin/theme/draft', 'logo'],
-] as const)('%s %s asks for a PNG instead of an SVG as the %s', async ([method, url, field]) => {
+] as const)('%s %s rejects an SVG as the %s, and asks for a PNG', async ([method, url, field]) => {
   const { app } = await stockedShop()
   const json = { logo: await createPngLogo('red'), [field]: toSvgLogo(toSvg('red')) }
   expect((await fetchFrom(app, url, { method, headers: asAdmin, json })).json).toMatchObject({
@@ -131,7 +131,7 @@ test.for([
   })
 })
 
-test('an SVG logo of an earlier release stays when another field changes', async () => {
+test('an SVG logo that an earlier release stored is preserved when another branding field is changed', async () => {
   const { app } = await stockedShop()
   const logo = toSvgLogo(toSvg('red'))
   await app.node.themes.writeBrand({ logo }, 0)
@@ -140,7 +140,7 @@ test('an SVG logo of an earlier release stays when another field changes', async
   expect((await fetchFrom(app, '/assets/logo.svg')).status).toBe(200)
 })
 
-test('an SVG favicon stays one, and is served in a sandbox', async () => {
+test('an SVG favicon is served unchanged, with a sandbox content security policy', async () => {
   const { app } = await stockedShop()
   const drawing = toSvg('', '<script>alert(1)</script>')
   await fetchFrom(app, path, { method: 'PUT', headers: asAdmin, json: { favicon: toSvgLogo(drawing) } })
@@ -149,7 +149,7 @@ test('an SVG favicon stays one, and is served in a sandbox', async () => {
   expect(served.headers.get('content-security-policy')).toContain('sandbox')
 })
 
-test('the form chooses a language and a country, and keeps a locale that its lists lack', async () => {
+test('the branding form sets the locale from a language and a country, and preserves a locale that its lists don’t offer', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
   const save = async (typed: object): Promise<string> => {

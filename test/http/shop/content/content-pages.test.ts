@@ -29,7 +29,7 @@ test('a page written as plain text appears in the footer on all nodes and in the
   expect((await fetchFrom(other, '/sitemap.xml')).text).toContain(`${path}</loc>`)
 })
 
-test('the URL survives a title change, and a conflict loses neither the saved change nor input', async () => {
+test('a content page keeps its URL when its title changes, and a conflict loses neither the other edit nor the typed text', async () => {
   const { app } = await startShop()
   const clerk = await AdminClient.at(app)
   const fields = { title: 'Imprint', text: '<p>Here</p><script>alert(1)</script>' }
@@ -51,7 +51,7 @@ test('the URL survives a title change, and a conflict loses neither the saved ch
   expect((await fetchFrom(app, '/pages/imprint', { headers: browser })).status).toBe(404)
 })
 
-test('a validation error does not mask a concurrent edit', async () => {
+test('a concurrent edit is still reported as a conflict after the form was first rejected for a validation error', async () => {
   const { app } = await startShop()
   const clerk = await AdminClient.at(app)
   await clerk.post('/admin/pages', { title: 'Imprint', text: 'Here', revision: '0' })
@@ -84,7 +84,7 @@ test('resubmitting a new page after a lost response creates it once', async () =
   expect(json['pages']?.map(({ name }) => name)).toEqual(['shipping', 'imprint'])
 })
 
-test('saving a concurrently deleted page recreates it, and deleting twice succeeds', async () => {
+test('deleting a page twice succeeds, and saving a form for the deleted page reports a conflict and keeps the typed text', async () => {
   const { app } = await startShop()
   const clerk = await AdminClient.at(app)
   await clerk.post('/admin/pages', { title: 'Imprint', text: 'Here', revision: '0' })
@@ -102,7 +102,7 @@ test('saving a concurrently deleted page recreates it, and deleting twice succee
   expect(late.text).toContain('For long')
 })
 
-test('a stored name is accepted even if this runtime’s Unicode version lacks its letters', () => {
+test('a stored page name is accepted even if it has letters that this runtime’s Unicode version doesn’t know', () => {
   const unassignedCharacter = '\u{50000}'
   const pages = [{ name: unassignedCharacter, title: 'Imprint', text: '' }]
   expect(contentPagesSchema.safeParse(pages).success).toBe(false)

@@ -3,7 +3,7 @@ import { brandSetting } from '#node/shop/theme/settings.ts'
 import { startShop } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
-test('a group or a search edits only its own texts, and the storefront’s form keeps them all', async () => {
+test('saving one group or search result of storefront texts leaves the other texts unchanged, and so does saving the branding form', async () => {
   const { app } = await startShop()
   const clerk = await AdminClient.at(app)
   const read = () => app.node.settings.read(brandSetting).value
@@ -21,7 +21,7 @@ test('a group or a search edits only its own texts, and the storefront’s form 
   expect(read()).toEqual({ name: 'Kiln', texts: { 'pay.now': 'Settle up' } })
 })
 
-test('saving a page with a form or a script says that they won’t be shown', async () => {
+test('saving a content page that contains a form or a script warns that shoppers won’t see them', async () => {
   const { app } = await startShop()
   const clerk = await AdminClient.at(app)
   const text = '<p>Hi</p><form></form><script></script>'

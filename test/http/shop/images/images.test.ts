@@ -64,7 +64,7 @@ test('every node serves a photo in all widths, rotated upright and without EXIF 
   }
 })
 
-test('the widest photo is served in each width', async () => {
+test('a photo of the maximum width is served in each of the standard widths', async () => {
   const { app } = await startShop()
   const { json } = await upload(app, await photo(2_048, 200).jpeg().toBuffer())
   for (const width of imageWidths) {
@@ -118,7 +118,7 @@ test('rejects non-images, oversized images and SVG, with a reason', async () => 
     expect((await fetchFrom(app, `/pictures/${wrong}`)).status).toBe(404)
 })
 
-test('only the card of a landscape photo asks for more than its width, as it may be cropped', async () => {
+test('only a landscape photo’s card requests an image wider than the card, because it may be cropped', async () => {
   const readWidths = async (width: number, height: number) => {
     const image = await productImage(`/pictures/${'0'.repeat(32)}/${width}x${height}.webp`, '')
     return /sizes="([^"]*)"/.exec(image.toString())?.[1]?.match(/\d+rem/g)

@@ -8,7 +8,7 @@ import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
 import { product, put, variant } from '#test/fixtures/stores.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 
-test('a list request during indexing waits instead of indexing the rest synchronously', async () => {
+test('a product list request that arrives during indexing waits for the background indexing, instead of finishing it synchronously', async () => {
   const { app } = await startShop()
   const server = await listenLocally(app.app)
   const { shop, clock } = app.host.parts
@@ -58,7 +58,7 @@ test('a search waits for the text index, and a plain list does not', async () =>
   expect(await searches).toMatchObject([{ total: 1 }, { total: 1 }])
 })
 
-test('requests that have waited for the lists resume one per event loop tick', async () => {
+test('requests that waited for the product lists to be indexed resume one per event loop tick', async () => {
   const { app } = await startShop()
   const { lists } = app.host.parts.shop
   const loaded = Promise.withResolvers<void>()
@@ -98,7 +98,7 @@ test('a search that has waited 20 seconds for the text index gets 503', async ()
   timers.mockRestore()
 })
 
-test('in a long build, shoppers get uncached results marked as partial, and staff find orders', async () => {
+test('while the search index is being built, shoppers get uncached results marked as partial, and staff can still search orders', async () => {
   const { app } = await startShop()
   const { shop, clock } = app.host.parts
   const get = (path: string) => fetchFrom(app, path, { headers: asAdmin })

@@ -102,7 +102,7 @@ test('a typo is corrected, and both the page and the API report the correction',
   expect(near.json).toMatchObject({ total: 1, nearest: { q: 'shirt', fits: 'all' } })
 })
 
-test('names of maximum length work as filters', async () => {
+test('a category, vendor or tag of the maximum length works as a filter', async () => {
   const { app } = await stockedShop()
   const [category, vendor, tag] = ['c', 'v', 't'].map((letter) => letter.repeat(255)) as [
     string,
@@ -136,7 +136,7 @@ test.each([
   expect(parseFilterParams({ from: typed }, { code: 'USD', digits: 2 })).toEqual({ minPrice: cents })
 })
 
-test('an empty result offers alternatives', async () => {
+test('a search without results suggests categories, or offers to clear the filters', async () => {
   const { app } = await stockedShop()
   const none = await page(app, '/?q=xyzzy')
   expect(none.text).toMatch(/No results for “xyzzy”[\s\S]*href="\/products\?category=lamps"/)
@@ -203,7 +203,7 @@ test('saved synonyms apply to the next search', async () => {
   expect((await fetchFrom(app, '/api/products?q=luminaire')).json['total']).toBe(0)
 })
 
-test('a search that names a variant shows its image and links to it', async () => {
+test('a search whose words match one variant, such as "black gloves", shows that variant’s image and links to it', async () => {
   const { app } = await stockedShop()
   const variants = ['Brown', 'Black'].map((Colour) => ({
     ...variant(Colour.toLowerCase()),
@@ -223,7 +223,7 @@ test('a search that names a variant shows its image and links to it', async () =
   expect(json['products']).toMatchObject([{ variant: 'black', image: 'https://images.example/Black.jpg' }])
 })
 
-test('the search follows the language of the shop', async () => {
+test('search matches word forms according to the shop’s current language', async () => {
   const { app } = await stockedShop()
   put(app.host.parts.shop, product('p1', 1, { title: 'Laufschuh' }))
   const count = async (): Promise<unknown> => (await fetchFrom(app, '/api/products?q=schuhe')).json['total']

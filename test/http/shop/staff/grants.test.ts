@@ -25,18 +25,21 @@ async function startWithChain() {
 test.for([
   { change: 'revocation', request: { method: 'DELETE' }, left: ['unrelated'] },
   { change: 'demotion', request: { method: 'PUT', json: { role: 'reader' } }, left: ['first', 'unrelated'] },
-])('a key’s $change ends what it made or promoted, and its page says so', async ({ request, left }) => {
-  const { app, second, invited } = await startWithChain()
-  await createKey(app, 'promoted', 'reader')
-  await createKey(app, 'promoted', 'operator', second)
-  const { text } = await (await AdminClient.at(app)).get('/admin/keys/first')
-  expect(text).toMatch(/for second[^]*for third[^]*for promoted[^]*Invitation for Eve/)
-  await fetchFrom(app, '/api/admin/keys/first', { headers: asAdmin, ...request })
-  expect(listKeys(app)).toEqual(left)
-  expect(await openLink(app, invited)).toBe(gone)
-})
+])(
+  'the $change of an API key revokes the keys and invitations that it created or promoted, which its page lists beforehand',
+  async ({ request, left }) => {
+    const { app, second, invited } = await startWithChain()
+    await createKey(app, 'promoted', 'reader')
+    await createKey(app, 'promoted', 'operator', second)
+    const { text } = await (await AdminClient.at(app)).get('/admin/keys/first')
+    expect(text).toMatch(/for second[^]*for third[^]*for promoted[^]*Invitation for Eve/)
+    await fetchFrom(app, '/api/admin/keys/first', { headers: asAdmin, ...request })
+    expect(listKeys(app)).toEqual(left)
+    expect(await openLink(app, invited)).toBe(gone)
+  },
+)
 
-test('an expiry that a key gets later holds for what it made', async () => {
+test('giving an API key an expiry applies it to the keys that it created, and cancels its invitations', async () => {
   const { app, invited } = await startWithChain()
   const ends = '2999-01-01T00:00:00.000Z'
   await fetchFrom(app, '/api/admin/keys/first', {
@@ -48,7 +51,7 @@ test('an expiry that a key gets later holds for what it made', async () => {
   expect(await openLink(app, invited)).toBe(gone)
 })
 
-test('a request that overlaps its key’s revocation leaves nothing', async () => {
+test('a request that was authenticated just before its API key was revoked can create no key or invitation', async () => {
   const { app } = await startWithChain()
   const { apiKeys, people } = app.node
   const staff = { ...apiKeys.list()[0]!, kind: 'key' } as const
@@ -62,7 +65,7 @@ test('a request that overlaps its key’s revocation leaves nothing', async () =
   ).rejects.toMatchObject({ code: 'forbidden' })
 })
 
-test('an owner’s operator keys end with them, unless another owner took them over', async () => {
+test('demoting an owner revokes the operator keys that they created, except those that another owner has taken over', async () => {
   const { app } = await startShop()
   const ada = await hire(app, 'Ada', 'owner')
   const bo = await hire(app, 'Bo', 'owner')
@@ -78,7 +81,7 @@ test('an owner’s operator keys end with them, unless another owner took them o
   expect(listKeys(app)).toEqual(['deploy', 'till'])
 })
 
-test('resetting an owner’s login ends their operator keys and invitations', async () => {
+test('resetting an owner’s login revokes their operator keys and the invitations made with them', async () => {
   const { app } = await startShop()
   const ada = await hire(app, 'Ada', 'owner')
   const bo = await hire(app, 'Bo', 'owner')
@@ -93,7 +96,7 @@ test('resetting an owner’s login ends their operator keys and invitations', as
   expect(app.node.people.get(bo.id).invitation).toMatchObject({ by: ada.id })
 })
 
-test('a new admin token ends the invitations of the old one, and leaves its keys', async () => {
+test('replacing the admin token invalidates the invitations made with the old token, but not the API keys', async () => {
   const { app } = await startShop()
   const invited = await invite(app, 'Eve', 'owner')
   const headers = await createKey(app, 'erp')

@@ -15,7 +15,7 @@ async function createKey(app: TestNode, role: string) {
 
 const otherBank = { 'pay.transferText': 'Please pay to Other Bank.' }
 
-test('only an owner changes the texts about payment', async () => {
+test('only an owner can change the storefront and e-mail texts that tell shoppers where to pay', async () => {
   const { app } = await startPricedShop()
   const manager = await createKey(app, 'manager')
   const owner = await createKey(app, 'operator')
@@ -45,7 +45,7 @@ test('only an owner changes the texts about payment', async () => {
   expect((await manager('admin/shop', { method: 'PUT', json: others })).status).toBe(200)
 })
 
-test('a manager can’t publish a draft that takes back an owner’s text about payment', async () => {
+test('a manager can’t publish a theme draft that would revert an owner’s change to a payment text', async () => {
   const { app } = await startPricedShop()
   const manager = await createKey(app, 'manager')
   const owner = await createKey(app, 'operator')
@@ -54,7 +54,7 @@ test('a manager can’t publish a draft that takes back an owner’s text about 
   expect((await manager('admin/theme/publish', { method: 'POST' })).status).toBe(403)
 })
 
-test('only an owner writes the note on invoices', async () => {
+test('only an owner can change the seller’s note on invoices', async () => {
   const { app } = await startPricedShop()
   const manager = await createKey(app, 'manager')
   const owner = await createKey(app, 'operator')
@@ -67,7 +67,7 @@ test('only an owner writes the note on invoices', async () => {
   expect((await manager('admin/checkout-settings', put('Loom Inc.', 'Loom Bank'))).status).toBe(200)
 })
 
-test('a packer reads no discount code', async () => {
+test('a packer never sees an order’s discount code', async () => {
   const { app, id, read } = await startPricedShop()
   const packer = await createKey(app, 'packer')
   const { client } = await hire(app, 'Pat', 'packer')
@@ -87,7 +87,7 @@ test('a packer reads no discount code', async () => {
     expect({ name, status, code: /\bTEN\b/.exec(text)?.[0] }).toEqual({ name, status: 200, code: undefined })
 })
 
-test('a packer keeps their name, and deletes only their own notes', async () => {
+test('a packer can’t change their own name, and can delete only their own notes', async () => {
   const { app, id, send } = await startPricedShop()
   const { id: pat, client } = await hire(app, 'Pat', 'packer')
   expect((await client.post('/admin/profile/name', { name: 'The owner' })).status).toBe(403)

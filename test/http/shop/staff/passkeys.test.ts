@@ -25,7 +25,7 @@ async function requestReset(app: TestNode, name: string): Promise<string> {
   return readToken(sent.mock.calls[0]?.[0].text ?? '')
 }
 
-test('a user-verified passkey alone logs in at the shop origin, any node, once per challenge', async () => {
+test('a passkey with user verification logs in without a password, only from the shop’s origin, and each response works once across all nodes', async () => {
   const { app, apps } = await startShop({ nodes: 3, http })
   const { passkey, client: enrolled } = await hireWithPasskey(app, 'Ada', 'owner')
   for (const at of apps) expect(await isLoggedIn(enrolled, at)).toBe(true)
@@ -49,7 +49,7 @@ test('a user-verified passkey alone logs in at the shop origin, any node, once p
   expect(await use(app)).toBe(401)
 })
 
-test('the admin’s new host takes an earlier passkey, unless the storefront has asked', async () => {
+test('after the admin moves to its own host name, an older passkey works there, but not when requested from the storefront’s origin', async () => {
   const { app: before } = await startShop({ http })
   const { passkey } = await hireWithPasskey(before, 'Ada', 'owner')
   const adminUrl = 'https://admin.shop.test'
@@ -65,7 +65,7 @@ test('the admin’s new host takes an earlier passkey, unless the storefront has
   expect(related.json).toEqual({ origins: [adminUrl] })
 })
 
-test('with a passkey, no password, reset by e-mail or other person’s passkey is enough', async () => {
+test('a person with a passkey can’t log in with only their password, a reset link, or somebody else’s passkey', async () => {
   const { app } = await startShop({ http })
   const { client: own } = await hire(app, 'Ada', 'owner')
   const { client: earlier } = await logIn(app, 'Ada')
@@ -90,7 +90,7 @@ test('with a passkey, no password, reset by e-mail or other person’s passkey i
   expect(await isLoggedIn(thief)).toBe(false)
 })
 
-test('an owner with a passkey can require one, and people without one can then only add one', async () => {
+test('an owner who has a passkey can require passkeys, and staff without one can then do nothing but add one', async () => {
   const { app } = await startShop({ http })
   const ada = await hire(app, 'Ada', 'owner')
   const pat = await hire(app, 'Pat', 'packer')

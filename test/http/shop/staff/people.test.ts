@@ -37,7 +37,7 @@ const call = (app: TestNode, method: string, path: string, json?: object) =>
 const openLink = async (app: TestNode, token: string) =>
   (await followLink(app, `/admin/new-password?token=${token}`)).status
 
-test('the admin token creates the first owner once, and rescues a locked-out one', async () => {
+test('the admin token can create the first owner only once, and can reset the login of a locked-out owner', async () => {
   const { app } = await startShop()
   expect((await fetchFrom(app, '/admin/login')).text).toContain('name="token"')
   const first = await AdminClient.at(app)
@@ -63,7 +63,7 @@ test('the admin token creates the first owner once, and rescues a locked-out one
   expect(await isLoggedIn(first)).toBe(true)
 })
 
-test('an invitation works once, until renewed, revoked or expired, or its inviter leaves', async () => {
+test('an invitation link works only once, and stops working when it is renewed, revoked or expired, or its inviter is demoted', async () => {
   const { app, logged } = await startShop()
   const used = await invite(app, 'Ada', 'owner')
   const accept = async (given: string) =>
@@ -90,7 +90,7 @@ test('an invitation works once, until renewed, revoked or expired, or its invite
   expect(await openLink(app, fresh)).toBe(410)
 })
 
-test('a role change, a logout and a removal reach every node', async () => {
+test('a staff member’s role change, logout and removal each take effect on every node', async () => {
   const { app, apps } = await startShop({ nodes: 3 })
   const { id, client } = await hire(app, 'Pat', 'manager')
   const everywhere = (check: (at: TestNode) => Promise<unknown>, value: unknown) =>
@@ -112,7 +112,7 @@ test('a role change, a logout and a removal reach every node', async () => {
   await everywhere(open(kept), 303)
 })
 
-test('a session is no key, expires, and ends with the admin token, which a stale node needs', async () => {
+test('a staff session is accepted only as a cookie on an up-to-date node until it expires, and an admin token’s session ends when that token is replaced', async () => {
   const { app } = await startShop()
   const { client } = await hire(app, 'Ada', 'owner')
   const operator = await AdminClient.at(app)
@@ -136,7 +136,7 @@ test('a session is no key, expires, and ends with the admin token, which a stale
   expect(await isLoggedIn(client)).toBe(false)
 })
 
-test('the admin token logs in and out without a primary', async () => {
+test('logging in and out with the admin token works while the cluster has no primary', async () => {
   const { app, cluster } = await startShop({ nodes: 3 })
   for (const name of ['n2', 'n3']) cluster.host(name).kill()
   await vi.waitFor(() => expect(app.node.records.isCurrent()).toBe(false), waitMs)
@@ -147,7 +147,7 @@ test('the admin token logs in and out without a primary', async () => {
   expect((await fetchFrom(app, '/admin/products', { headers })).status).toBe(303)
 })
 
-test('the last owner stays, also if two leave at once, and a key that expires gives no access', async () => {
+test('the last owner can’t be removed or demoted, even by concurrent requests, and an expiring API key can’t invite or reset staff', async () => {
   const { app } = await startShop()
   const owners = [await hire(app, 'Ada', 'owner'), await hire(app, 'Bo', 'owner')]
   await invite(app, 'Cy', 'owner')
@@ -171,7 +171,7 @@ test('the last owner stays, also if two leave at once, and a key that expires gi
   expect((await fetchFrom(app, `${staffPath}/${last}/reset`, { token, json: {} })).status).toBe(403)
 })
 
-test('owners are told about the keys of a removed person', async () => {
+test('the dashboard warns owners about API keys that a removed owner created', async () => {
   const { app } = await startShop()
   const ada = await hire(app, 'Ada', 'owner')
   const bo = await hire(app, 'Bo', 'owner')
@@ -182,7 +182,7 @@ test('owners are told about the keys of a removed person', async () => {
   expect((await ada.client.get('/admin/keys')).text).toContain('Bo is no longer an owner')
 })
 
-test('a restore ends sessions and links, and only owners log in until one confirms the list', async () => {
+test('a restore invalidates staff sessions and links, and only owners can log in until one of them confirms the staff list', async () => {
   const { app: lost } = await startShop()
   const ada = await hire(lost, 'Ada', 'owner')
   const pat = await hire(lost, 'Pat', 'packer')
@@ -214,7 +214,7 @@ test('a restore ends sessions and links, and only owners log in until one confir
   expect(await isLoggedIn((await logIn(app, 'Pat')).client)).toBe(true)
 })
 
-test('guessing reveals no address, changes no record, and does not lock the owner out', async () => {
+test('guessing staff passwords doesn’t reveal which addresses exist, writes no records, and doesn’t lock the owner out at another IP address', async () => {
   const { app } = await startShop()
   await hire(app, 'Ada', 'owner')
   const write = vi.spyOn(app.node.records, 'write')
@@ -234,7 +234,7 @@ test('guessing reveals no address, changes no record, and does not lock the owne
   expect((await guess('Ada', password, '203.0.113.2')).status).toBe(303)
 })
 
-test('links arrive by e-mail, a reset ends all sessions, and an outsider can cause few e-mails', async () => {
+test('password reset e-mails are limited per hour, and using one link ends the person’s sessions and other links', async () => {
   const { app, cluster } = await startShop()
   cluster.network.hasSmtp = () => true
   await vi.waitFor(() => expect(app.node.mail.isOn()).toBe(true), waitMs)
@@ -264,7 +264,7 @@ test('links arrive by e-mail, a reset ends all sessions, and an outsider can cau
   expect(await openLink(app, tokens[1] ?? '')).toBe(410)
 })
 
-test('a new password needs the current one, and it and “Log out everywhere” end other sessions', async () => {
+test('changing one’s password requires the current password and ends other sessions, and “Log out everywhere” ends all of them', async () => {
   const { app } = await startShop()
   const { client } = await hire(app, 'Ada', 'packer')
   const next = { current: password, password: 'another long password' }

@@ -38,7 +38,7 @@ async function listEntries(app: TestNode, type: string) {
   )
 }
 
-test('a session ends when idle, by role, and its use at one node counts at all', async () => {
+test('a staff session expires after its role’s idle timeout, and activity at one node keeps it alive at all nodes', async () => {
   const { app, apps } = await startShop({ nodes: 2 })
   const other = apps[1]!
   const owner = await hire(app, 'Ada', 'owner')
@@ -61,7 +61,7 @@ test('a session ends when idle, by role, and its use at one node counts at all',
   expect(await isLoggedIn(packer.client)).toBe(false)
 })
 
-test('a page that polls keeps no session alive', async () => {
+test('a page’s background polling does not keep a staff session alive', async () => {
   const { app } = await startShop()
   const { client } = await hire(app, 'Ada', 'owner')
   const headers = { ...client.headers(), 'hx-request': 'true' }
@@ -74,7 +74,7 @@ test('a page that polls keeps no session alive', async () => {
   expect(await poll()).toBe(303)
 })
 
-test('people list and end their own sessions, and owners everybody’s', async () => {
+test('staff can list and end their own sessions, and owners can end everybody’s', async () => {
   const { app } = await startShop()
   const ada = await hire(app, 'Ada', 'owner')
   const pat = await hire(app, 'Pat', 'packer')
@@ -97,7 +97,7 @@ test('people list and end their own sessions, and owners everybody’s', async (
   expect(await isLoggedIn(ada.client)).toBe(true)
 })
 
-test('every sensitive page asks an old login to confirm, and the typed form then takes effect', async () => {
+test('every sensitive form asks for the password again if the login is not recent, and then applies the submitted input', async () => {
   const { app } = await startShop()
   const { client } = await hire(app, 'Ada', 'owner')
   const stolen = client.headers()
@@ -131,7 +131,7 @@ test('every sensitive page asks an old login to confirm, and the typed form then
   expect((await answer(operator, text, { secret: adminToken })).status).toBe(303)
 })
 
-test('a prompt that was left on the screen makes no change', async () => {
+test('answering a login confirmation after it has expired does not apply the pending change', async () => {
   const { app } = await startShop()
   const { client } = await hire(app, 'Ada', 'owner')
   skip(app, freshLoginMs)
@@ -141,7 +141,7 @@ test('a prompt that was left on the screen makes no change', async () => {
   expect(app.node.people.list()).toHaveLength(1)
 })
 
-test('a handler can ask for a fresh login because of its body, as the import of snippets does', async () => {
+test('a theme import asks for a recent login only if it includes snippets', async () => {
   const { app } = await startShop()
   const client = await AdminClient.at(app)
   const upload = async (snippets: string): Promise<string> => {
@@ -164,13 +164,13 @@ test('a handler can ask for a fresh login because of its body, as the import of 
   expect(await upload('true')).not.toContain(prompt)
 })
 
-test('the login page says that a form without a session was not saved', async () => {
+test('a form submitted without a session leads to a login page that says that it was not saved', async () => {
   const client = new AdminClient((await startShop()).app)
   const { headers } = await client.post('/admin/shop', { name: 'Late' })
   expect((await client.get(headers.get('location')!)).text).toContain('was not saved')
 })
 
-test('whoever has a passkey confirms with it, and required passkeys keep keys out of the pages', async () => {
+test('a person with a passkey must confirm sensitive changes with it, and requiring passkeys blocks API keys from the admin pages', async () => {
   const { app } = await startShop({ http: { publicUrl: SoftwarePasskey.origin } })
   const { client } = await hire(app, 'Ada', 'owner')
   const passkey = new SoftwarePasskey()
@@ -190,7 +190,7 @@ test('whoever has a passkey confirms with it, and required passkeys keep keys ou
   expect(await isLoggedIn(await AdminClient.at(app))).toBe(true)
 })
 
-test('all owners are told of each sensitive change, also the one whom it removes', async () => {
+test('all owners get an e-mail about each sensitive change, including an owner whom the change removes', async () => {
   const { app } = await startShop()
   const [, bo] = [
     await hire(app, 'Ada', 'owner'),
@@ -225,7 +225,7 @@ test('all owners are told of each sensitive change, also the one whom it removes
   expect(JSON.stringify(sent.mock.calls)).not.toContain('s3cret')
 })
 
-test('logins, failures and refusals are recorded with their address, within a limit', async () => {
+test('logins, failed logins and refused requests are recorded in the audit log with their IP address, up to a daily limit', async () => {
   const { app } = await startShop()
   const { client } = await hire(app, 'Pat', 'packer')
   const headers = await createKey(app, 'till', 'reader')
@@ -255,7 +255,7 @@ test('logins, failures and refusals are recorded with their address, within a li
   ])
 })
 
-test('a text about payment needs a fresh login, and another text does not', async () => {
+test('changing a payment text requires a recent login, and changing another text does not', async () => {
   const { app } = await startShop()
   const { client } = await hire(app, 'Ada', 'owner')
   skip(app, freshLoginMs)

@@ -49,7 +49,7 @@ test('the style page applies a preset, and points out a color that fails contras
   expect((await clerk.get('/admin/theme')).text).toContain('Links in #d4f53c are hard to read')
 })
 
-test('rows become a menu with two levels, and a row that can’t is marked', async () => {
+test('the menu form turns its rows into a two-level menu, and shows an error at an invalid row', async () => {
   const { app, submit } = await openEditor()
   const send = (...rows: string[][]) => {
     const keys = ['label', 'href', 'sub']
@@ -70,7 +70,7 @@ test('rows become a menu with two levels, and a row that can’t is marked', asy
   ])
 })
 
-test('sections are added, moved and deleted, and each form can be sent twice', async () => {
+test('home page sections can be added, moved and deleted, and submitting a form twice has no further effect', async () => {
   const { app, clerk, submit } = await openEditor()
   const postTwice = async (path: string, fields: { [name: string]: string }): Promise<void> => {
     for (let count = 0; count < 2; count += 1) expect((await clerk.post(path, fields)).status).toBe(303)
@@ -89,7 +89,7 @@ test('sections are added, moved and deleted, and each form can be sent twice', a
   ])
 })
 
-test('"Publish" publishes the input on the screen, but no change that the screen lacks', async () => {
+test('"Publish" saves and publishes the form’s input, but publishes nothing if somebody else changed the draft since the page was loaded', async () => {
   const { app, clerk, submit } = await openEditor()
   const readButton = async () => {
     const { text } = await clerk.get('/admin/theme')
@@ -104,7 +104,7 @@ test('"Publish" publishes the input on the screen, but no change that the screen
   expect((await readDraft(app))['theme']).toMatchObject({ accent: '#654321' })
 })
 
-test('a link is the name of its page, and a list without choices shows the collections', async () => {
+test('a link input accepts and shows a page’s name instead of its URL, and an empty collection list section shows the first collections', async () => {
   const { app, clerk, submit } = await openEditor()
   await put(app, 'collections/picks', { title: 'Picks', products: ['lamp'] })
   await submit('/admin/menus', { text: 'New', href: 'Collection: Picks' })
@@ -117,7 +117,7 @@ test('a link is the name of its page, and a list without choices shows the colle
   expect(await page(app)).toContain('class="collection-card" href="/collections/picks"')
 })
 
-test('the footer names social profiles after their sites', async () => {
+test('the footer labels each social media link with its site’s name', async () => {
   const { app, submit } = await openEditor()
   expect((await submit('/admin/menus', { socialLinks: 'instagram.com/kiln' })).status).toBe(400)
   const urls = [
@@ -131,7 +131,7 @@ test('the footer names social profiles after their sites', async () => {
   expect(labels).toEqual(['Instagram', 'YouTube', 'mastodon.social'])
 })
 
-test('a folding row shows its page on the products with its tag, and follows the page’s name', async () => {
+test('a collapsible row shows its content page only on products with the row’s tag, even after the page is renamed', async () => {
   const { app, submit } = await openEditor()
   const pages = ['care', 'sizes'].map((name) => ({ name, title: name, text: `<p>On ${name}</p>` }))
   await put(app, 'pages', { pages, revision: 0 })
@@ -145,7 +145,7 @@ test('a folding row shows its page on the products with its tag, and follows the
   expect([await listRows('boot'), await listRows('lamp')]).toEqual([['sizes', 'care'], ['care']])
 })
 
-test('a banner keeps its focal point, and one that is too small is pointed out', async () => {
+test('a banner image keeps its focal point, and the editor warns if the image is too small', async () => {
   const { app, clerk, submit } = await openEditor()
   const body = new Uint8Array(await createPhoto('red'))
   const { json } = await fetchFrom(app, '/api/admin/images', { headers: asAdmin, type: 'image/png', body })
@@ -157,7 +157,7 @@ test('a banner keeps its focal point, and one that is too small is pointed out',
   expect(await page(app)).toContain('data-x="5" data-y="1"')
 })
 
-test('a card crops around the focal point, or else shows a wide photo whole in a tall frame', async () => {
+test('a product card crops its photo around the focal point, and without one shows a wide photo uncropped in a tall frame', async () => {
   const { app, clerk } = await openEditor()
   const images = [{ src: `/pictures/${'a'.repeat(32)}/900x600.webp` }]
   await put(app, 'products/boot', {

@@ -15,7 +15,7 @@ function publish(app: TestNode, headers: object) {
   return fetchFrom(app, '/api/admin/theme/publish', { method: 'POST', headers: { ...headers } })
 }
 
-test('only the preview shows a draft, until it is published for all nodes', async () => {
+test('a theme draft is visible only in the preview until it is published, and then on all nodes', async () => {
   const { app, apps } = await startShop({ nodes: 2 })
   const before = [await page(app), await page(app, '/assets/shop.css')]
   const fields = { accent: '#123456', announcement: { text: 'Soon' }, css: 'a{color:red}' }
@@ -40,7 +40,7 @@ test('only the preview shows a draft, until it is published for all nodes', asyn
   expect((await clerk.get('/admin')).text).not.toContain('assets/theme-')
 })
 
-test('the preview shows any shared page, and says so for other addresses', async () => {
+test('the theme preview shows any public storefront page, and says "Not in the preview" for other URLs', async () => {
   const clerk = await AdminClient.at(await themedShop())
   const show = (path: string) => clerk.get(`/admin/theme/preview?path=${encodeURIComponent(path)}`)
   for (const path of ['/products/lamp', '/collections', '/collections/picks?sort=price']) {
@@ -59,7 +59,7 @@ test('the preview shows any shared page, and says so for other addresses', async
   }
 })
 
-test('publishing names the draft that was seen, and discarding restores the published theme', async () => {
+test('publishing with an outdated ETag of the draft fails, and discarding the draft restores the published theme', async () => {
   const { app } = await startShop()
   const seen = (await patchDraft(app, { corners: 'pill' })).headers.get('etag')
   await patchDraft(app, { darkMode: true })
@@ -68,7 +68,7 @@ test('publishing names the draft that was seen, and discarding restores the publ
   expect(await read(app, 'theme/draft')).toMatchObject({ changes: [], theme: { corners: 'rounded' } })
 })
 
-test('the role catalog changes and publishes the style and home page, and no words on an order', async () => {
+test('the role `catalog` can change and publish the style and home page, but not CSS, menus, announcements or texts', async () => {
   const { app } = await startShop()
   const { json } = await fetchFrom(app, '/api/admin/keys/editor', {
     method: 'PUT',
@@ -108,12 +108,12 @@ test.each([
     { home: Array.from({ length: 13 }, (_, index) => ({ type: 'collection', collection: `c${index}` })) },
     'home',
   ],
-])('an invalid change is refused at its field: %#', async (fields, path) => {
+])('an invalid theme change is rejected with the path of its field (case %#)', async (fields, path) => {
   const { app } = await startShop()
   expect((await patchDraft(app, fields)).json).toMatchObject({ status: 400, errors: [{ path }] })
 })
 
-test('a font that the theme uses can’t be removed, and what browsers won’t load is pointed out', async () => {
+test('a font that the theme uses can’t be removed, and URLs in the CSS that browsers won’t load cause warnings', async () => {
   const { app } = await startShop()
   const css =
     "@import 'https://a.example/a.css'; " +
@@ -140,7 +140,7 @@ test('the storefront is dark only if the merchant chooses so', async () => {
   expect(await readScheme({ paper: '#000000' })).toBe('dark')
 })
 
-test('sections appear in order, and shoppers find no trace of what is unpublished', async () => {
+test('the home page shows its sections in order, and omits unpublished collections and products', async () => {
   const app = await themedShop()
   const all = ['banner-1', 'collection-list-1', 'image-with-text-1', 'text-1', 'collection-1', 'products-1']
   expect(listSections(await page(app))).toEqual(all)
@@ -156,7 +156,7 @@ test('sections appear in order, and shoppers find no trace of what is unpublishe
   expect(home.match(/<h1/g)?.length).toBe(1)
 })
 
-test('a content page has sections, and every page stays linked whatever the columns list', async () => {
+test('a content page shows its sections around its text, and stays linked in the footer even if no column lists it', async () => {
   const app = await themedShop()
   await put(app, 'pages', {
     pages: [{ name: 'about', title: 'About us', text: '<p>Own words</p>' }],
@@ -186,7 +186,7 @@ test('/api/admin/home changes the welcome and the collections, and keeps the oth
   expect((await read(app, 'home'))['collections']).toEqual([])
 })
 
-test('sections and links follow a changed handle', async () => {
+test('theme sections and links are updated when a collection or page is renamed', async () => {
   const app = await themedShop()
   await patchDraft(app, {
     pages: [{ name: 'about', sections: [{ type: 'collection', collection: 'picks' }] }],
@@ -202,7 +202,7 @@ test('sections and links follow a changed handle', async () => {
   expect(JSON.stringify(draft).match(/picks|"about"/)).toBeNull()
 })
 
-test('what only a later release can read is skipped, and the rest survives a change', async () => {
+test('theme and snippet values that only a later release understands are skipped, and the other values survive an edit', async () => {
   const { app } = await startShop()
   const store = (name: string, value: object) =>
     app.node.settings.write({ name, schema: z.unknown(), initial: {} }, value, 0)
@@ -228,7 +228,7 @@ test('what only a later release can read is skipped, and the rest survives a cha
   expect(await page(app)).toMatch(/<title>Kiln[^]+Story/)
 })
 
-test('a node that lags publishes the newest draft', async () => {
+test('publishing through a node that lags behind still publishes the newest draft', async () => {
   const { app, apps, cluster } = await startShop({ nodes: 3 })
   const other = apps[2]!
   cluster.isolate(other.host)
@@ -240,7 +240,7 @@ test('a node that lags publishes the newest draft', async () => {
   expect((await published).json).toMatchObject({ changes: [], theme: { corners: 'pill' } })
 })
 
-test('a draft that is too large for the published theme publishes none of its parts', async () => {
+test('if publishing a draft would exceed the theme’s size limit, none of its changes are published', async () => {
   const { app } = await startShop()
   const sections = Array.from({ length: 20 }, () => ({ type: 'text', text: 'a'.repeat(10_000) }))
   await publishTheme(app, { pages: ['a', 'b', 'c', 'd'].map((name) => ({ name, sections })) })
@@ -249,14 +249,14 @@ test('a draft that is too large for the published theme publishes none of its pa
   expect(await read(app, 'shop')).toEqual({})
 })
 
-test('a welcome that needs too many sections is refused, and the home page stays', async () => {
+test('a home page update that would exceed the limit of sections is rejected, and changes nothing', async () => {
   const app = await themedShop()
   await publishTheme(app, { home: Array.from({ length: 20 }, () => ({ type: 'text', heading: 'Ours' })) })
   expect((await put(app, 'home', { collections: ['picks'] })).status).toBe(400)
   expect(listSections(await page(app))).toHaveLength(20)
 })
 
-test('a deleted page loses its sections, and a renamed one keeps them', async () => {
+test('deleting a content page removes its sections from the theme, and renaming it keeps them', async () => {
   const { app } = await startShop()
   const putPages = (...pages: [name: string, title: string][]) =>
     fetchFrom(app, '/api/admin/pages', {

@@ -24,7 +24,7 @@ function zip(files: { [path: string]: string }): Uint8Array {
   return zipSync(Object.fromEntries(Object.entries(files).map(([path, text]) => [path, strToU8(text)])))
 }
 
-test('another shop imports an export, with its images and fonts, into its draft', async () => {
+test('an exported theme, with its images and fonts, can be imported into another shop’s draft', async () => {
   const source = await themedShop()
   const logo = await createPngLogo('red')
   await publishTheme(source, {
@@ -54,7 +54,7 @@ test('another shop imports an export, with its images and fonts, into its draft'
   expect((await fetchFrom(app, `/pictures/${image}/160.webp`)).status).toBe(200)
 })
 
-test('the files of a theme directory are imported, except for an SVG logo', async () => {
+test('a ZIP archive of a theme directory is imported, except for its SVG logo', async () => {
   const { app } = await startShop()
   const files = {
     'theme/theme.json': '{"corners": "square"}',
@@ -79,13 +79,16 @@ test.for([
   [{ 'theme.json': '{"corner": "square"}' }, 'corner'],
   [{ 'own.woff2': 'OTTO' }, 'own.woff2 is not a WOFF2 font'],
   [{ 'logo.jpg': '', 'logo.png': '' }, 'there are two logos'],
-] as const)('an import names its invalid file: %o', async ([files, message]) => {
-  const { app } = await startShop()
-  const { json } = await importArchive(app, zip({ 'theme.css': '', ...files }))
-  expect(json).toMatchObject({ status: 400, detail: expect.stringContaining(message) })
-})
+] as const)(
+  'importing a theme with an invalid file fails with an error that names the problem: %o',
+  async ([files, message]) => {
+    const { app } = await startShop()
+    const { json } = await importArchive(app, zip({ 'theme.css': '', ...files }))
+    expect(json).toMatchObject({ status: 400, detail: expect.stringContaining(message) })
+  },
+)
 
-test('an import reads a compressed folder, names what it omits, and refuses what is no theme', async () => {
+test('a theme import accepts a compressed folder, warns of what it skips, and rejects an archive that is not a valid theme', async () => {
   const { app } = await startShop()
   const folder = {
     'mine/theme.json': '{"name": "Other", "corners": "pill"}',
@@ -109,7 +112,7 @@ test('an import reads a compressed folder, names what it omits, and refuses what
     })
 })
 
-test('an archive’s snippets run only if an owner asks for them, and only owners export them', async () => {
+test('a theme archive’s snippets are imported only if an owner asks for them, and are exported only for owners', async () => {
   const { app } = await startShop()
   const bytes = zip({
     'theme.css': '',
@@ -128,7 +131,7 @@ test('an archive’s snippets run only if an owner asks for them, and only owner
   expect(Object.keys(unzipSync(exported[1]!))).not.toContain('snippets.json')
 })
 
-test('an import keeps the shop’s other texts, and changes nothing if its snippets are refused', async () => {
+test('a theme import preserves the texts that it doesn’t mention, and changes nothing if its snippets are invalid', async () => {
   const { app } = await startShop()
   await publishTheme(app, { texts: { 'consent.accept': 'Agree' } })
   const files = { 'theme.css': 'a{}', 'texts.json': '{"frame.cart": "Bag"}' }

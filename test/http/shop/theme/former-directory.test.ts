@@ -19,13 +19,13 @@ async function startFormerShop(): Promise<TestNode> {
   return app
 }
 
-test('the shop keeps its look', async () => {
+test('a shop whose branding came from a theme directory of an earlier release keeps its look', async () => {
   const app = await startFormerShop()
   expect(await page(app)).toMatch(/alt="Kiln"[^]+>Beutel\b[^]+Kiln Street/)
   expect((await fetchFrom(app, '/assets/shop.css')).text).toContain('--souk-radius:0px')
 })
 
-test('what staff have set overrides the directory, and a new logo ends its dark logo', async () => {
+test('staff’s branding overrides an earlier release’s theme directory, and a new logo also discards the directory’s dark logo', async () => {
   const app = await startFormerShop()
   const own = { name: 'Loom', logo: await createPngLogo('red'), texts: { 'frame.search': 'Finden' } }
   await app.node.settings.update(brandSetting, () => own)
@@ -39,7 +39,7 @@ test('what staff have set overrides the directory, and a new logo ends its dark 
   expect(await read(app, 'theme')).toMatchObject({ corners: 'pill' })
 })
 
-test('the form removes the logos of the directory, and keeps its other fields', async () => {
+test('the branding form can remove the logos from an earlier release’s theme directory, and preserves its other fields', async () => {
   const app = await startFormerShop()
   const clerk = await AdminClient.at(app)
   const shown = readFormFields((await clerk.get('/admin/shop')).text, 'brand-form')

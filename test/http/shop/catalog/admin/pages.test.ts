@@ -20,7 +20,7 @@ function readFormFields(text: string): { [name: string]: string } {
   return formOf(text, 'product-edit')
 }
 
-test('facets filter the list, and "change all" applies only to the filtered products', async () => {
+test('facets filter the admin’s product list, and a bulk change of "all" affects only the filtered products', async () => {
   const { get, post } = await setUp()
   const { text } = await get('/admin/products?status=active')
   expect(text).toMatch(
@@ -35,7 +35,7 @@ test('facets filter the list, and "change all" applies only to the filtered prod
   expect(preview.text).toContain('name="minPrice" value="10000"')
 })
 
-test('the list links to each product’s form, drafts too; saving it unedited changes nothing', async () => {
+test('saving a product’s form without editing it changes nothing, for drafts too', async () => {
   const { app, get, post, product } = await setUp()
   expect((await get('/admin/products')).text).toContain('href="/admin/products/secret"')
   const images = [{ src: '/drawings/Brass%20Lamp.svg', alt: 'A lamp' }]
@@ -53,7 +53,7 @@ test('the list links to each product’s form, drafts too; saving it unedited ch
   expect((await get('/admin/products/nothing')).status).toBe(404)
 })
 
-test('line breaks and text that only the browser normalized are preserved', async () => {
+test('saving the product form preserves text whose line breaks only the browser changed', async () => {
   const { app, get, post, product } = await setUp()
   const json = {
     title: 'Rug',
@@ -179,7 +179,7 @@ test('validation errors appear in the form, with the input preserved', async () 
   expect(app.node.catalog.version()).toBe(3)
 })
 
-test('a new product needs an unused handle', async () => {
+test('a new product is rejected if its handle is invalid or already in use', async () => {
   const { get, post, product } = await setUp()
   const fields = readFormFields((await get('/admin/new')).text)
   expect(fields['status']).toBe('draft')
@@ -197,7 +197,7 @@ test('a new product needs an unused handle', async () => {
   })
 })
 
-test('requires a login and a same-origin request', async () => {
+test('the product forms require a login, and reject cross-site requests', async () => {
   const { app, post } = await setUp()
   for (const path of ['/admin/products/lamp', '/admin/new'])
     expect((await fetchFrom(app, path)).headers.get('location')).toBe(
@@ -209,7 +209,7 @@ test('requires a login and a same-origin request', async () => {
   expect((await post('/admin/products/lamp', { baseVersion: '2', title: '\0' })).status).toBe(400)
 })
 
-test('the Souk-Admin header must be a valid name', async () => {
+test('a request is rejected if its Souk-Admin header is not a valid staff name', async () => {
   const { app } = await setUp()
   const put = async (name: string) =>
     (
@@ -223,7 +223,7 @@ test('the Souk-Admin header must be a valid name', async () => {
   for (const wrong of ['', '<b>', '%', 'x'.repeat(61)]) expect(await put(wrong)).toBe(400)
 })
 
-test('generating variants keeps existing rows, proposes the rest, and saves nothing', async () => {
+test('"Update variants" keeps the existing variants, proposes the new combinations, and saves nothing yet', async () => {
   const { app, get, post, product } = await setUp()
   const fields = readFormFields((await get('/admin/products/shirt')).text)
   expect(fields).toMatchObject({ 'option.0': 'Size', 'choice.0.0': 'S', 'choice.0.1': 'M' })

@@ -7,7 +7,7 @@ import { productsInput } from '#http/shop/catalog/admin/products-input.ts'
 import type { NodeApi } from '#node/api.ts'
 import { stockedShop } from '#test/fixtures/shop.ts'
 
-test('a line names a product by its title, link or handle, and a wrong one is named', async () => {
+test('the products input accepts a title, link or handle on each line, and its error quotes a line that matches no product', async () => {
   const { app } = await stockedShop()
   const shop = { node: app.node as NodeApi, i18n: { locale: 'en' } } as AppContext
   const { definition } = productsInput(shop, { countMax: 30, kept: ['deleted'] })

@@ -24,7 +24,7 @@ async function setUp() {
   return { app, clerk, variants, classes: () => variants().map(({ taxClass }) => taxClass), addRates, open }
 }
 
-test('the form offers the classes of the tax rates, and an order is taxed by the chosen one', async () => {
+test('the product form offers the tax classes of the shop’s rates, and the chosen class determines a variant’s tax', async () => {
   const { app, clerk, variants, classes, addRates, open } = await setUp()
   expect((await clerk.get(path)).text).not.toMatch(/tax class/i)
   await addRates()
@@ -43,7 +43,7 @@ test('the form offers the classes of the tax rates, and an order is taxed by the
   expect((await clerk.post(path, { ...(await open()), 'taxClass.0': 'x'.repeat(61) })).status).toBe(400)
 })
 
-test('a class without a rate stays when the form is saved', async () => {
+test('a variant’s tax class is preserved when the form is saved, even if no tax rate uses that class', async () => {
   const { app, clerk, classes, open } = await setUp()
   const patch = (taxClass: string) => {
     const json = { variants: [{ sku: 'SHIRT-S', taxClass }, { sku: 'SHIRT-M' }] }
@@ -56,7 +56,7 @@ test('a class without a rate stays when the form is saved', async () => {
   expect(classes()).toEqual(['food', null])
 })
 
-test('a bulk edit sets and clears the class of all variants', async () => {
+test('a bulk edit sets and clears the tax class of all variants', async () => {
   const { app, clerk, classes, addRates } = await setUp()
   await addRates()
   expect((await clerk.get('/admin/products')).text).toContain('Set tax class: books')

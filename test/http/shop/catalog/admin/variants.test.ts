@@ -111,7 +111,7 @@ const anyProduct = fc
     })
   })
 
-test('saving an untouched form changes nothing, also after a step', async () => {
+test('saving an unedited product form changes nothing, even after pressing "Update variants"', async () => {
   const { put, open, read } = await setUp()
   await fc.assert(
     fc.asyncProperty(anyProduct, fc.boolean(), async (fields, hasStep) => {
@@ -124,7 +124,7 @@ test('saving an untouched form changes nothing, also after a step', async () => 
   )
 })
 
-test('variant ids survive renamed or moved options and values, and new SKUs and positions', async () => {
+test('variants keep their ids when options or values are renamed or moved, and when their SKU or position changes', async () => {
   const { open, read, list, ids } = await setUp()
   const renamed = { 'option.0': 'Colour', 'choice.0.0': 'Orange', 'choice.1.0': 'M', 'choice.1.1': 'S' }
   const moved = await (await open()).submit({ ...renamed, 'sku.0': '', 'position.2': '1', step: 'up.1' })
@@ -141,7 +141,7 @@ test('variant ids survive renamed or moved options and values, and new SKUs and 
   expect(read().variants.map(({ sku }) => sku)).toEqual([null, null, 'TEE'])
 })
 
-test('a new value or option extends only existing combinations, and is shown before saving', async () => {
+test('a new option value is combined only with existing combinations, and the new variants are shown before they are saved', async () => {
   const { open, read, list, ids, before } = await setUp()
   const review = await (await open()).submit({ 'values.1': 'L', 'option.2': 'Fit', 'values.2': 'Slim' })
   expect(review.text).toContain('2 variants added')
@@ -162,18 +162,21 @@ test.each([
   [{ step: 'remove.1.1' }, ['orange-1 / S', 'Blue / S']],
   [{ 'choice.1.1': '' }, ['orange-1 / S', 'Blue / S']],
   [{ step: 'remove.1' }, ['orange-1', 'Blue']],
-])('%j removes variants after a review', async (edits, [first, second]) => {
-  const { open, list, ids } = await setUp()
-  const review = await (await open()).submit(edits)
-  expect(review.text).toContain('1 variant removed')
-  await review.submit()
-  expect(list()).toEqual([
-    [ids[0], first],
-    [ids[2], second],
-  ])
-})
+])(
+  'removing an option or value with %j removes its variants only after staff review and save again',
+  async (edits, [first, second]) => {
+    const { open, list, ids } = await setUp()
+    const review = await (await open()).submit(edits)
+    expect(review.text).toContain('1 variant removed')
+    await review.submit()
+    expect(list()).toEqual([
+      [ids[0], first],
+      [ids[2], second],
+    ])
+  },
+)
 
-test('variants that shoppers could not tell apart are refused at the field', async () => {
+test('an edit that would give two variants the same option values is rejected with an error at that field', async () => {
   const { open, read } = await setUp()
   const page = await open()
   for (const [name, value, id] of [
@@ -192,7 +195,7 @@ test('variants that shoppers could not tell apart are refused at the field', asy
   expect(read().options[0]?.values).toEqual(['orange-1', 'Blue', 'Green'])
 })
 
-test('all attributes can be edited, and the history and a conflict name them', async () => {
+test('every variant attribute can be edited, and its changes are labeled in the change history and in a conflict', async () => {
   const { open, read } = await setUp()
   const page = await open()
   expect(page.text).toContain('Used by 2 variants')
@@ -223,7 +226,7 @@ test('all attributes can be edited, and the history and a conflict name them', a
   expect(read().variants[2]).toMatchObject({ compareAtPrice: usd(2_000), barcode: null })
 })
 
-test('a duplicate has the same variants with new ids, and no SKUs', async () => {
+test('a duplicated product has the same variants as the original, with new ids and no SKUs', async () => {
   const { open, read, before, ids } = await setUp()
   await (await open('/admin/new?from=tee')).submit()
   const copy = read('copy-of-tee')
@@ -234,7 +237,7 @@ test('a duplicate has the same variants with new ids, and no SKUs', async () => 
   expect(read()).toEqual(before)
 })
 
-test('a sale keeps the regular price as the compare-at price, until it ends', async () => {
+test('during a sale the regular price is the compare-at price, and ending the sale restores it', async () => {
   const { clerk, catalog, read, before } = await setUp()
   const change = async (action: string, value = '') =>
     await clerk.post('/admin/bulk', { action, value, version: String(catalog.version()) })
@@ -252,35 +255,38 @@ test.each([
     (index: number) => ({ A: `a${index >> 7}`, B: `b${(index >> 3) & 15}`, C: `c${index & 7}` }),
   ],
   ['one option', (index: number) => ({ A: `a${index}` })],
-])('2,048 variants with %s are edited page by page, in a small form', async (_name, toOptions) => {
-  const variants = Array.from({ length: 2_048 }, (_, index) => ({
-    options: toOptions(index),
-    price: usd(100),
-    sku: `SKU-${index}`,
-    image: `https://old.example/${'x'.repeat(100)}/${index}.jpg`,
-  }))
-  const { open, read, before } = await setUp({ title: 'Tee', images, variants })
-  const first = await open()
-  const second = await first.submit({ 'price.0': 'free', 'option.0': 'Z', step: 'page.2' })
-  const found = await second.submit({ 'barcode.50': '50', 'remove.51': 'yes', filter: 'sku-2047' })
-  const refused = await (await found.submit({ 'all.price': '7' })).submit()
-  expect(refused.status).toBe(400)
-  expect(refused.fields['price.0']).toBe('free')
-  for (const { text, fields } of [first, second, found, refused]) {
-    expect(text.length).toBeLessThan(600_000)
-    // Focal points depend on the number of images, and not on that of variants.
-    expect(Object.keys(fields).filter((name) => !name.includes('.point.')).length).toBeLessThan(1_000)
-  }
-  expect((await refused.submit({ 'price.0': '3' })).status).toBe(303)
-  const edits: { [index: number]: object } = {
-    0: { price: usd(300) },
-    50: { barcode: '50' },
-    2_047: { price: usd(700) },
-  }
-  const expected = before.variants.map(({ options: { A, ...others }, ...rest }, index) => ({
-    ...rest,
-    options: { Z: A, ...others },
-    ...edits[index],
-  }))
-  expect(read().variants).toEqual(expected.toSpliced(51, 1))
-})
+])(
+  'a product with 2,048 variants and %s can be edited page by page, in a form of bounded size',
+  async (_name, toOptions) => {
+    const variants = Array.from({ length: 2_048 }, (_, index) => ({
+      options: toOptions(index),
+      price: usd(100),
+      sku: `SKU-${index}`,
+      image: `https://old.example/${'x'.repeat(100)}/${index}.jpg`,
+    }))
+    const { open, read, before } = await setUp({ title: 'Tee', images, variants })
+    const first = await open()
+    const second = await first.submit({ 'price.0': 'free', 'option.0': 'Z', step: 'page.2' })
+    const found = await second.submit({ 'barcode.50': '50', 'remove.51': 'yes', filter: 'sku-2047' })
+    const refused = await (await found.submit({ 'all.price': '7' })).submit()
+    expect(refused.status).toBe(400)
+    expect(refused.fields['price.0']).toBe('free')
+    for (const { text, fields } of [first, second, found, refused]) {
+      expect(text.length).toBeLessThan(600_000)
+      // Focal points depend on the number of images, and not on that of variants.
+      expect(Object.keys(fields).filter((name) => !name.includes('.point.')).length).toBeLessThan(1_000)
+    }
+    expect((await refused.submit({ 'price.0': '3' })).status).toBe(303)
+    const edits: { [index: number]: object } = {
+      0: { price: usd(300) },
+      50: { barcode: '50' },
+      2_047: { price: usd(700) },
+    }
+    const expected = before.variants.map(({ options: { A, ...others }, ...rest }, index) => ({
+      ...rest,
+      options: { Z: A, ...others },
+      ...edits[index],
+    }))
+    expect(read().variants).toEqual(expected.toSpliced(51, 1))
+  },
+)

@@ -41,7 +41,7 @@ async function setUp() {
   return { app, browser, read, measurements }
 }
 
-test('the unit price stands beside the price everywhere, in the shop’s language', async () => {
+test('the unit price appears next to the price on every page and in the API, in the shop’s language', async () => {
   const { app, browser, read } = await setUp()
   for (const path of [list, '/suggestions?q=tea', '/products/tea?variant=S', '/cart', '/checkout']) {
     expect(await read(path), path).toEqual(expect.stringContaining('$19.60/kg'))
@@ -63,7 +63,7 @@ test('the unit price stands beside the price everywhere, in the shop’s languag
   expect(await read('/cart')).toContain('0,33 $/100 Stück')
 })
 
-test('the API takes back what it returned, and names the invalid field', async () => {
+test('a product with unit prices can be sent back to the API unchanged, and an invalid measurement is reported with its field', async () => {
   const { app, measurements } = await setUp()
   expect((await put(app, (await fetchFrom(app, '/api/products/tea')).json)).status).toBe(200)
   expect(measurements()).toEqual([grams(1_000), grams(250)])
@@ -75,7 +75,7 @@ test('the API takes back what it returned, and names the invalid field', async (
   })
 })
 
-test('the product form sets, keeps and clears a measurement, and keeps invalid input', async () => {
+test('the product form can set, preserve and clear a variant’s measurement, and shows invalid input again with an error', async () => {
   const { app, measurements } = await setUp()
   const clerk = await AdminClient.at(app)
   const path = '/admin/products/tea'
@@ -112,16 +112,19 @@ test.each([
   ['80,g,1,sack', grams(250), 1],
   ['80,,1,kg', grams(250), 1],
   ['much,g,,', grams(250), 1],
-])('the import reads the measures %s', async (cells, expected, warnings) => {
-  const { app, measurements } = await setUp()
-  const titles = ['total measure', 'total measure unit', 'base measure', 'base measure unit']
-  const body = `SKU,${titles.map((title) => `Unit price ${title}`).join()}\nS,${cells}\n`
-  const { json } = await fetchFrom(app, '/api/admin/import', { headers: asAdmin, type: 'text/csv', body })
-  expect(measurements()).toEqual([grams(1_000), expected])
-  expect(json['warnings']?.length ?? 0).toEqual(warnings)
-})
+])(
+  'an import with the unit price cells "%s" sets or clears the measurement, or leaves it unchanged with a warning',
+  async (cells, expected, warnings) => {
+    const { app, measurements } = await setUp()
+    const titles = ['total measure', 'total measure unit', 'base measure', 'base measure unit']
+    const body = `SKU,${titles.map((title) => `Unit price ${title}`).join()}\nS,${cells}\n`
+    const { json } = await fetchFrom(app, '/api/admin/import', { headers: asAdmin, type: 'text/csv', body })
+    expect(measurements()).toEqual([grams(1_000), expected])
+    expect(json['warnings']?.length ?? 0).toEqual(warnings)
+  },
+)
 
-test('the notes follow the rates and the variant, and link to the shipping policy', async () => {
+test('the tax and shipping notes next to a price reflect the shop’s rates and the variant, and link to the shipping policy', async () => {
   const { app, browser, read } = await setUp()
   const { settings } = app.node
   expect(await read('/products/tea')).not.toMatch(/tax|shipping/i)
@@ -143,7 +146,7 @@ test('the notes follow the rates and the variant, and link to the shipping polic
   expect(await read(list)).toMatch(/no tax charged [^,]/)
 })
 
-test('a seller who charges no tax says so, and never that it is included', async () => {
+test('a shop without tax rates says "No tax is charged" instead of "tax included"', async () => {
   const { app, read } = await setUp()
   await configure(app.node, { ...german, taxRates: [], shippingRates: [] })
   expect(await read(list)).toContain('no tax charged, free shipping')

@@ -58,11 +58,14 @@ test.each([
   ['ochre', [1, 2]],
   ['teal', [2, 1]],
   ['plum', [3, 1, 2]],
-])('the image of the variant %s comes first, also for Open Graph', async (variant, numbers) => {
-  const page = await get(`/products/hat?variant=${variant}`)
-  expect(findAll(page, /id="photo-\d+" href="([^"]+)"/g)).toEqual(numbers.map(photo))
-  expect(findAll(page, /og:image" content="([^"]+)"/g)).toEqual(numbers.slice(0, 1).map(photo))
-})
+])(
+  'with the variant %s selected, its image comes first in the gallery and is the Open Graph image',
+  async (variant, numbers) => {
+    const page = await get(`/products/hat?variant=${variant}`)
+    expect(findAll(page, /id="photo-\d+" href="([^"]+)"/g)).toEqual(numbers.map(photo))
+    expect(findAll(page, /og:image" content="([^"]+)"/g)).toEqual(numbers.slice(0, 1).map(photo))
+  },
+)
 
 test('the former price shows only if it is higher, and the SKU only if there is one', async () => {
   const read = async (path: string) => findAll(await get(path), /class="(?:former-price|sku)">([^<]+)/g)
@@ -72,7 +75,7 @@ test('the former price shows only if it is higher, and the SKU only if there is 
   expect(await read('/')).toEqual(['$39.00'])
 })
 
-test('SEO texts replace the title and the description', async () => {
+test('a product’s SEO title and description replace its own in the page’s metadata', async () => {
   const read = async (path: string) =>
     findAll(await get(path), /(?:<title>|(?:og:title|description)" content=")([^"<]+)/g)
   const title = 'Wool hats &amp; caps'
@@ -118,7 +121,7 @@ test('structured data has a ProductGroup whose variants have their own URL, imag
   expect(JSON.stringify(data.hasVariant[1])).not.toMatch(/gtin|weight|priceSpecification/)
 })
 
-test('the feed and the page give each variant and its product the same id', async () => {
+test('the product feed and the page’s structured data use the same ids for variants and products', async () => {
   const feed = await get('/feeds/google.xml')
   const group = readData(await get('/products/hat'))
   const single = readData(await get('/products/cap'))
@@ -130,13 +133,13 @@ test('the feed and the page give each variant and its product the same id', asyn
   }
 })
 
-test('a product with one variant is a plain Product', async () => {
+test('the structured data of a product with one variant is a Product, and not a ProductGroup', async () => {
   const data = readData(await get('/products/cap'))
   expect(data).toMatchObject({ '@type': 'Product', name: 'Cap', offers: { url: `${site}/products/cap` } })
   expect(data).not.toHaveProperty('hasVariant')
 })
 
-test('with 2,048 variants, a long option is a menu, and each variant has a bounded page', async () => {
+test('for a product with 2,048 variants, an option with many values is a dropdown, and the page stays under 250 kB', async () => {
   const page = await get('/products/screws?variant=screw-2047')
   expect(findAll(page, /<option value="([^"]+)" selected/g)).toEqual(['255 mm'])
   expect(findAll(page, /type="(radio)"/g)).toHaveLength(8)

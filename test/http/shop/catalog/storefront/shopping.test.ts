@@ -51,7 +51,7 @@ async function setUp() {
   return { app, node: app.node, put, get, read, cards, listRendered }
 }
 
-test('filters match one variant, linked by the card, in lists, search, collections and API', async () => {
+test('a product matches option filters only if a single variant meets all of them, and its card links to that variant', async () => {
   const { node, put, get, cards } = await setUp()
   await put('collections/tops', { title: 'Tops', filter: { categories: ['tops'] } })
   const redM = 'option=color:RED&option=Size:M'
@@ -79,7 +79,7 @@ test('filters match one variant, linked by the card, in lists, search, collectio
     expect((await get(`/api/products?${query}`)).status).toBe(400)
 })
 
-test('a card shows the price, badge, photo and colors of the variants that match', async () => {
+test('in a filtered list, a product’s card shows the price, badge, photo and colors of only the matching variants', async () => {
   const { node, put, get, read, cards } = await setUp()
   const money = (amount: number) => ({ amount, currency: 'USD' })
   const photo = (name: string) => ({ src: `https://images.example/${name}.jpg`, alt: name })
@@ -126,7 +126,7 @@ test('a card shows the price, badge, photo and colors of the variants that match
   ])
 })
 
-test('a tag that matches nothing says so, and links to the list without it', async () => {
+test('a list filtered by a tag that no product has says so, and links to the list without that filter', async () => {
   const { put, read } = await setUp()
   await put('collections/tops', { title: 'Tops', filter: { categories: ['tops'] } })
   const links = { '/collections/all/x': '/products', '/collections/tops/x': '/collections/tops' }
@@ -134,7 +134,7 @@ test('a tag that matches nothing says so, and links to the list without it', asy
     expect(await read(path), path).toContain(`match your filters.</p> <p><a role="button" href="${href}">`)
 })
 
-test('a list offers only narrowing filters, keeps chosen ones, and bars crawlers if filtered', async () => {
+test('a product list offers only filters that narrow it or are selected, and a filtered list is marked noindex', async () => {
   const { node, get, read } = await setUp()
   const offered = async (query: string) =>
     Array.from(
@@ -154,7 +154,7 @@ test('a list offers only narrowing filters, keeps chosen ones, and bars crawlers
   expect((await get('/products?category=Tops')).headers.get('x-robots-tag')).toBeNull()
 })
 
-test('a change renders again only the pages that show it', async () => {
+test('a change to a product or its stock invalidates only the cached pages that show it', async () => {
   const { node, put, cards, listRendered } = await setUp()
   const paths = [
     '/products',
@@ -172,7 +172,7 @@ test('a change renders again only the pages that show it', async () => {
   expect(await cards('/products/tee')).toEqual([])
 })
 
-test('the product page shows its variant’s delivery, free shipping, low stock or a backorder', async () => {
+test('the product page shows the variant’s delivery time, free shipping, and whether it is low in stock or on backorder', async () => {
   const { app, node, put, read, listRendered } = await setUp()
   const days = (min: number, max: number) => ({ deliveryDays: { min, max } })
   await configure(node, {
@@ -207,7 +207,7 @@ test('the product page shows its variant’s delivery, free shipping, low stock 
   expect(await notes()).toEqual(['On backorder', free])
 })
 
-test('the breadcrumb has a hidden link to each published collection with the product', async () => {
+test('the breadcrumbs have a hidden link to each published collection that contains the product', async () => {
   const { put, read } = await setUp()
   await put('collections/tops', { title: 'T', filter: { categories: ['TOPS'], maxPrice: 2_000 } })
   await put('collections/dear', { title: 'D', filter: { minPrice: 2_001 } })

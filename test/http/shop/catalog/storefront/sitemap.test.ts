@@ -22,7 +22,7 @@ test('the sitemap lists every active product and category under the public URL',
   expect((await fetchFrom(app, '/sitemap.xml?page=2')).status).toBe(404)
 })
 
-test('robots.txt closes searches and filters, but no product and no page of a whole list', async () => {
+test('robots.txt blocks searches and filtered lists, but allows products and every page of an unfiltered list', async () => {
   const { app } = await stockedShop()
   const { text } = await fetchFrom(app, '/robots.txt')
   const rules = [...text.matchAll(/^Disallow: (.+)$/gm)].map(

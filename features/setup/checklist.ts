@@ -1,6 +1,6 @@
 /**
- * The checklist of steps that make a new shop ready to sell. Only the skipped steps are stored. Whether a
- * step is done is computed from the shop's current data.
+ * The checklist of steps that make a new shop ready to sell. Whether a step is done is not stored, but
+ * computed from the shop's current data. Which steps were skipped is stored in a setting.
  */
 
 import { z } from 'zod'

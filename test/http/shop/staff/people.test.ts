@@ -112,7 +112,7 @@ test('a staff member’s role change, logout and removal each take effect on eve
   await everywhere(open(kept), 303)
 })
 
-test('a staff session is accepted only as a cookie on an up-to-date node until it expires, and an admin token’s session ends when that token is replaced', async () => {
+test('a staff session cookie is rejected as an API token, by an out-of-date node, after it expires, and after the admin token behind it is replaced', async () => {
   const { app } = await startShop()
   const { client } = await hire(app, 'Ada', 'owner')
   const operator = await AdminClient.at(app)

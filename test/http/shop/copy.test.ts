@@ -8,7 +8,7 @@ import { putSnippets } from '#test/fixtures/snippets.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import type { ClusterId } from '#util/ids.ts'
 
-test('a copy has a banner and noindex, but no sitemap, no snippet and no online payment', async () => {
+test('a restored test copy of a shop shows a banner and `noindex`, and has no sitemap, no custom code snippets and no online payment', async () => {
   const { app } = await stockedShop(withGateway())
   await putSnippets(app, [
     { html: '<script src="https://a.example/t.js"></script>', origins: ['https://a.example'] },

@@ -19,7 +19,7 @@ async function listTold(app: TestNode): Promise<unknown[]> {
   return json['items']!.map((event) => event['data']?.['previousEmail'])
 }
 
-test('the API needs the password and a free address, and then only the new address logs in', async () => {
+test('changing the email address through the API needs the password and an unused address, and afterward only the new address logs in', async () => {
   const { app } = await startShop()
   const token = await register(app, 'ada@example.org')
   await register(app, 'eve@example.org')
@@ -39,14 +39,14 @@ test('the API needs the password and a free address, and then only the new addre
   expect(await register(app, 'ada@example.org')).not.toBe('undefined')
 })
 
-test('of two accounts that take an address at once, one gets it', async () => {
+test('if two accounts change to the same email address at once, only one succeeds', async () => {
   const { app } = await startShop()
   const tokens = [await register(app, 'ada@example.org'), await register(app, 'eve@example.org')]
   const responses = await Promise.all(tokens.map((token) => change(app, token, 'both@example.org')))
   expect(responses.map(({ status }) => status).toSorted((a, b) => a - b)).toEqual([200, 409])
 })
 
-test('further changes can’t keep the first address from being told', async () => {
+test('a fourth email change in a row is refused, so that every previous address still gets its notification', async () => {
   const { app } = await startShop()
   let token = await register(app, 'a@example.org')
   for (const name of ['b', 'c', 'd'])
@@ -55,7 +55,7 @@ test('further changes can’t keep the first address from being told', async () 
   expect(await listTold(app)).toEqual(['a@example.org', 'b@example.org', 'c@example.org'])
 })
 
-test('the page shows errors at the field, keeps the address, and keeps the customer logged in', async () => {
+test('the page that changes the email address shows each error at its field, keeps the typed address, and leaves the customer logged in after the change', async () => {
   const { app } = await startShop()
   await register(app, 'eve@example.org')
   const shopper = new Shopper(app)

@@ -77,7 +77,7 @@ test('a shopper requests a reset, completes it by link without JavaScript, and i
 })
 
 describe('a reset link', () => {
-  test('sets only one password, and tolerates a resubmission after a lost response', async () => {
+  test('cannot set a second password, but accepts the same password again after a lost response', async () => {
     const { app } = await begin()
     await requestReset(app)
     await requestReset(app)

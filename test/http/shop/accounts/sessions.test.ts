@@ -6,7 +6,7 @@ import { SoukError } from '#util/errors.ts'
 const account = { email: 'Ada@Example.org', password: 'correct horse', name: 'Ada' }
 
 describe('sessions', () => {
-  test('guest creation, registration, login and logout', async () => {
+  test('a visitor can start a guest session, register, log in, and log out, which invalidates the token', async () => {
     const { app: n1 } = await stockedShop()
     const visitor = await fetchFrom(n1, '/api/guests', { method: 'POST' })
     expect(visitor.status).toBe(201)
@@ -41,7 +41,7 @@ describe('sessions', () => {
     expect((await fetchFrom(n1, '/api/session', { json: { email, password: 'wrong' } })).status).toBe(401)
   })
 
-  test('a committed password change is not reported as rejected when no home server is up', async () => {
+  test('a password change that was committed returns 504 (outcome unknown), not a rejection, if the new session cannot be loaded afterward', async () => {
     const { app: n1 } = await stockedShop()
     const { email, password } = account
     const token = String((await fetchFrom(n1, '/api/accounts', { json: account })).json['token'])
@@ -52,7 +52,7 @@ describe('sessions', () => {
     expect((await fetchFrom(n1, '/api/session', { json: again })).status).toBe(200)
   })
 
-  test('a password change ends other sessions, global logout all; erasure deletes the account', async () => {
+  test('changing the password and logging out everywhere each revoke all earlier sessions of the account', async () => {
     const { app: n1 } = await stockedShop()
     const { email, password } = account
     const made = await fetchFrom(n1, '/api/accounts', { json: account })
@@ -77,18 +77,24 @@ describe('sessions', () => {
     const off = await fetchFrom(n1, '/api/session?everywhere=true', { method: 'DELETE', token: second })
     expect(off.status).toBe(204)
     expect(await statuses(fresh, second)).toEqual([401, 401])
-    const last = String((await fetchFrom(n1, '/api/session', { json: again })).json['token'])
-    const erase = async (given: string) =>
-      await fetchFrom(n1, '/api/account', { method: 'DELETE', token: last, json: { password: given } })
-    expect((await erase('wrong')).status).toBe(403)
-    const erased = await erase('battery staple')
-    expect(erased.status).toBe(204)
-    expect(erased.headers.get('set-cookie')).toEqual(expect.stringMatching(/Max-Age=0/))
-    expect(await statuses(last)).toEqual([401])
-    expect((await fetchFrom(n1, '/api/session', { json: again })).status).toBe(401)
+    expect((await fetchFrom(n1, '/api/session', { json: again })).status).toBe(200)
   })
 
-  test('an erased email can register again on every node, even by resubmitting the same form', async () => {
+  test('deleting an account needs its password, ends its session, and prevents further logins', async () => {
+    const { app: n1 } = await stockedShop()
+    const { email, password } = account
+    const token = String((await fetchFrom(n1, '/api/accounts', { json: account })).json['token'])
+    const erase = async (given: string) =>
+      await fetchFrom(n1, '/api/account', { method: 'DELETE', token, json: { password: given } })
+    expect((await erase('wrong')).status).toBe(403)
+    const erased = await erase(password)
+    expect(erased.status).toBe(204)
+    expect(erased.headers.get('set-cookie')).toEqual(expect.stringMatching(/Max-Age=0/))
+    expect((await fetchFrom(n1, '/api/session', { token })).status).toBe(401)
+    expect((await fetchFrom(n1, '/api/session', { json: { email, password } })).status).toBe(401)
+  })
+
+  test('the email address of a deleted account can register again on every node, even with the same idempotency key', async () => {
     const { apps } = await stockedShop({ nodes: 3 })
     const { email, password } = account
     const register = async (app: TestNode): Promise<string> => {
@@ -124,12 +130,12 @@ describe('sessions', () => {
     { email: account.email },
     [],
     null,
-  ])('rejects the account %j', async (json) => {
+  ])('rejects a registration with the invalid fields %j', async (json) => {
     const { app: n1 } = await stockedShop()
     expect((await fetchFrom(n1, '/api/accounts', { json })).status).toBe(400)
   })
 
-  test('the guest’s cart is merged, with a bearer token or a cookie', async () => {
+  test('registering with a guest’s session cookie merges the guest’s cart into the new account', async () => {
     const { app: n1 } = await stockedShop()
     const { token } = await guest(n1)
     await fetchFrom(n1, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 2 } })

@@ -40,7 +40,7 @@ function listLabels(form: string): string[] {
 }
 
 describe('every country', () => {
-  test('keeps exactly the fields it shows, requires those it marks, and prints them all', async () => {
+  test('stores exactly the fields that its form shows, requires those marked as required, and prints them all on the label', async () => {
     for (const country of countryCodes) {
       const typed = fillForm(country)
       const form = await renderForm(german, typed)
@@ -59,7 +59,7 @@ describe('every country', () => {
     }
   })
 
-  test('accepts its example postal codes in any case and spacing, and stores one spelling', () => {
+  test('accepts its example postal codes in any case and spacing, and normalizes them to one spelling', () => {
     for (const country of countryCodes)
       for (const example of getAddressRules(country).postalCode?.examples ?? []) {
         const spellings = [example, ` ${example.toLowerCase()} `, example.replace(/[ -]/g, '')]
@@ -70,7 +70,7 @@ describe('every country', () => {
       }
   })
 
-  test('finds each region by its code and its name, and a tax rate can name the code', () => {
+  test('finds each region by its code and by its name, and accepts the code in a tax rate', () => {
     for (const country of countryCodes)
       for (const { code, name, localName } of listRegions(country)) {
         const found = [code.toLowerCase(), name.toUpperCase(), localName].map((text) =>
@@ -121,7 +121,7 @@ test.each([
   ['MM', '0601001', '0601001'],
   ['MZ', '0101-01', '0101-01'],
   ['VE', '1010 a', '1010-A'],
-])('in %s, the postal code %s is %s', (country, typed, stored) => {
+])('in %s, the postal code %s is normalized to %s', (country, typed, stored) => {
   expect(normalizePostalCode(country, typed)).toBe(stored)
 })
 
@@ -145,7 +145,7 @@ test.each([
   ['EE', ' Harjumaa ', 'Harjumaa'],
   ['US', '', null],
   ['GB', 'IL', null],
-])('in %s, the region %s is %s', (country, typed, stored) => {
+])('in %s, the region %s is normalized to %s', (country, typed, stored) => {
   expect(normalizeRegion(country, typed)).toBe(stored)
 })
 
@@ -159,18 +159,18 @@ test.each([
   ['1-800-FLOWERS', '1-800-FLOWERS'],
   ['call me', null],
   ['ada1815@example.org', null],
-])('the telephone number %s is %s', (typed, stored) => {
+])('the telephone number %s is normalized to %s', (typed, stored) => {
   expect(normalizePhone(typed)).toBe(stored)
 })
 
-describe('the form', () => {
+describe('the address form', () => {
   test.each([
     ['US', ['Address', 'City', 'State', 'ZIP code']],
     ['DE', ['Address', 'Postal code', 'City']],
     ['GB', ['Address', 'Town or city', 'Postal code']],
     ['IE', ['Address', 'City', 'County (optional)', 'Eircode (optional)']],
     ['SG', ['Address', 'Postal code']],
-  ])('has the order and labels of %s', async (country, labels) => {
+  ])('shows the fields of %s in that country’s order and with its labels', async (country, labels) => {
     const shown = listLabels(await renderForm(english, { country }))
     expect(shown).toEqual([
       'Country',
@@ -180,7 +180,7 @@ describe('the form', () => {
     ])
   })
 
-  test('has two inputs for the lines of the street, and needs the first', async () => {
+  test('has two inputs for the street address, and requires the first', async () => {
     const typed = { country: 'DE', name: 'Ada', postalCode: '10115', city: 'Berlin', address2: ' 2. OG ' }
     expect(validateAddress(english, { ...typed, address: 'Weg 1' }).address.address).toBe('Weg 1\n2. OG')
     expect(Object.keys(validateAddress(english, typed).errors)).toEqual(['address'])
@@ -188,13 +188,13 @@ describe('the form', () => {
     expect(form).toMatch(/value="Weg 1"[^]*value="Haus B, 2. OG"/)
   })
 
-  test('of a Japanese shop has the local order and names', async () => {
+  test('uses the Japanese field order and region names in a Japanese shop', async () => {
     const form = await renderForm(new I18n('ja', () => 0), { region: 'Tokyo' })
     expect(listLabels(form).slice(2, 6)).toEqual(['Postal code', 'Prefecture', 'City (optional)', 'Address'])
     expect(form).toMatch(/value="13" selected>\s*東京都/)
   })
 
-  test('forgets a region that was chosen from another country’s list', async () => {
+  test('clears the region if it was chosen from the list of a different country', async () => {
     const typed = { ...fillForm('AU'), region: 'WA', fieldsCountry: 'US' }
     expect(validateAddress(english, typed).errors).toEqual({ region: 'Select a state.' })
     expect(await renderForm(english, typed)).not.toContain('value="WA" selected')
@@ -223,12 +223,12 @@ test.each<[Address, string]>([
   [{ country: 'SG', postalCode: '546080' }, 'SINGAPORE 546080|Singapore'],
   [{ country: 'PA', city: 'Colón', postalCode: '0301' }, 'Colón|0301|Panama'],
   [{ city: 'Berlin', postalCode: '10115' }, '10115 Berlin'],
-])('a label from Germany to %j ends with %s', (place, lines) => {
+])('the label of a parcel from Germany to %j ends with %s', (place, lines) => {
   const label = addressLines(english, { name: 'Ada', address: '1 Lane\nFlat 2', ...place }, 'DE')
   expect(label.join('|')).toBe(`Ada|1 Lane|Flat 2|${lines}`)
 })
 
-test('a label in the country’s own script has the local order', () => {
+test('an address written in the country’s own script is laid out in the local order', () => {
   const address = {
     name: '山田',
     address: '千代田1-1',

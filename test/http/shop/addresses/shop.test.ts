@@ -43,7 +43,7 @@ test.each([
   ['NY', '06390', false],
   ['OR', '10097', true],
   ['TN', '42223', true],
-])('an order to %s %s is placed; staff are warned: %s', async (region, postalCode, isWarned) => {
+])('an order to the state %s with the ZIP code %s is placed, and staff are warned of a mismatch: %s', async (region, postalCode, isWarned) => {
   const { app, order } = await setUp()
   const { status, json } = await order({ ...ada, region, postalCode })
   const { text } = await (await AdminClient.at(app)).get(`/admin/orders/${String(json['id'])}`)
@@ -52,7 +52,7 @@ test.each([
 })
 
 describe('the API', () => {
-  test('refuses an invalid address at its fields, and stores a valid one normalized', async () => {
+  test('refuses an invalid address with an error for each field, and normalizes a valid one', async () => {
     const { order, orders } = await setUp()
     const refused = await order({ ...ada, region: undefined, postalCode: 'banana' })
     expect(refused.status).toBe(400)
@@ -81,7 +81,7 @@ describe('the API', () => {
     }
   })
 
-  test('refuses free text where the tax depends on the region', async () => {
+  test('refuses an address in free text if the tax depends on the region', async () => {
     const { app, order } = await setUp()
     const rate = {
       country: 'US',
@@ -98,7 +98,7 @@ describe('the API', () => {
     )
   })
 
-  test('finds the order of a retry whose contact new rates have made invalid', async () => {
+  test('returns the existing order for a retry, even if new tax rates have made its address invalid', async () => {
     const { app, order, orders } = await setUp()
     const contact = { name: 'Max', address: '1 Lane, Albany', email: 'max@möbel.example' }
     const placed = await order(contact)
@@ -112,7 +112,7 @@ describe('the API', () => {
     expect(orders()).toHaveLength(1)
   })
 
-  test('applies the rules to saved addresses', async () => {
+  test('validates saved addresses by their country’s rules too', async () => {
     const { app, token } = await setUp()
     const put = (json: object) =>
       fetchFrom(app, '/api/account/addresses/home', { method: 'PUT', token, json })
@@ -124,7 +124,7 @@ describe('the API', () => {
   })
 })
 
-test('the checkout does not keep the state of a shopper who changes to the United Kingdom', async () => {
+test('the checkout drops the US state when the shopper changes the country to the United Kingdom', async () => {
   const { logIn, orders } = await setUp()
   const shopper = await logIn()
   await shopper.open('/checkout')
@@ -145,7 +145,7 @@ test('the checkout asks to complete a saved address that has no state', async ()
   expect(orders().map(({ contact }) => contact)).toEqual([ada])
 })
 
-test('the address book shows the fields of another country on request, and saves nothing yet', async () => {
+test('changing the country in the address book shows that country’s fields, without saving the address', async () => {
   const { app, user, logIn } = await setUp()
   const shopper = await logIn()
   await shopper.open('/account/addresses/new')
@@ -173,10 +173,10 @@ test('a packing slip names the country unless it is the shop’s own', async () 
   expect(await namesCountry()).toBe(true)
 })
 
-describe('what the reference data does not know', () => {
+describe('a value that the reference data does not list', () => {
   const doubted = { ...ada, region: 'Jefferson', postalCode: '123456' }
 
-  test('includes Paraguay’s codes and Sardinia’s provinces, which need no confirmation', async () => {
+  test('needs no confirmation if it is one of Paraguay’s new postal codes or Sardinia’s new provinces', async () => {
     const { addLamp, order } = await setUp()
     const { region: _region, ...rest } = ada
     expect((await order({ ...rest, country: 'PY', postalCode: '001015' })).status).toBe(201)
@@ -186,7 +186,7 @@ describe('what the reference data does not know', () => {
     )
   })
 
-  test('is kept by the API if it is confirmed, and staff are warned', async () => {
+  test('is accepted by the API as a region or postal code with `isConfirmed`, and staff are warned', async () => {
     const { app, order } = await setUp()
     const { email: _email, ...billingAddress } = doubted
     const refused = await order({ ...doubted, isConfirmed: true, billingAddress })
@@ -208,7 +208,7 @@ describe('what the reference data does not know', () => {
     expect((await clerk.post(`${path}/address`, { ...form, name: 'Eve' })).status).toBe(303)
   })
 
-  test('is ordered once the shopper confirms it, and is not asked about again', async () => {
+  test('is accepted at checkout once the shopper confirms it, and needs no confirmation for the next order', async () => {
     const { logIn, addLamp, orders } = await setUp()
     const shopper = await logIn()
     await shopper.open('/checkout')
@@ -223,12 +223,12 @@ describe('what the reference data does not know', () => {
     expect(orders().map(({ contact }) => contact)).toEqual([doubted, doubted])
   })
 
-  test.each(['BE1000000021', 'CY60000000S', 'IE7654086TO'])('makes %s no suspect VAT ID', async (vatId) => {
+  test.each(['BE1000000021', 'CY60000000S', 'IE7654086TO'])('is not flagged as a typing error if it is a VAT ID from a new number range, such as %s', async (vatId) => {
     expect(await isVatIdSuspect(vatId)).toBe(false)
   })
 
   test.each(['BE0403019262', 'BE04030192611', 'DE13669597', 'ATU1358562'])(
-    'leaves %s suspect',
+    'is flagged as a typing error if it is a VAT ID with a wrong length or check digit, such as %s',
     async (vatId) => {
       expect(await isVatIdSuspect(vatId)).toBe(true)
     },

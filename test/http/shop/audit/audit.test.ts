@@ -10,7 +10,7 @@ function call(app: TestNode, path: string, request: TestRequest = {}) {
   return fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin, ...request })
 }
 
-test('it has the key that changed the bank details, and no secret', async () => {
+test('the audit log records which API key changed the bank details, and contains no secrets', async () => {
   const app = await mailingShop()
   const { json: key } = await call(app, 'keys/erp', { method: 'PUT', json: { role: 'operator' } })
   const asKey = { method: 'PUT', headers: { authorization: `Bearer ${String(key['key'])}` } }
@@ -43,7 +43,7 @@ test('it has the key that changed the bank details, and no secret', async () => 
     expect(text).not.toContain(secret)
 })
 
-test('it has what was done to an order, and nothing that an erasure would have to remove', async () => {
+test('the audit log records the actions on an order, but none of the customer’s personal data', async () => {
   const app = await mailingShop()
   const { id } = await order(app)
   const clerk = await AdminClient.at(app)
@@ -65,7 +65,7 @@ test('it has what was done to an order, and nothing that an erasure would have t
   expect((await clerk.get('/admin/audit-log?type=order')).text).toContain('note added')
 })
 
-test('it has who hired and removed a person, without the password', async () => {
+test('the audit log records who added and removed a staff member, but not the password', async () => {
   const app = await mailingShop()
   const { id } = await hire(app, 'Pat', 'packer')
   await call(app, `staff/${id}`, { method: 'DELETE' })
@@ -90,7 +90,7 @@ test('it has who hired and removed a person, without the password', async () => 
   expect(page.text).toMatch(/Invitation valid until<\/span><\/small>\s*<ins>[A-Z][a-z]+ \d/)
 })
 
-test('it has who renewed an invitation, and who took a key over', async () => {
+test('the audit log records who renewed an invitation, and who took over an API key', async () => {
   const app = await mailingShop()
   const { client } = await hire(app, 'Ada', 'owner')
   const { id } = await invite(app, 'Bo', 'owner')
@@ -105,7 +105,7 @@ test('it has who renewed an invitation, and who took a key over', async () => {
   ])
 })
 
-test('each export but the catalog’s is recorded', async () => {
+test('the audit log records every export except that of the catalog', async () => {
   const app = await mailingShop()
   const clerk = await AdminClient.at(app)
   const paths = featureParts.routes
@@ -121,7 +121,7 @@ test('each export but the catalog’s is recorded', async () => {
   expect((await app.node.audit.list({ type: 'export', limit: 50 })).items).toHaveLength(paths.length)
 })
 
-test('it has neither the keys nor the values of a shopper’s metadata', async () => {
+test('the audit log contains neither the keys nor the values of a shopper’s metadata', async () => {
   const app = await mailingShop()
   const { token } = await guest(app)
   const item = { sku: 'LAMP', quantity: 1, metadata: { name: 'For Grace' } }
@@ -136,7 +136,7 @@ test('it has neither the keys nor the values of a shopper’s metadata', async (
   expect(text).not.toContain('Grace')
 })
 
-test('it has the end of a long text, if that is what changed', async () => {
+test('the audit log shows the end of a long text if the change is at its end', async () => {
   const app = await mailingShop()
   for (const iban of ['DE02', 'LT12']) {
     const { onDelivery } = app.node.payments.settings().value
@@ -148,7 +148,7 @@ test('it has the end of a long text, if that is what changed', async () => {
   ])
 })
 
-test('it has an import that changes only stock', async () => {
+test('the audit log records an import that changes only stock', async () => {
   const app = await mailingShop()
   const imported = await call(app, 'import', {
     type: 'text/csv',
@@ -161,7 +161,7 @@ test('it has an import that changes only stock', async () => {
   ])
 })
 
-test('the page has a label for what staff do to a shipment', async () => {
+test('the audit log page has readable labels for partial and canceled shipments', async () => {
   const app = await mailingShop()
   const { id } = await order(app, { paymentMethod: 'on-delivery' })
   await call(app, `orders/${id}/shipments`, { json: { reference: 'a', lines: [{ line: 0, quantity: 1 }] } })
@@ -170,7 +170,7 @@ test('the page has a label for what staff do to a shipment', async () => {
   expect(text).toMatch(/shipment canceled[^]*partially shipped/)
 })
 
-test('it has the hold that a shipment has overridden', async () => {
+test('the audit log records which hold was overridden when staff ship an order that is on hold', async () => {
   const app = await mailingShop()
   const { id } = await order(app)
   const statement = { name: 'Ada', email: contact.email, order: 'S-000001' }
@@ -189,7 +189,7 @@ test('it has the hold that a shipment has overridden', async () => {
   ])
 })
 
-test('it has every changed price of a product with many variants', async () => {
+test('the audit log records every changed price of a product with many variants', async () => {
   const app = await mailingShop()
   for (const amount of [100, 1]) {
     const variants = Array.from({ length: 30 }, (_, size) => ({

@@ -23,7 +23,7 @@ async function openLog(app: TestNode, clerk: AdminClient): Promise<AuditEntry[]>
   return json['items'] as unknown as AuditEntry[]
 }
 
-test('the log opens after every kind of command that it records, and names who sent it', async () => {
+test('every kind of audited command adds a readable entry to the audit log that names who sent it', async () => {
   const app = await mailingShop()
   const { node, host } = app
   const clerk = await AdminClient.at(app)
@@ -185,7 +185,7 @@ test('the log opens after every kind of command that it records, and names who s
   }
 })
 
-test('it opens with entries that have no author, or exceed the limits of input', async () => {
+test('the audit log stays readable if an entry has no author, or has values that exceed the input limits', async () => {
   const app = await mailingShop()
   const clerk = await AdminClient.at(app)
   await expect
@@ -202,7 +202,7 @@ test('it opens with entries that have no author, or exceed the limits of input',
   expect((await app.node.audit.list({ q: 'unknown', type: 'redirect', limit: 9 })).items).toHaveLength(1)
 })
 
-test('large entries are read in parts that fit into a response between nodes', async () => {
+test('large audit entries are read in pages small enough for a response between nodes', async () => {
   const { node, host } = await mailingShop()
   const value = '語'.repeat(200)
   const changes = Array.from({ length: 20 }, () => ({ field: value, before: value, after: value }))

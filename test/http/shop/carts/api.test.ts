@@ -22,7 +22,7 @@ async function shop(options?: ShopOptions): Promise<TestShop & { n1: TestNode }>
 const variant = expect.stringMatching(/^var_/)
 
 describe('the cart', () => {
-  test('add, set, remove, clear', async () => {
+  test('items can be added, set to a quantity, removed and cleared', async () => {
     const { n1 } = await shop()
     const { token } = await guest(n1)
     const added = await fetchFrom(n1, '/api/cart/items', { token, json: { sku: 'SHIRT-S', quantity: 2 } })
@@ -72,7 +72,7 @@ describe('the cart', () => {
     expect(response.json['errors']?.[0]?.['path']).toBe('quantity')
   })
 
-  test('handles unknown SKUs, draft products and idempotency keys', async () => {
+  test('adding an unknown SKU or a draft product fails, and an addition counts once per idempotency key', async () => {
     const { n1 } = await shop()
     const { token } = await guest(n1)
     const add = async (sku: string, headers: { [name: string]: string } = {}) =>
@@ -103,7 +103,7 @@ describe('orders', () => {
     return { ...made, token, user, hash: String(cart.json['hash']), order }
   }
 
-  test('place, read, cancel', async () => {
+  test('a shopper can place an order once per idempotency key, read it and cancel it, and no other shopper can', async () => {
     const { n1, token, order, hash, user } = await shopping()
     const body = { hash, contact: { name: 'Ada', email: 'ada@example.org' }, note: 'Ring twice' }
     const placed = await order(body)
@@ -210,7 +210,7 @@ describe('orders', () => {
       expect((await order(body)).status).toBe(400)
   })
 
-  test('admin API: lists and ships orders, rejects a second change, and reads carts', async () => {
+  test('staff can list and ship orders and read carts through the admin API, but cannot cancel a shipped order', async () => {
     const { n1, token, order, user } = await shopping()
     const { json } = await order({ hash: '*' })
     const id = String(json['id'])

@@ -11,7 +11,7 @@ async function visit() {
   return { app, shopper: new Shopper(app) }
 }
 
-test('the first addition creates a guest; the quantity can then be typed or stepped', async () => {
+test('the first “Add to cart” creates a guest session, and the quantity can then be typed or changed with the plus and minus buttons', async () => {
   const { shopper } = await visit()
   await shopper.open('/products/lamp')
   await shopper.send('/cart/items', { quantity: '2' })
@@ -28,7 +28,7 @@ test('the first addition creates a guest; the quantity can then be typed or step
   expect(shopper.cookie('souk_items')).toBe('0')
 })
 
-test('without JavaScript, an addition counts once until the cart page has confirmed it', async () => {
+test('without JavaScript, repeating “Add to cart” adds the item only once until the browser has loaded the cart page', async () => {
   const { app, shopper } = await visit()
   await shopper.open('/products/lamp')
   const form = shopper.form('/cart/items')
@@ -54,7 +54,7 @@ test('without JavaScript, an addition counts once until the cart page has confir
   expect(shopper.cookie('souk_items')).toBe('7')
 })
 
-test('fragments report additions and changes, and offer to undo a removal', async () => {
+test('a cart change sent by a script returns an HTML fragment that confirms it, with an undo button after a removal', async () => {
   const { shopper } = await visit()
   const added = await shopper.post('/cart/items', { sku: 'LAMP', quantity: '2', key: 'a' }, htmxHeaders)
   expect(added.text).toMatch(/^<div class="added">[^]*2 × Brass Lamp[^]*\$259\.98[^]*href="\/cart"/)
@@ -80,7 +80,7 @@ test.each(['0', '', 'abc', '-1', '1.5', '1000'])(
   },
 )
 
-test('an item whose additions sum to more than 999 can be removed and restored', async () => {
+test('an item whose additions sum to more than the limit of 999 can be removed, and undo restores 999', async () => {
   const { shopper } = await visit()
   for (const key of ['a', 'b']) await shopper.post('/cart/items', { sku: 'LAMP', quantity: '999', key })
   expect(shopper.form('/cart/change')['quantity']).toBe('1998')
@@ -114,7 +114,7 @@ test('checkout is not offered until items that are no longer for sale are remove
   expect(shopper.text).not.toContain('href="/checkout"')
 })
 
-test('items added by a cart merge are listed by title', async () => {
+test('after a guest’s cart is merged, the cart page lists the added items by title', async () => {
   const { app, shopper } = await visit()
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
   const { carts } = app.node

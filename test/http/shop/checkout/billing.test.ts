@@ -40,15 +40,15 @@ test.each([
   ['094259216', 'GR', 'EL094259216'],
   ['136695976', undefined, null],
   ['none', 'DE', null],
-])('the VAT ID %s in %s is stored as %s', (typed, country, stored) => {
+])('the VAT ID %s, typed for the country %s, is stored as %s', (typed, country, stored) => {
   expect(normalizeVatId(typed, country)).toBe(stored)
 })
 
-test('a pending order keeps them in its cart', () => {
+test('a pending order keeps its company, VAT ID and billing address while it is stored in the cart', () => {
   expect(parseIntent(canonicalIntent(intent({ contact, tags: [], dots: [] }))).contact).toEqual(contact)
 })
 
-test('a gift is invoiced to its buyer, without JavaScript, and a wrong check digit only warns', async () => {
+test('an order with a separate billing address is invoiced to that address, and a wrong check digit in the VAT ID only causes a warning', async () => {
   const app = await openShop()
   const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
@@ -80,7 +80,7 @@ test('a gift is invoiced to its buyer, without JavaScript, and a wrong check dig
   expect(invoice?.taxes).toMatchObject([{ rate: '19' }])
 })
 
-test('the API checks them, and they are part of what a key ordered', async () => {
+test('the API validates the VAT ID and billing address, and refuses a retry that changes them', async () => {
   const order = await prepareOrder(await openShop())
   const wrong = { ...contact, vatId: '?', billingAddress: { ...billingAddress, postalCode: 'x' } }
   expect((await order(wrong))['errors']).toMatchObject([
@@ -94,7 +94,7 @@ test('the API checks them, and they are part of what a key ordered', async () =>
   )
 })
 
-test('staff find, export, correct and erase them', async () => {
+test('staff can search, export, correct and erase an order’s company, VAT ID and billing address', async () => {
   const app = await openShop()
   const id = String((await (await prepareOrder(app))(contact))['id']) as OrderId
   const search = async (q: string) => (await app.node.orders.list({ q, limit: 1 })).items.length

@@ -60,7 +60,7 @@ describe('the checkout', () => {
     expect(shopper.text).toContain('Thank you')
   })
 
-  test('a line break counts as one character, as in the browser', async () => {
+  test('counts a line break as one character toward a length limit, as the browser does', async () => {
     const { shopper, orders } = await atCheckout()
     const lines = (length: number): string => 'a\r\n'.repeat(length / 2)
     await shopper.send('/checkout', { ...ada, address: `${lines(298)}b`, note: `${lines(1_998)}b` })

@@ -24,7 +24,7 @@ async function listReads({ host }: TestNode, shopper: Shopper, path: string): Pr
   return [...query.mock.calls.map(([definition]) => definition), ...requests].map(({ kind }) => kind).sort()
 }
 
-test('no page asks for the orders of a guest who has none', async () => {
+test('no storefront page queries the orders of a guest who has never ordered', async () => {
   const { app, shopper } = await shopperWithCart()
   for (const path of ['/', '/products/lamp', '/cart', '/checkout', '/login', '/register', '/forgot']) {
     expect(await listReads(app, shopper, path), path).toEqual([])
@@ -42,7 +42,7 @@ test('a guest who has ordered finds the forms prefilled', async () => {
   expect(shopper.form('/checkout')).toMatchObject(ada)
 })
 
-test('pages read an account once, and its orders only if it has no saved address', async () => {
+test('a page reads the account only once, and the checkout reads past orders only if the account has no saved address', async () => {
   const { app, shopper } = await shopperWithCart()
   await shopper.open('/register')
   await shopper.send('/register', { name: ada.name, email: ada.email, password })

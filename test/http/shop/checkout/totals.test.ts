@@ -27,7 +27,7 @@ async function atCheckout(quantity = 1) {
   }
 }
 
-test('the cart shows its estimate, the way to free shipping, and sold-out lines', async () => {
+test('the cart page shows the estimated total, the amount missing for free shipping, and sold-out items', async () => {
   const { app, shopper, read } = await atCheckout()
   await shopper.open('/cart')
   expect(read()).toContain('Add $51.00 more for free shipping.')
@@ -38,8 +38,8 @@ test('the cart shows its estimate, the way to free shipping, and sold-out lines'
   expect(shopper.text).not.toContain('href="/checkout"')
 })
 
-describe('the total', () => {
-  test('follows the address and the shipping method, and is the one that is ordered', async () => {
+describe('the checkout’s total', () => {
+  test('is updated for the address and the shipping method, and the order is placed at that total', async () => {
     const { shopper, send, read, orders } = await atCheckout()
     expect(read()).toContain('Standard Delivery in 3–5 days $5.00 Express Delivery in 1 day $15.00')
     await send({ country: 'DE', step: 'update' })
@@ -57,7 +57,7 @@ describe('the total', () => {
     expect(read()).toMatch(/Pay by .* Express · Delivery in 1 day \$68\.90/)
   })
 
-  test('is shown again, without a log entry, if it differs at submission', async () => {
+  test('is shown again for review, and no order is submitted, if it has changed when the shopper orders', async () => {
     const { app, shopper, send, read, orders } = await atCheckout()
     expect(await send({ region: 'OR', postalCode: '97201' })).toBe(409)
     expect(orders()).toEqual([])
@@ -74,7 +74,7 @@ describe('the total', () => {
   })
 })
 
-test('only countries with a rate are offered, unless nothing is shipped', async () => {
+test('the checkout offers only countries with a shipping rate, unless the cart needs no shipping', async () => {
   const { app, shopper, send, read, countries, orders } = await atCheckout(5)
   expect(countries()).toEqual(['DE', 'US'])
   expect(await send({ country: 'FR' })).toBe(422)
@@ -103,7 +103,7 @@ describe('a discount code', () => {
     expect(read()).not.toContain('Discount code')
   })
 
-  test('is applied, survives a wrong one, is replaced and is removed', async () => {
+  test('stays applied when the shopper tries an invalid one, and can be replaced or removed', async () => {
     const { app, send, read } = await atCheckout()
     await putCode(app.node, 'BIG', { subtotalMin: 5_000 })
     await putCode(app.node, 'SHIP', { value: { type: 'free-shipping' } })
@@ -118,7 +118,7 @@ describe('a discount code', () => {
     expect(read()).toContain('Total $58.90')
   })
 
-  test('that is only typed holds up the order until the shopper has seen its effect', async () => {
+  test('that was typed but not applied is applied first, and the order waits until the shopper has seen the new total', async () => {
     const { send, read, orders } = await atCheckout()
     await send({ code: 'TEN' })
     expect(read()).toContain('Total $53.51')
@@ -131,7 +131,7 @@ describe('a discount code', () => {
     expect(orders()).toMatchObject([{ total: 5_351 }])
   })
 
-  test('that has ended since it was applied orders nothing', async () => {
+  test('that has expired since it was applied stops the order, and shows the total without it', async () => {
     const { app, send, read, orders } = await atCheckout()
     await send({ code: 'TEN', step: 'apply' })
     await putCode(app.node, 'TEN', { isEnabled: false })
@@ -141,7 +141,7 @@ describe('a discount code', () => {
   })
 })
 
-describe('a retry', () => {
+describe('resubmitting the checkout form', () => {
   async function atLastUnit() {
     const checkout = await atCheckout()
     await setStock(checkout.app.node, 'SHIRT-S', 1)
@@ -149,7 +149,7 @@ describe('a retry', () => {
     return checkout
   }
 
-  test('finds the order that took the last unit and use, even if the cart was filled again', async () => {
+  test('shows the existing order, even if that order took the last unit and the code’s last use, and the cart was filled again', async () => {
     const { shopper, orders } = await atLastUnit()
     const form = shopper.form('/checkout')
     await shopper.post('/checkout', form)
@@ -162,7 +162,7 @@ describe('a retry', () => {
     expect(orders().length).toBe(1)
   })
 
-  test('after an unknown outcome repeats the shipping method and the code', async () => {
+  test('after an unknown outcome sends the same shipping method and discount code, and so places no second order', async () => {
     const { app, send, read, orders } = await atLastUnit()
     const place = app.node.orders.place.bind(app.node.orders)
     vi.spyOn(app.node.orders, 'place').mockImplementationOnce(async (user, request) => {
@@ -175,7 +175,7 @@ describe('a retry', () => {
     expect(read()).toContain('Thank you')
   })
 
-  test('of a refused form with other values does not claim that it was ordered', async () => {
+  test('with changed values after a refusal says that the order has not been placed', async () => {
     const { app, shopper, send, read } = await atCheckout(2)
     await setStock(app.node, 'SHIRT-S', 1)
     const form = shopper.form('/checkout')
@@ -201,7 +201,7 @@ test('after `out-of-stock` the page says what is left, and one click adjusts the
   expect(orders()).toMatchObject([{ status: 'placed', lines: [{ quantity: 2 }], contact: ada }])
 })
 
-test('the order page explains a late refusal and an expiry', async () => {
+test('the order page explains why an order was refused after the checkout had responded, or why it expired', async () => {
   const { app, shopper, send, read, orders } = await atCheckout(3)
   await setStock(app.node, 'SHIRT-S', 2)
   await send()

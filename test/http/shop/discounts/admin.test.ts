@@ -33,7 +33,7 @@ describe('a discount code', () => {
     )
   })
 
-  test('gets each error at its field', async () => {
+  test('shows each validation error at its field in the form', async () => {
     const { app, fill } = await openAdmin()
     await fill(add, { code: 'SPRING', type: 'free-shipping' })
     const cases: [Fields, string][] = [
@@ -56,7 +56,7 @@ describe('a discount code', () => {
     ])
   })
 
-  test('keeps an exact end when it is disabled, and is not changed by a stale form', async () => {
+  test('keeps its exact end time when the form is saved, and cannot be changed or deleted by a stale form', async () => {
     const { app, clerk, open } = await openAdmin()
     const endsAt = '2027-03-01T11:30:00.000Z'
     const json = { value: { type: 'free-shipping' }, endsAt }

@@ -18,7 +18,7 @@ async function setUp(options?: ShopOptions) {
   }
 }
 
-test('a link keeps its code through browsing and registering, until the order', async () => {
+test('the code from a discount link stays saved while the shopper browses and registers, until the order is placed', async () => {
   const { app, shopper, addShirt, read } = await setUp()
   await shopper.open('/discount/ten?redirect=/products/shirt')
   expect(shopper.text).toBe((await new Shopper(app).open('/products/shirt')).text)
@@ -35,7 +35,7 @@ test('a link keeps its code through browsing and registering, until the order', 
   expect(shopper.cookie('souk_code')).toBeUndefined()
 })
 
-test('a link leads only into the shop', async () => {
+test('a discount link redirects only to paths within the shop', async () => {
   const { app } = await setUp()
   const targets = {
     'TEN?redirect=%2Fcollections%2Fsale&utm_source=a': '/collections/sale?utm_source=a',
@@ -49,7 +49,7 @@ test('a link leads only into the shop', async () => {
   }
 })
 
-test('a link confirms its code, or refuses it and keeps the earlier one', async () => {
+test('a discount link saves a usable code, and an expired or unknown code leaves the previously saved one in place', async () => {
   const { app, shopper, read } = await setUp()
   await putCode(app.node, 'OLD', { endsAt: '2001-01-01T00:00:00.000Z' })
   await putCode(app.node, 'SOON', { startsAt: '2999-01-01T00:00:00.000Z' })
@@ -69,7 +69,7 @@ test('a link confirms its code, or refuses it and keeps the earlier one', async 
   expect(shopper.text).toContain('role="button" href="/products"')
 })
 
-test('a wrong code is explained once, and counts as a guess in the cart and in a link', async () => {
+test('an invalid saved code is explained once and then forgotten, and invalid codes in the cart or in links count toward the limit on guessing', async () => {
   const budgets = { discountCodes: { shopper: { perSecond: 1e-6, burst: 3 } } }
   const { app, shopper, addShirt, read } = await setUp({ http: { budgets } })
   await addShirt()
@@ -86,7 +86,7 @@ test('a wrong code is explained once, and counts as a guess in the cart and in a
   expect(read()).toMatch(/TEN isn’t applied. We can’t check .* Total \$49.00/)
 })
 
-test('a removed code does not return', async () => {
+test('a code from a discount link is not applied again after the shopper has removed it', async () => {
   const { shopper, addShirt, read } = await setUp()
   await addShirt()
   await shopper.open('/discount/TEN?redirect=/checkout')
@@ -95,7 +95,7 @@ test('a removed code does not return', async () => {
   expect(read()).not.toContain('TEN')
 })
 
-test('an automatic discount shows in the cart, and the checkout says why a code is not used', async () => {
+test('an automatic discount appears in the cart, and the checkout explains that a code which saves less is not used', async () => {
   const { app, shopper, addShirt, read } = await setUp()
   await putCode(app.node, 'SPRING', { isAutomatic: true, value: { type: 'percent', percent: '20' } })
   await addShirt()
@@ -111,7 +111,7 @@ test('an automatic discount shows in the cart, and the checkout says why a code 
   ])
 })
 
-test('each shipping method shows the price that choosing it gives', async () => {
+test('the checkout lists each shipping method at the price that the shopper would pay after choosing it', async () => {
   const { app, shopper, addShirt, read } = await setUp()
   const shippingRates = [shippingRate('Post', 490), shippingRate('Express', 990)]
   await configure(app.node, { country: 'US', shippingRates })

@@ -4,7 +4,7 @@ import { AdminClient, placeGuestOrder } from '#test/http/admin-client.ts'
 
 const email = 'Ada@Example.org'
 
-test('the API previews, erases, reports a pending erasure, and does not log the email', async () => {
+test('the erasure API previews and erases a person’s data, defers it for an open order until that ships, and never logs the email address', async () => {
   const { app, logged } = await stockedShop()
   const { id } = await placeGuestOrder(app, 'Ada')
   const path = `/api/admin/orders/${id}`
@@ -43,7 +43,7 @@ test('the API previews, erases, reports a pending erasure, and does not log the 
   expect(JSON.stringify(logged)).not.toMatch(/ada@/i)
 })
 
-test('the admin page erases only after the confirmation', async () => {
+test('the admin page erases a customer’s data only after staff confirm the preview', async () => {
   const { app } = await stockedShop()
   const { id } = await placeGuestOrder(app, 'Ada')
   const clerk = await AdminClient.at(app)

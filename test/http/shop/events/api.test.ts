@@ -39,7 +39,7 @@ async function frames(
   return whole()
 }
 
-test('a client reads each order once, page by page, and resumes from its cursor', async () => {
+test('a client of the event feed reads each order once, page by page, and resumes from its cursor', async () => {
   const { app } = await stockedShop()
   const start = (await fetchFrom(app, `${path}?after=latest`, { headers: asAdmin })).json
   expect(start).toMatchObject({ items: [], more: false })
@@ -86,7 +86,7 @@ test('a stream continues after a page that exceeds its queue limit', async () =>
   expect(await frames(app, changes, {}, 'product.updated&limit=4')).toHaveLength(changes)
 })
 
-test('a stream that catches up reads one page per tick, even if no event matches', async () => {
+test('a stream that is catching up yields to the event loop after each page, even if no event matches', async () => {
   const { app } = await stockedShop()
   await order(app, 'a')
   const read = app.node.feed.read.bind(app.node.feed)
@@ -103,7 +103,7 @@ test('a stream that catches up reads one page per tick, even if no event matches
   expect(hadTicked).not.toContain(false)
 })
 
-test('an expired cursor returns the export URLs for a resync', async () => {
+test('an expired cursor gets an error with the export URLs from which the client can resynchronize', async () => {
   const { app } = await stockedShop()
   const credentials = { email: 'ada@example.test', password: 'correct horse' }
   expect((await fetchFrom(app, '/api/accounts', { json: credentials })).status).toBe(201)

@@ -16,7 +16,7 @@ async function setUp() {
   return { ...shop, get, post, list }
 }
 
-test('issues an invoice once, and lists, filters and pages documents', async () => {
+test('the API issues an order’s invoice only once, and lists invoices with filters and paging', async () => {
   const { app, get, post, list } = await setUp()
   const first = await buyLamps(app, { isPaid: false })
   expect(await list('')).toEqual([])
@@ -53,7 +53,7 @@ test('issues an invoice once, and lists, filters and pages documents', async () 
   })
 })
 
-test('the export has a row per document and rate, with negative credit notes and no formulas', async () => {
+test('the CSV export has one row per document and tax rate, with negative amounts for credit notes and escaped formulas', async () => {
   const { app, get } = await setUp()
   const { id } = await buyLamps(app, { contact: { ...buyerContact, name: '=1+1' } })
   await returnLamp(app, id)
@@ -67,7 +67,7 @@ test('the export has a row per document and rate, with negative credit notes and
   expect(text.trim()).toBe((await get('/api/admin/invoices/INV-000001')).text)
 })
 
-test.for(['orders', 'invoices'])('a spreadsheet program reads the export of %s unchanged', async (name) => {
+test.for(['orders', 'invoices'])('the CSV export of %s marks values such as postal codes, so that a spreadsheet program does not alter them', async (name) => {
   const { app } = await setUp()
   const { id } = await buyLamps(app, {
     contact: { ...buyerContact, postalCode: '01067', address: 'Weg 1; Hof', name: 'DEC-25', city: '50%' },
@@ -88,7 +88,7 @@ test.for(['orders', 'invoices'])('a spreadsheet program reads the export of %s u
   expect(await download('?decimalMark=comma')).toMatch(/^\uFEFFNumber;(?=[^]*;"264,88")[^]*;'01067;/)
 })
 
-test('shoppers read their own documents, and no others', async () => {
+test('shoppers can read the invoices of their own orders, and no others', async () => {
   const { app, get } = await setUp()
   const own = await buyLamps(app)
   const other = await buyLamps(app)
@@ -103,7 +103,7 @@ test('shoppers read their own documents, and no others', async () => {
   expect((await fetchFrom(app, `${path}/INV-000001`)).status).toBe(401)
 })
 
-test('after an erasure by the address on the invoice, only staff see the buyer', async () => {
+test('after a customer’s data is erased, only staff still see the buyer on the invoice', async () => {
   const { app, get, post } = await setUp()
   const email = 'shared@example.org'
   const account = await fetchFrom(app, '/api/accounts', { json: { email, password: 'a long password' } })

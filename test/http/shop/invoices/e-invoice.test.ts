@@ -41,7 +41,7 @@ const reassignment: Invoice = {
   total: 0,
 }
 
-test('the lines at each rate sum to its net amount, and each is its quantity times its price', () => {
+test('an e-invoice’s lines add up to each tax rate’s net amount, and each line’s amount is its quantity times its price', () => {
   for (const invoice of [reassignment, ...issueRandomDocuments(60, 1)]) {
     const lines = toEInvoice(i18n, invoice, toSheet(i18n, invoice), 2)!['ubl:Invoice']['cac:InvoiceLine']
     for (const { rate, net } of invoice.taxes) {
@@ -58,7 +58,7 @@ test('the lines at each rate sum to its net amount, and each is its quantity tim
   }
 })
 
-test('a document that can’t be valid is no e-invoice, and says why', () => {
+test('an invoice that cannot meet EN 16931 gets no e-invoice, and the reason is reported', () => {
   const { vatId: _vatId, ...rest } = seller
   const withoutIds = { ...base, seller: { ...rest, taxId: '' } }
   expect(findEInvoiceProblem(withoutIds, 2)).toMatch(/neither a VAT ID/)
@@ -67,7 +67,7 @@ test('a document that can’t be valid is no e-invoice, and says why', () => {
   expect(toEInvoice(i18n, withoutIds, toSheet(i18n, withoutIds), 2)).toBeNull()
 })
 
-test('a buyer with a VAT ID gets Factur-X, in which no name is markup', async () => {
+test('the PDF for a buyer with a VAT ID embeds Factur-X XML, with special characters in names escaped', async () => {
   const { app } = await startShop()
   const pdf = await renderPdf(app, base)
   expect(pdf.toString('latin1')).toMatch(/<fx:ConformanceLevel>EN 16931<[^]*<pdfaid:part>3</)
@@ -94,7 +94,7 @@ describe('the XML', () => {
     return xml.replaceAll(/>\s+</g, '><').replaceAll(/\b(?:ram|udt):/g, '')
   }
 
-  test('has the country of delivery, and no date of one that has not happened', async () => {
+  test('names the country of delivery, and has a delivery date only if the order was delivered', async () => {
     const invoice = await toXml({})
     expect(invoice).toContain('<ShipToTradeParty><PostalTradeAddress><CountryID>DE<')
     expect(invoice).toContain('<TypeCode>386<')
@@ -173,7 +173,7 @@ function validate(directory: string, stylesheet: string): string[] {
 }
 
 test(
-  '100 random documents pass the rules of CEN, Factur-X and France',
+  '100 random invoices and credit notes pass the validation rules of EN 16931, Factur-X and France',
   { timeout: 600_000, ...needs(rulesRequirement) },
   async () => {
     const { app } = await startShop()

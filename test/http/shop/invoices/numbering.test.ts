@@ -6,7 +6,7 @@ import { createClient, listErrors, readFields } from '#test/http/shop/quotes/cli
 
 const page = '/admin/checkout/invoice-numbers'
 
-test('the form and the API set the numbers, and refuse unsafe prefixes and gaps alike', async () => {
+test('the form and the API both set the invoice numbering, and both refuse unsafe prefixes and gaps in the numbers', async () => {
   const { app } = await stockedShop()
   await configure(app)
   const clerk = await AdminClient.at(app)

@@ -28,7 +28,7 @@ async function switchMailOn({ node }: TestNode, cluster: SimulatedCluster, unver
   await expect.poll(() => node.mail.isConfigured()).toBe(true)
 }
 
-test('an invoice with an SVG logo of an earlier release is rendered without the logo', async () => {
+test('an invoice whose SVG logo was stored by an earlier release is rendered without the logo', async () => {
   const { app } = await stockedShop()
   await configure(app)
   await setBrand(app, { logo: toSvgLogo(toSvg('red')) })
@@ -38,7 +38,7 @@ test('an invoice with an SVG logo of an earlier release is rendered without the 
   expect(pdf).not.toContain('/Subtype /Image')
 })
 
-test('a PDF has the same bytes on every node and for everybody, whatever changes later', async () => {
+test('an invoice’s PDF has the same bytes on every node and for every reader, whatever changes later', async () => {
   const { app, apps } = await stockedShop({ nodes: 2 })
   await configure(app)
   await setBrand(app, { locale: 'de-DE', logo: await createLogo('red') })
@@ -61,7 +61,7 @@ test('a PDF has the same bytes on every node and for everybody, whatever changes
     expect(later.equals(first)).toBe(true)
 })
 
-test('only the order’s shopper gets its PDF, and only so often', async () => {
+test('other shoppers cannot download an invoice’s PDF, and its own shopper is rate limited', async () => {
   const budgets = { documents: { address: { perSecond: 0.001, burst: 1 } } }
   const { app } = await stockedShop({ http: { budgets } })
   await configure(app)
@@ -82,7 +82,7 @@ test('only the order’s shopper gets its PDF, and only so often', async () => {
   await download(app, staffPath)
 })
 
-test('the downloads of one order are limited, from however many addresses', async () => {
+test('PDF downloads are rate limited per order, even from many IP addresses', async () => {
   stubPdfs()
   const { app } = await stockedShop({ http: { budgets: { documents: computeBudgets(1e6).documents } } })
   await configure(app)
@@ -95,7 +95,7 @@ test('the downloads of one order are limited, from however many addresses', asyn
   expect(await get(other, 'INV-000002')).toBe(200)
 })
 
-test('each document reaches the buyer once as an attachment, beyond the limits on unverified addresses', async () => {
+test('each invoice and credit note is emailed to the buyer once as an attachment, regardless of the limits on email to unverified addresses', async () => {
   const { app, cluster } = await stockedShop()
   await switchMailOn(app, cluster, 1)
   await configure(app)
@@ -123,7 +123,7 @@ test('each document reaches the buyer once as an attachment, beyond the limits o
   expect((await download(app, staffPath)).equals(content)).toBe(true)
 })
 
-test('a backlog of invoices delays no other e-mail, and counts as the customers’', async () => {
+test('a backlog of invoice emails delays no other email, and is reported in the queue of emails to customers', async () => {
   const { app, cluster } = await stockedShop()
   const { mails } = cluster.network.mailServer
   const pdf = Promise.withResolvers<Uint8Array>()
@@ -159,7 +159,7 @@ test('an undeliverable invoice is listed, and can be sent again', async () => {
   expect(await listFailed()).toEqual([])
 })
 
-test('the queues are bounded and take turns; the thread outlives a failure, and ends when idle', async () => {
+test('the PDF thread serves its callers’ queues in turn, rejects requests beyond a full queue, recovers from a failure, and ends when idle', async () => {
   const thread = new PdfThread({ renderMs: 60_000, idleMs: 10 })
   const good = { ...toPdfRequest(), eInvoice: null }
   const ended: string[] = []
@@ -199,7 +199,7 @@ test('the bytes of a PDF do not depend on those that the thread rendered before'
   expect((await renderAll(requests.toReversed())).toReversed()).toEqual(await renderAll(requests))
 })
 
-test('wide amounts leave room for the tax rate', () => {
+test('in a PDF with very wide amounts, the tax rate still fits into its column', () => {
   const request = toPdfRequest()
   const rows = [['11%', 'IDR 118,000,000.00', 'IDR 12,980,000.00', 'IDR 130,980,000.00']]
   const taxes = { caption: '', heads: ['Tax rate', 'Net', 'Tax', 'Gross'], rows }
@@ -209,7 +209,7 @@ test('wide amounts leave room for the tax rate', () => {
   expect(text.mock.calls.map(([line]) => line)).toEqual(expect.arrayContaining(rows[0]!))
 })
 
-test('a PDF says so if, and only if, its font lacks a character', async () => {
+test('a PDF has a notice about unprintable characters if, and only if, its font lacks one', async () => {
   const thread = new PdfThread()
   const hasNotice = async (name: string): Promise<boolean> => {
     const request = toPdfRequest({ buyer: { name } })
@@ -221,7 +221,7 @@ test('a PDF says so if, and only if, its font lacks a character', async () => {
   await thread.stop()
 })
 
-test('a PDF is in English only if the font lacks characters of its locale', async () => {
+test('a PDF falls back to English only if the font lacks characters of its locale', async () => {
   const { app } = await stockedShop()
   await configure(app)
   await buyLamps(app)

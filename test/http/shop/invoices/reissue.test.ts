@@ -7,7 +7,7 @@ function reissue(app: TestNode, number: string) {
   return fetchFrom(app, `/api/admin/invoices/${number}/reissue`, { method: 'POST', headers: asAdmin })
 }
 
-test('after a correction, the order’s page offers a new invoice, and a double click makes one', async () => {
+test('after the buyer’s name is corrected, the order page offers to reissue the invoice, and a double click reissues it only once', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
   await configure(app)
@@ -42,7 +42,7 @@ test('after a correction, the order’s page offers a new invoice, and a double 
   expect((await clerk.get('/admin/invoices/CN-000002')).text).toContain('withdraws invoice INV-000001')
 })
 
-test('credit notes and invoices of canceled orders or erased customers are not issued anew', async () => {
+test('a credit note cannot be reissued, nor can the invoice of a canceled order or an erased customer', async () => {
   const { app } = await stockedShop()
   await configure(app)
   const canceled = await buyLamps(app)

@@ -9,7 +9,7 @@ import { company, issueInvoice, transfer } from './documents.ts'
 const { exemption: _exemption, ...base } = issueInvoice()
 const read = (changes: Partial<Invoice>) => toSheet(new I18n('en', () => 2), { ...base, ...changes })
 
-test('a document names the seller’s IDs, the company, its VAT ID and the recipient', () => {
+test('an invoice shows the seller’s tax IDs, the buyer’s company and VAT ID, and the recipient', () => {
   const { seller, parties } = read({
     buyer: { ...company, recipient: { ...buyer, name: 'Max', country: 'AT' } },
   })
@@ -20,7 +20,7 @@ test('a document names the seller’s IDs, the company, its VAT ID and the recip
   ])
 })
 
-test('a named tax has one row, although it is part of two rates', () => {
+test('a named tax such as GST is summed in one row, even if it is part of two tax rates', () => {
   const gst = (tax: number) => ({ name: 'GST', rate: '5', tax })
   const taxes = [
     { rate: '12', net: 10_000, tax: 1_200, parts: [gst(500), { name: 'RST', rate: '7', tax: 700 }] },
@@ -37,14 +37,14 @@ test('a named tax has one row, although it is part of two rates', () => {
   ])
 })
 
-test('the reason for no tax is the merchant’s note, or else a standard text', () => {
+test('an invoice without tax gives the merchant’s note as the reason, or else a standard text', () => {
   const reasons = ['', '§ 6 UStG'].map((note) => read({ exemption: { reason: 'export', note } }).remarks[0])
   expect(reasons).toEqual(['Tax-exempt export.', '§ 6 UStG'])
   const service = read({ exemption: { reason: 'export', note: '' }, requiresShipping: false })
   expect(service.remarks[0]).toBe('Exempt from tax.')
 })
 
-test('a price reduction has its amount, and is no discount', () => {
+test('a credit note shows a price reduction as a line with its amount, and not as a discount', () => {
   const lines = [{ title: 'Lamp', sku: null, quantity: 0, unitPrice: 11_900, amount: 3_000, rate: '19' }]
   const taxes = [{ rate: '19', net: 2_521, tax: 479 }]
   const { goods, sums } = read({
@@ -59,7 +59,7 @@ test('a price reduction has its amount, and is no discount', () => {
   expect(sums).toEqual([{ label: 'Total credit', value: '€30.00' }])
 })
 
-test('the account is shown while money is due, and its QR code only for euros', () => {
+test('an invoice shows the bank account only while money is due, and a QR code only for euros', () => {
   const shown = [{}, { currency: 'CHF' }, { amountDue: 0 }].map((changes) => {
     const { account, qrCode } = read({ payment: transfer, amountDue: 100, ...changes })
     return [account[1]?.value, qrCode !== null]
@@ -72,7 +72,7 @@ test('the account is shown while money is due, and its QR code only for euros', 
   ])
 })
 
-test('a credit note is listed with a minus, unless it only moves tax', () => {
+test('a credit note’s total is shown with a minus sign, unless it is zero', () => {
   const format = (total: number) =>
     formatInvoiceTotal(new I18n('en', () => 2), { ...base, kind: 'credit-note', total }, 'EUR')
   expect(format(100)).toBe('−€1.00')

@@ -22,7 +22,7 @@ async function setUp() {
   return { app, clerk: await AdminClient.at(app) }
 }
 
-test('a German invoice and its credit note state what § 14 UStG asks for, and never change', async () => {
+test('a German invoice and its credit note have the details that German VAT law (§ 14 UStG) requires, and never change', async () => {
   const { app, clerk } = await setUp()
   await configure(app)
   await setBrand(app, { name: 'Basar', locale: 'de-DE', texts: { 'sheet.item': 'Ware' } })
@@ -78,7 +78,7 @@ test('an invoice with net prices adds the tax, and states what is due', async ()
   )
 })
 
-test('only the order’s shopper, or whoever looks it up, opens its documents', async () => {
+test('only the order’s shopper, or a visitor who looks the order up and knows its postal code, can open its invoices', async () => {
   const { app } = await setUp()
   await configure(app)
   const own = await buyLamps(app)
@@ -101,7 +101,7 @@ test('only the order’s shopper, or whoever looks it up, opens its documents', 
   }
 })
 
-test('the lookup shows the buyer only to those who know the postal code, and limits guesses', async () => {
+test('the order lookup shows an invoice only to a visitor who enters the postal code, and limits guesses', async () => {
   const { app } = await setUp()
   await configure(app)
   const { number } = await buyLamps(app)
@@ -117,7 +117,7 @@ test('the lookup shows the buyer only to those who know the postal code, and lim
   expect((await open(buyer.postalCode)).status).toBe(429)
 })
 
-test('the lookup asks for the street of an address without a postal code', async () => {
+test('the order lookup asks for the street instead if the address has no postal code', async () => {
   const { app } = await setUp()
   await configure(app, { shippingRates: [] })
   const contact = { ...buyerContact, country: 'AE', region: 'DU', address: '12 Marina Walk,\nTower B' }
@@ -130,7 +130,7 @@ test('the lookup asks for the street of an address without a postal code', async
   expect(readDocuments(await lookUp(app, { ...lookup, proof: '12 marina walk tower b' }))).toHaveLength(1)
 })
 
-test('viewing issues nothing; printing issues what is missing, except for canceled orders', async () => {
+test('viewing an order issues no invoice, but printing invoices issues the missing ones, except for canceled orders', async () => {
   const { app, clerk } = await setUp()
   await setBrand(app, { name: 'Kiln', footer: { text: '1 Bazaar Street', links: [] } })
   const first = await buyLamps(app)
@@ -158,7 +158,7 @@ test('viewing issues nothing; printing issues what is missing, except for cancel
   expect(await search('%3F')).toBeNull()
 })
 
-test('the erasure pages say until when invoices keep the buyer', async () => {
+test('the erasure pages say until when invoices keep the buyer’s name and address', async () => {
   const { app, clerk } = await setUp()
   await configure(app)
   const { id } = await buyLamps(app)

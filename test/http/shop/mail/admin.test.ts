@@ -49,7 +49,7 @@ test('only an owner sees a password reset link', async () => {
   expect((await clerk.get('/admin/mail')).text).not.toMatch(/token=|name="senderAddress"/)
 })
 
-test('the dashboard says why emails wait, and they go out once that is fixed', async () => {
+test('the dashboard says why emails are waiting, and they are sent once the cause is fixed', async () => {
   const { app, cluster, clerk } = await startWithSmtp()
   const { mailServer } = cluster.network
   const dashboardSays = (text: string) =>
@@ -70,7 +70,7 @@ test('the dashboard says why emails wait, and they go out once that is fixed', a
   await vi.waitFor(() => expect(mailServer.mails.map(({ to }) => to)).toContain('ada@example.org'), waitMs)
 })
 
-test('a wrong address is marked and saves nothing, and a stale form overwrites nothing', async () => {
+test('the email settings are not saved if an address is invalid or the form is stale', async () => {
   const { app, cluster, clerk } = await startWithSmtp()
   const wrong = await clerk.post('/admin/mail', { ...addresses, merchantAddress: 'owner@', test: 'on' })
   expect(wrong.status).toBe(400)
@@ -94,7 +94,7 @@ test('a wrong address is marked and saves nothing, and a stale form overwrites n
   expect(cluster.network.mailServer.mails).toMatchObject([{ from: 'shop@example.org', to: 'bo@example.org' }])
 })
 
-test('with SMTP, the checklist asks for a sender address, and the email page for a public URL', async () => {
+test('with an SMTP server, the setup checklist asks for a sender address, and the email page warns of a missing public URL', async () => {
   const { clerk } = await startWithSmtp()
   const asksForSender = async () => (await clerk.get('/admin/setup')).text.includes('emails are sent from')
   expect(await asksForSender()).toBe(true)

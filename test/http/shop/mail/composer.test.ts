@@ -27,7 +27,7 @@ test('an e-mail has the shop’s language, texts, colors and time zone', async (
     expect(mail?.html).toContain(part)
 })
 
-test('an e-mail turns dark only if the shop does', async () => {
+test('an e-mail supports dark mode only if the shop’s theme does', async () => {
   const app = await mailingShop()
   await order(app)
   expect((await readMails(app))[0]?.html).not.toContain('dark')
@@ -42,7 +42,7 @@ test('the text of a French e-mail has a space before each colon', async () => {
   expect(new Set((await readMails(app))[0]?.text.match(/.:(?=\s)/g))).toEqual(new Set(['\u00a0:']))
 })
 
-test('no typed text adds markup or a header', async () => {
+test('text typed by shoppers or staff cannot inject HTML or a header into an e-mail', async () => {
   const app = await mailingShop()
   const markup = '"><script>alert(1)</script>'
   const texts = { 'mail.placed.subject': `{number}\r\nBcc: x@example.org`, 'mail.viewOrder': markup }
@@ -60,7 +60,7 @@ test('no typed text adds markup or a header', async () => {
   }
 })
 
-test('the logo is attached as an opaque PNG, and the name replaces one that can’t be shown', async () => {
+test('the logo is attached as an opaque PNG, and the shop’s name replaces a logo that can’t be shown', async () => {
   const app = await mailingShop()
   await order(app)
   const create = { width: 300, height: 100, channels: 4, background: '#00000000' } as const
@@ -80,7 +80,7 @@ test('the logo is attached as an opaque PNG, and the name replaces one that can�
   }
 })
 
-test('a confirmation has the legal texts in full only if the shop sells in the EEA', async () => {
+test('an order confirmation includes the full legal texts only if the shop sells in the EEA', async () => {
   const app = await mailingShop()
   const { settings } = app.node
   const text =
@@ -99,7 +99,7 @@ test('a confirmation has the legal texts in full only if the shop sells in the E
   expect(domestic?.text).not.toMatch(/Period|\/withdraw/)
 })
 
-test('a withdrawal’s receipt repeats typed text only to the address of a paid order', async () => {
+test('the receipt for a withdrawal repeats the text that was typed only if it goes to the email address of a paid order', async () => {
   const app = await mailingShop()
   await app.node.orders.change((await order(app)).id, { to: 'paid', reference: 'p' })
   for (const email of [contact.email, 'stranger@example.org']) {
@@ -119,7 +119,7 @@ test('a withdrawal’s receipt repeats typed text only to the address of a paid 
   ])
 })
 
-test('a reset link is mailed while it works, and the previous address learns of a change', async () => {
+test('a password reset link is emailed only while it is valid, and a change of email address notifies the previous address', async () => {
   const app = await mailingShop()
   const account = { email: contact.email, password: 'correct horse' }
   const token = String((await fetchFrom(app, '/api/accounts', { json: account })).json['token'])
@@ -135,7 +135,7 @@ test('a reset link is mailed while it works, and the previous address learns of 
   expect(await readMails(app, 'merchant')).toEqual([])
 })
 
-test('no e-mail about an unpaid order repeats its input; a paid one’s parcel names its address', async () => {
+test('e-mails about an unpaid order omit the text typed at checkout, while the shipping notice of a paid order shows the address', async () => {
   const app = await mailingShop()
   const text = 'pills.example'
   const typed = { name: text, address: text, city: text, region: text, postalCode: text, phone: text }

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest'
 import { fetchFrom, guest } from '#test/fixtures/shop.ts'
 import { contact, mailingShop } from './mailbox.ts'
 
-test.each([false, true])('pages promise an e-mail only if the shop sends them: %s', async (isConfigured) => {
+test.each([false, true])('storefront pages promise an e-mail only if SMTP is configured (configured: %s)', async (isConfigured) => {
   const app = await mailingShop()
   vi.spyOn(app.node.mail, 'isConfigured').mockReturnValue(isConfigured)
   const { token } = await guest(app)

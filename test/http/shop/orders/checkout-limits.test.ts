@@ -51,7 +51,7 @@ async function newShopper(app: TestNode) {
 }
 
 test.for(['quote', 'order', 'apply', 'update', 'submit'] as const)(
-  'after too many wrong codes by %s, no path tells a valid code from a wrong one',
+  'after too many wrong discount codes sent by way of %s, every endpoint returns 429 for valid and wrong codes alike',
   async (path) => {
     const app = await openWith({ discountCodes: { address: only(2) } })
     const guesser = await newShopper(app)
@@ -67,7 +67,7 @@ test.for(['quote', 'order', 'apply', 'update', 'submit'] as const)(
   },
 )
 
-test('concurrent guesses do not exceed the limit, and the retry of an order is exempt', async () => {
+test('concurrent quotes cannot exceed the limit on guessing discount codes, and the retry of an order is exempt from it', async () => {
   const shopper = await newShopper(await openWith({ discountCodes: { shopper: only(2) } }))
   expect(await shopper.order('TEN')).toBe(201)
   const statuses = await Promise.all(['A', 'B', 'C', 'D', 'E'].map(shopper.quote))
@@ -75,7 +75,7 @@ test('concurrent guesses do not exceed the limit, and the retry of an order is e
   expect(await shopper.order('TEN')).toBe(201)
 })
 
-test('concurrent orders do not exceed the limit on guesses, and a valid code uses none of it', async () => {
+test('concurrent orders cannot exceed the limit on guessing discount codes, and a valid code does not count toward it', async () => {
   const app = await openWith({ discountCodes: { address: only(2) } })
   for (let count = 0; count < 3; count += 1) expect(await (await newShopper(app)).order('TEN')).toBe(201)
   const guessers = await Promise.all(Array.from({ length: 6 }, () => newShopper(app)))
@@ -83,7 +83,7 @@ test('concurrent orders do not exceed the limit on guesses, and a valid code use
   expect(statuses.toSorted((one, other) => one - other)).toEqual([409, 409, 429, 429, 429, 429])
 })
 
-test('losing a sale does not use up an IP address’s orders, but attempts are limited', async () => {
+test('sold-out refusals do not count toward an IP address’s limit on orders, but have their own limit per shopper', async () => {
   const app = await openWith({ orders: { address: only(2) }, refusedOrders: { shopper: only(2) } })
   await setStock(app.node, 'LAMP', 1)
   const statuses: number[] = []

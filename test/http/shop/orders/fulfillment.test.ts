@@ -20,8 +20,8 @@ const read = async (app: TestNode, path: string) =>
   (await fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin })).json
 const pay = (app: TestNode, id: OrderId) => app.node.orders.change(id, { to: 'paid', reference: 'a' })
 
-describe('what needs no shipping', () => {
-  test('is never to ship, also without rates and methods, and its payment closes the order', async () => {
+describe('an order that needs no shipping', () => {
+  test('is never listed as to ship, even in a shop without shipping rates and payment methods, and is completed by its payment', async () => {
     const { app } = await stockedShop()
     await addCourse(app)
     await setStock(app.node, 'COURSE', 1)
@@ -48,7 +48,7 @@ describe('what needs no shipping', () => {
     expect(app.node.stock.isSoldOut(app.node.catalog.variantsBySku('COURSE' as Sku, 1)[0]!.id)).toBe(false)
   })
 
-  test('has a billing address, no word of shipping, and is erased once it is paid', async () => {
+  test('shows a billing address, never mentions shipping, and carries out a pending erasure once it is paid', async () => {
     const app = await mailingShop()
     await addCourse(app)
     const shopper = new Shopper(app)
@@ -72,7 +72,7 @@ describe('what needs no shipping', () => {
     expect((await app.node.orders.get(id)).order.contact).toBeUndefined()
   })
 
-  test('completes a free order at once, without spending an invoice number on it', async () => {
+  test('is completed at once, without an invoice, if it is free', async () => {
     const { app } = await stockedShop()
     await issueInvoices(app)
     await addCourse(app, 0)
@@ -81,7 +81,7 @@ describe('what needs no shipping', () => {
     expect(app.host.stores.shop.invoices.listNumbers(id)).toEqual([])
   })
 
-  test('has an invoice that says nothing of a shipment', async () => {
+  test('has an invoice that does not mention a shipment', async () => {
     const { app } = await stockedShop()
     await issueInvoices(app)
     await addCourse(app)
@@ -91,7 +91,7 @@ describe('what needs no shipping', () => {
     expect(text).not.toContain('before shipment')
   })
 
-  test('keeps a free order within the limits on unpaid orders if it takes tracked stock', async () => {
+  test('stays open if it is free but takes tracked stock, so that it counts toward the limits on unpaid orders', async () => {
     const { app } = await stockedShop()
     await addCourse(app, 0)
     await setStock(app.node, 'COURSE', 9)
@@ -102,7 +102,7 @@ describe('what needs no shipping', () => {
     expect((await read(app, `orders/${String(json['id'])}`))['status']).toBe('placed')
   })
 
-  test('is not in the parcel of a mixed order, which completes if its goods are refunded', async () => {
+  test('can be mixed with goods: the parcel lists only the goods, and refunding the goods completes the order', async () => {
     const app = await mailingShop()
     await addCourse(app)
     const sent = await order(app, 'COURSE', 'LAMP')
@@ -123,7 +123,7 @@ describe('what needs no shipping', () => {
 })
 
 describe('a backorder', () => {
-  test('is in lists, the product page, its API and the feed, with a date that moves daily', async () => {
+  test('is shown in product lists, the product page, the API and the product feed, with a shipping date that advances daily', async () => {
     const { app } = await stockedShop()
     const get = async (path: string) => await fetchFrom(app, path)
     const now = vi
@@ -157,7 +157,7 @@ describe('a backorder', () => {
     [0, 'all', 8],
     [7, 'part', 1],
   ])(
-    'with %i in stock is said from the cart to the admin, without a delivery time',
+    'with %i in stock is shown in the cart, the checkout, the e-mail and the admin, and hides the delivery time',
     async (inStock, extent, units) => {
       const app = await mailingShop()
       await allowBackorders(app.node, 'SHIRT-S', inStock)
@@ -192,7 +192,7 @@ describe('a backorder', () => {
   )
 })
 
-test('a pickup is never said to ship, and its e-mail says where it is ready', async () => {
+test('the e-mails about a pickup order never mention shipping, and say where to pick it up', async () => {
   const app = await mailingShop()
   const pickup = { instructions: 'Market Street 1, from 9 to 5' }
   await configure(app.node, { shippingRates: [shippingRate('Store', 0, { countries: ['*'], pickup })] })
@@ -207,7 +207,7 @@ test('a pickup is never said to ship, and its e-mail says where it is ready', as
   expect(mails.at(-1)!.text).toMatch(/You can now pick up[^]*Market Street 1/)
 })
 
-test('an export without the home tax still knows what needs no parcel and what is on backorder', async () => {
+test('an order abroad whose prices have the domestic tax deducted keeps each line’s `requiresShipping` and `backordered`', async () => {
   const { app } = await stockedShop()
   await addCourse(app, 1_190)
   await allowBackorders(app.node, 'LAMP', 0)

@@ -52,7 +52,7 @@ test.each([
   ['GB Flat 3, 12 High Street', 'High Street|12|Flat 3'],
   ['US 12 5th Avenue Apt 4B', '5th Avenue|12|Apt 4B'],
   ['US 1200 Route 66 #4', 'Route 66|1200|#4'],
-])('%j is %s', (text, expected) => {
+])('the address %j is split into the street, house number and addition %s', (text, expected) => {
   expect(split(text)).toBe(expected)
 })
 
@@ -101,6 +101,6 @@ test.each([
   'CA 3-12 Main Street',
   'US PO Box 12',
   'JP 1-2-3 Ginza',
-])('%j gets no number', (text) => {
+])('the address %j gets no house number, because that is missing or ambiguous', (text) => {
   expect(split(text)).toBeNull()
 })

@@ -14,7 +14,7 @@ function call(app: TestNode, path: string, json: object, method = 'POST') {
 
 // The first subtotal is within the limit, and its total with tax is not.
 test.for([unitsMax, unitsMax + 1])(
-  'a shopper can’t order %i units at the highest price',
+  'an order of %i units at the highest price is refused, because its total is too large',
   async (quantity) => {
     const app = await mailingShop()
     await addCourse(app, priceAmountMax)
@@ -30,7 +30,7 @@ test.for([unitsMax, unitsMax + 1])(
 test.for([
   { lineCount: 1, quantity: unitsMax },
   { lineCount: 20, quantity: 1_000_000 },
-])('staff can’t create an order of $lineCount × $quantity such units, or edit one to it', async (size) => {
+])('staff can’t create or edit an order to have $lineCount × $quantity units at the highest price', async (size) => {
   const app = await mailingShop()
   const { id } = await order(app)
   const line = { sku: 'LAMP', quantity: size.quantity, unitPrice: usd(priceAmountMax) }
@@ -44,7 +44,7 @@ test.for([
   }
 })
 
-test('the payments of an order have a limit', async () => {
+test('a payment is refused if the order’s payments would exceed twice the highest order total', async () => {
   const app = await mailingShop()
   const { id } = await order(app)
   await app.node.orders.change(id, { to: 'paid', reference: 'a', amount: 2 * orderTotalMax })
@@ -54,7 +54,7 @@ test('the payments of an order have a limit', async () => {
   })
 })
 
-test('reports survive the orders that release 1.0.0-rc.1 has accepted', async () => {
+test('admin pages and exports still work with the huge order totals that release 1.0.0-rc.1 accepted', async () => {
   const app = await mailingShop()
   const { node, host } = app
   const { id } = await order(app)

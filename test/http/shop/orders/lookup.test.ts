@@ -55,13 +55,13 @@ function addSecrets(order: OrderRecord): OrderRecord {
   }
 }
 
-test('the public view has only the fields that it names, at every depth', async () => {
+test('the public view of an order contains only the allowlisted fields, also in nested objects', async () => {
   const view = toPublicOrder(addSecrets((await setUp()).order))
   expect(JSON.stringify(view).match(secrets)).toBeNull()
   expect(view.holds).toEqual([])
 })
 
-test('a lookup, and all that its payment link opens, show only the public view', async () => {
+test('the order lookup, and every page that its payment link opens, reveal none of the order’s private data', async () => {
   const { app, order: stored, visitor, lookUp, token } = await setUp()
   const order = addSecrets(stored)
   vi.spyOn(app.node.orders, 'get').mockResolvedValue({ order, stale: false })
@@ -83,14 +83,14 @@ test('a lookup, and all that its payment link opens, show only the public view',
   expect((await open('/invoices/INV-000001/pdf?')).text).not.toContain('%PDF')
 })
 
-test('an erasure ends the lookup, also while the order is open', async () => {
+test('after its customer is erased, an order cannot be looked up, even while it is open', async () => {
   const { app, lookUp } = await setUp()
   const { number } = await buyLamps(app, { isPaid: false })
   await fetchFrom(app, '/api/admin/erasures', { headers: asAdmin, json: { email } })
   expect((await lookUp({ number })).status).toBe(404)
 })
 
-test('a document needs a proof also if the order has no recipient', async () => {
+test('after a lookup, opening an invoice requires a part of the billing address if the order has no shipping address', async () => {
   const { app, order, lookUp } = await setUp()
   const isOpened = async (contact: OrderRecord['contact'], proof: string): Promise<boolean> => {
     const page = { items: [{ ...order, contact }], next: null, stale: false }

@@ -64,7 +64,7 @@ test('the confirmation has totals, how to pay, and a link that opens the order i
   expect(copy?.text).not.toContain('token=')
 })
 
-test('each e-mail reports its own step, although all are composed after the last', async () => {
+test('each e-mail describes the order as of its own event, even if all are composed after the last change', async () => {
   const app = await mailingShop()
   const { orders } = app.node
   const { id } = await order(app)
@@ -103,7 +103,7 @@ test('each e-mail reports its own step, although all are composed after the last
   expectTexts(goodwill, 'refunded $1.00', 'In total, we’ve refunded $54.90')
 })
 
-test('a cancellation says why, and a payment after it promises a refund instead of a parcel', async () => {
+test('the cancellation e-mail gives the reason, and the e-mail about a later payment promises a refund instead of a parcel', async () => {
   const app = await mailingShop()
   const { id, user } = await order(app)
   await app.node.orders.cancel(user, id)
@@ -120,7 +120,7 @@ test('a cancellation says why, and a payment after it promises a refund instead 
   expectTexts(expired?.text, 'didn’t receive your payment in time')
 })
 
-test('a credit that settles an order is no payment', async () => {
+test('a credit that clears an order’s balance sends no “payment received” e-mail', async () => {
   const app = await mailingShop()
   const { id } = await order(app)
   await app.node.orders.change(id, { to: 'paid', reference: 'short', amount: 11_200 })
@@ -128,7 +128,7 @@ test('a credit that settles an order is no payment', async () => {
   expect((await readMails(app)).slice(2)).toMatchObject([{ subject: 'Order S-000001 was changed' }])
 })
 
-test('the confirmation and the shipping notice follow the payment method', async () => {
+test('the order confirmation and the shipping notice have the instructions for the order’s payment method', async () => {
   const app = await mailingShop(withGateway())
   await order(app, { paymentMethod: 'online' })
   const { id } = await order(app, { paymentMethod: 'on-delivery' })
@@ -140,7 +140,7 @@ test('the confirmation and the shipping notice follow the payment method', async
   for (const { text } of onDelivery) expect(text).toContain('Please pay $112.80 when you receive')
 })
 
-test('only a late refusal is mailed', async () => {
+test('a refused order sends an e-mail only if the refusal came after the checkout had responded', async () => {
   const app = await mailingShop()
   const refused = await order(app, { discountCode: 'UNKNOWN' })
   const late = { ...refused, isRefusedLate: true } as const
@@ -156,7 +156,7 @@ test('only a late refusal is mailed', async () => {
   )
 })
 
-test('an order without exactly one address is mailed only to the merchant', async () => {
+test('if an order’s email field is empty or is not a single address, only the merchant gets an e-mail', async () => {
   const app = await mailingShop()
   const { email: _email, ...address } = contact
   await order(app, { contact: address })
@@ -172,7 +172,7 @@ test('an order without exactly one address is mailed only to the merchant', asyn
   ])
 })
 
-test('an erased customer gets no link while the order is open, and no e-mail afterward', async () => {
+test('e-mails to an erased customer have no order link while the order is open, and stop once it is closed', async () => {
   const app = await mailingShop()
   const { id } = await order(app)
   await fetchFrom(app, '/api/admin/erasures', { headers: asAdmin, json: { email: contact.email } })
@@ -183,7 +183,7 @@ test('an erased customer gets no link while the order is open, and no e-mail aft
   expect(JSON.stringify(await readMails(app, 'merchant'))).not.toMatch(/Lovelace|ada@/)
 })
 
-test('an event without its own history entry is not told as an expiry or a new tracking number', async () => {
+test('an e-mail does not mistake a refund for an expiry, or an unrelated change for a new tracking number', async () => {
   const app = await mailingShop()
   const placed = await order(app)
   const entry = { at: placed.createdAt, by: 'system', amount: placed.total } as const
@@ -199,7 +199,7 @@ test('an event without its own history entry is not told as an expiry or a new t
   ).toBeNull()
 })
 
-test('the customer is told of a refund that failed, unless it was withdrawn or replaced', async () => {
+test('the customer gets an e-mail about a failed refund, unless staff withdrew it or another refund replaced it', async () => {
   const app = await mailingShop()
   const placed = await order(app)
   const compose = (by: 'system' | 'admin') => {
@@ -215,7 +215,7 @@ test('the customer is told of a refund that failed, unless it was withdrawn or r
   expect(await compose('system')).toBeNull()
 })
 
-test('a refund that staff may have recorded already sends no second e-mail', async () => {
+test('a gateway’s refund that may duplicate one recorded by staff sends no second e-mail', async () => {
   const app = await mailingShop()
   const placed = await order(app)
   const entry = { status: 'refunded', at: placed.createdAt, by: 'system', amount: 500 } as const
@@ -224,7 +224,7 @@ test('a refund that staff may have recorded already sends no second e-mail', asy
   expect(await composeFor(app, 'order.refunded', { ...refunded, holds: ['possible-duplicate'] })).toBeNull()
 })
 
-test('an uploaded photo stands beside its item, on the order’s page and attached to the e-mail', async () => {
+test('a product’s uploaded photo appears beside its item on the order page, and as an attachment of the e-mail', async () => {
   const app = await mailingShop()
   const png = await sharp({ create: { width: 400, height: 200, channels: 3, background: 'red' } })
     .png()

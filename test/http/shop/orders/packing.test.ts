@@ -32,7 +32,7 @@ test.for([
   'POST /admin/orders/pick-list',
   'POST /admin/orders/addresses',
   'POST /admin/orders/print',
-])('after %s, the shopper can only ask to cancel, and the merchant is told', async (route) => {
+])('after %s marks an order as being packed, the shopper can only request a cancellation, which is emailed to the merchant', async (route) => {
   const { app, id, cancel, clerk } = await start()
   const [method, path] = route.replace('ID', id).split(' ') as [string, string]
   if (path.startsWith('/api')) await fetchFrom(app, path, { headers: asAdmin })
@@ -47,7 +47,7 @@ test.for([
   expect(subjects.filter((subject) => subject.startsWith('Request to cancel'))).toHaveLength(1)
 })
 
-test('the form of an edit warns, and the API refuses one that has not confirmed the warning', async () => {
+test('editing an order that is being packed shows a warning, and the API refuses the edit without `ignorePacking`', async () => {
   const { app, id, clerk } = await start()
   await call(app, 'shipments/pick-list')
   const { text } = await clerk.get(`/admin/orders/${id}/edit`)
@@ -64,7 +64,7 @@ test('the form of an edit warns, and the API refuses one that has not confirmed 
   expect((await edit({ ignorePacking: true })).status).toBe(200)
 })
 
-test('a carrier’s file records a canceled order’s parcel only if staff say that it left', async () => {
+test('importing a tracking number for a canceled order records the shipment only if staff confirm that the parcel has left', async () => {
   const { app, id, number, cancel } = await start()
   expect((await cancel()).status).toBe(200)
   const upload = async (query: string) => {

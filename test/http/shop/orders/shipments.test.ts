@@ -17,7 +17,7 @@ async function listMails(app: TestNode, subject: RegExp) {
   return (await readMails(app)).filter((mail) => subject.test(mail.subject))
 }
 
-test('each shipment has one e-mail and one slip, and only the first collects on delivery', async () => {
+test('each shipment has its own e-mail and packing slip, and only the first asks for payment on delivery', async () => {
   const app = await mailingShop()
   const { id } = await order(app, onDelivery)
   const first = { reference: 'a', lines: one, carrier: 'UPS', tracking: '1Z1' }
@@ -60,7 +60,7 @@ test('each shipment has one e-mail and one slip, and only the first collects on 
   expect((await call(app, `orders/${id}/shipments/3/cancel`, { method: 'POST' })).status).toBe(409)
 })
 
-test('a double click on the order page makes one shipment, and the rest can be canceled', async () => {
+test('a double click on the order page creates one partial shipment, and the remaining items can be canceled', async () => {
   const app = await mailingShop()
   const { id } = await order(app, onDelivery)
   const clerk = await AdminClient.at(app)
@@ -82,7 +82,7 @@ test('a double click on the order page makes one shipment, and the rest can be c
   ).toBe('1')
 })
 
-test('the pick list and the address file have what is left of the orders to ship', async () => {
+test('the pick list and the carrier’s address file list the unshipped items of the orders that are ready to ship', async () => {
   const app = await mailingShop()
   const address = {
     ...contact,
@@ -126,7 +126,7 @@ test('the pick list and the address file have what is left of the orders to ship
   expect((await call(app, `shipments/addresses${selection}`)).status).toBe(409)
 })
 
-test('a file of tracking numbers reports each row, and ships nothing twice', async () => {
+test('importing a file of tracking numbers reports an outcome for each row, and importing it again ships nothing twice', async () => {
   const app = await mailingShop()
   const { id } = await order(app, onDelivery)
   await order(app, onDelivery)
@@ -165,7 +165,7 @@ test('a file of tracking numbers reports each row, and ships nothing twice', asy
   expect(await upload('', 'Name,Tracking\nAda,1')).toBe(400)
 })
 
-test('the admin imports only the orders that its preview showed', async () => {
+test('confirming an import of tracking numbers skips orders that have changed since the preview', async () => {
   const app = await mailingShop()
   const [, changed] = [await order(app, onDelivery), await order(app, onDelivery)]
   const clerk = await AdminClient.at(app)
@@ -186,7 +186,7 @@ test('the admin imports only the orders that its preview showed', async () => {
   expect((await clerk.post('/admin/orders/carrier/confirm', fields)).text).toContain('0 orders updated')
 })
 
-test('transfers are marked as paid once, with the amounts that the confirmation showed', async () => {
+test('bulk “Mark as paid” records each payment once, and skips an order whose amount due has changed since the confirmation page', async () => {
   const app = await mailingShop()
   const orders = [await order(app), await order(app)] as const
   const clerk = await AdminClient.at(app)
@@ -204,20 +204,26 @@ test('transfers are marked as paid once, with the amounts that the confirmation 
   expect(paid).toMatchObject([{ amount: orders[0].total }, { amount: 100 }])
 })
 
-test('a search leaves a tab without results, and an order leads to its neighbors in the list', async () => {
+test('a search without results in the current tab of the order list redirects to a search of all orders', async () => {
+  const app = await mailingShop()
+  await order(app, onDelivery)
+  await order(app)
+  const clerk = await AdminClient.at(app)
+  const { headers } = await clerk.get('/admin/orders?status=&open=to-ship&q=S-000002')
+  expect(headers.get('location')).toBe('/admin/orders?status=&q=S-000002')
+})
+
+test('“Next order” and “Previous order” follow the list’s filter, even from an order that has left the list', async () => {
   const app = await mailingShop()
   const [first, , third] = [await order(app, onDelivery), await order(app), await order(app, onDelivery)]
   const clerk = await AdminClient.at(app)
   const follow = async (path: string) => (await clerk.get(path)).headers.get('location')
-  expect(await follow('/admin/orders?status=&open=to-ship&q=S-000002')).toBe(
-    '/admin/orders?status=&q=S-000002',
-  )
   await app.node.orders.change(first.id, { to: 'shipped' })
   expect(await follow(`/admin/orders/${first.id}/neighbor?direction=next`)).toBe(`/admin/orders/${third.id}`)
   expect(await follow(`/admin/orders/${third.id}/neighbor?direction=previous`)).toContain('open=to-ship')
 })
 
-test('a read-only role gets no form, and changes nothing where one route does several things', async () => {
+test('a read-only role sees no order forms, and gets 403 for every change through the routes that handle several kinds of change', async () => {
   const app = await mailingShop()
   const { id } = await order(app, onDelivery)
   const token = String(
@@ -240,7 +246,7 @@ test('a read-only role gets no form, and changes nothing where one route does se
   )
 })
 
-test('the address file marks only formulas, because a carrier prints each mark', async () => {
+test('the carrier’s address file does not prefix values such as `12e` with an apostrophe, because the carrier would print it', async () => {
   const app = await mailingShop()
   await order(app, {
     ...onDelivery,

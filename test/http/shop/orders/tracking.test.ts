@@ -40,18 +40,18 @@ test.each([
   ['Pick-ups', undefined],
   ['Local pickups', undefined],
   ['DPD UK', undefined],
-])('%s names the carrier %s', (text, expected) => {
+])('the text %s is recognized as the carrier %s', (text, expected) => {
   expect(findCarrier(text)).toBe(expected)
 })
 
-test('only a web address is a link, and it keeps its commas', () => {
+test('only an HTTP URL without credentials counts as a tracking link, and a link is not split at its commas', () => {
   expect(splitTracking(`A 1, ${link}, www.b.example/2;C`)).toEqual(['A 1', link, 'www.b.example/2', 'C'])
   expect(trackingUrl({ tracking: 'www.b.example/2' })).toBe('https://www.b.example/2')
   for (const tracking of ['mailto:a@b.example', 'https://a:b@c.example/'])
     expect(trackingUrl({ tracking })).toBeNull()
 })
 
-test('the e-mail has the link of a known carrier, or the one that staff give', async () => {
+test('the shipping e-mail links to a known carrier’s tracking page, or to the link that staff entered', async () => {
   const app = await mailingShop()
   const ship = async (json: object) => {
     const { id } = await order(app, onDelivery)
@@ -65,7 +65,7 @@ test('the e-mail has the link of a known carrier, or the one that staff give', a
   expect((await ship({ url: 'mailto:a@b.example' })).json).toMatchObject({ errors: [{ path: 'url' }] })
 })
 
-test('a file names its carrier or its link, under known titles or chosen ones', async () => {
+test('a tracking file’s carrier and link columns are found by their usual titles, or can be chosen explicitly', async () => {
   const app = await mailingShop()
   for (let count = 0; count < 2; count += 1) await order(app, onDelivery)
   const file = readFileSync(new URL('../../../cases/import/tracking-provider.csv', import.meta.url), 'utf8')
@@ -77,7 +77,7 @@ test('a file names its carrier or its link, under known titles or chosen ones', 
   expect(await listLinks(app)).toEqual([expect.stringContaining('ups.com'), link])
 })
 
-test('the preview lets staff choose the columns, without another upload', async () => {
+test('the preview of a tracking file lets staff choose the columns, without uploading the file again', async () => {
   const app = await mailingShop()
   await order(app, onDelivery)
   const clerk = await AdminClient.at(app)
@@ -95,7 +95,7 @@ test('the preview lets staff choose the columns, without another upload', async 
   expect(await listLinks(app)).toEqual(['https://www.ups.com/track?tracknum=3S1'])
 })
 
-test('the forms start with the carrier of the last parcel', async () => {
+test('the shipping forms are prefilled with the carrier of the last parcel', async () => {
   const app = await mailingShop()
   const first = await order(app, onDelivery)
   const second = await order(app, onDelivery)

@@ -29,7 +29,7 @@ async function atCheckout(app: TestNode, quantity: number): Promise<Shopper> {
   return shopper
 }
 
-test('a client is an IPv4 address or an IPv6 /48, at any node and in any session', async () => {
+test('the limit on unpaid orders counts per IPv4 address or IPv6 /48, across all nodes and sessions', async () => {
   const { apps, app } = await stockedShop({ nodes: 2 })
   await setStock(app.node, 'LAMP', 10_000)
   const addresses = [
@@ -49,7 +49,7 @@ test('a client is an IPv4 address or an IPv6 /48, at any node and in any session
   expect(clients).toEqual(Array(4).fill({ client: expect.stringMatching(/^[\w-]{16}$/) }))
 })
 
-test('e-mail limits know the client of a password reset, and of an order without tracked stock', async () => {
+test('password resets and orders without tracked stock both record the client’s hashed IP address, for the limits on e-mail', async () => {
   const { app } = await stockedShop()
   const { id } = (await (await fillCart(app, { LAMP: 1 })).order()).json
   const json = { email: 'ada@example.org' }
@@ -61,13 +61,13 @@ test('e-mail limits know the client of a password reset, and of an order without
   expect(accounts.getResetClient(accounts.byEmail(json.email)!.id)).toEqual(client)
 })
 
-test('a retry from another network finds its order', async () => {
+test('the retry of an order from another IP address returns the same order', async () => {
   const { app } = await stockedShop()
   const { order } = await fillCart(app, { LAMP: 1 })
   expect((await order({}, '192.0.2.1', 'key')).json).toEqual((await order({}, '192.0.2.2', 'key')).json)
 })
 
-test('the checkout explains the limit, and takes the order once the merchant has raised it', async () => {
+test('the checkout explains the limit on unpaid orders, and accepts the order once the merchant has raised it', async () => {
   const { app } = await stockedShop()
   await setStock(app.node, 'LAMP', 1_000)
   const shopper = await atCheckout(app, 301)
@@ -82,7 +82,7 @@ test('the checkout explains the limit, and takes the order once the merchant has
   expect((await shopper.send('/checkout')).text).toContain('S-000001')
 })
 
-test('a shop without payment methods shows when an order to ship expires', async () => {
+test('in a shop without payment methods, the list of orders to ship shows when each unpaid order expires', async () => {
   const { app } = await stockedShop()
   await (await fillCart(app, { LAMP: 1 })).order()
   const clerk = await AdminClient.at(app)
@@ -103,7 +103,7 @@ test('payment on delivery needs a name and an address, also as the default metho
   expect((await order({ contact: ada })).status).toBe(201)
 })
 
-test('no refusal tells a stock that is not low, and a free one does not even compare it', async () => {
+test('an out-of-stock refusal reveals the quantity only if it is low, and a refusal for a sold-out item does not check the other items', async () => {
   const { app } = await stockedShop()
   await setStock(app.node, 'LAMP', 37)
   await setStock(app.node, 'SHIRT-S', 0)
@@ -114,7 +114,7 @@ test('no refusal tells a stock that is not low, and a free one does not even com
   expect(text).not.toContain('id="adjust"')
 })
 
-test('only an order that would be placed learns that an e-mail address has used a code', async () => {
+test('that an e-mail address has already used a once-per-customer code is revealed only by placing a valid order, never by a quote', async () => {
   const { app } = await stockedShop()
   await putCode(app.node, 'ONCE', { isOncePerCustomer: true })
   const choices = { discountCode: 'ONCE', contact: { email: ada.email } }

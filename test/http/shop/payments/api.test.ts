@@ -31,7 +31,7 @@ const patch = async (app: TestNode, id: string, json: object, more: TestRequest[
   await fetchFrom(app, `/api/admin/orders/${id}`, { method: 'PATCH', headers: { ...asAdmin, ...more }, json })
 
 describe('a shopper', () => {
-  test('can pay wherever the order is shown, until it is paid', async () => {
+  test('sees a payment link wherever the order is shown, until it is paid', async () => {
     const { app, shopper, id } = await atPayment()
     const other = new Shopper(app)
     const pages = async (): Promise<string[]> => [
@@ -49,7 +49,7 @@ describe('a shopper', () => {
     expect(shopper.path).toBe(`/orders/${id}?new=true`)
   })
 
-  test('an early return shows the payment as awaited, and the page polls for a limited time', async () => {
+  test('who returns before the payment is confirmed sees it as awaited, and the page polls for a limited time', async () => {
     const { shopper, id } = await atPayment()
     const back = await shopper.open(`/orders/${id}?new=true&paying=1`)
     expect(back.text).toMatch(
@@ -123,7 +123,7 @@ describe('an integration', () => {
     expect((await patch(app, id, { status: 'shipped' }, { 'if-match': next })).status).toBe(200)
   })
 
-  test('that pays an already canceled order reports that a refund is due', async () => {
+  test('that records a payment for a canceled order gets a response that a refund is due', async () => {
     const { app, id } = await atPayment()
     await patch(app, id, { status: 'cancelled' })
     const late = await patch(app, id, { status: 'paid', reference: 'pi_1' })
@@ -132,7 +132,7 @@ describe('an integration', () => {
     expect(back.json).toMatchObject({ status: 'refunded', payment: 'refunded' })
   })
 
-  test('staff names and payment references are hidden from the shopper', async () => {
+  test('records staff names and payment references that the shopper cannot see', async () => {
     const { app, id, shopper } = await atPayment()
     await patch(app, id, { status: 'paid', reference: 'secret-1' }, { 'souk-admin': 'Zoe' })
     const cookie = { cookie: shopper.cookieHeader }

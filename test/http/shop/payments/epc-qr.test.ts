@@ -4,7 +4,7 @@ import { createEpcMatrix, createEpcPayload } from '#http/shop/orders/payment/epc
 const account = { holder: 'Töpferei Müller', iban: 'DE89370400440532013000', bic: '', bank: 'Commerzbank' }
 
 describe('the EPC QR code', () => {
-  test('has each field in its line, also if the holder has a line break', () => {
+  test('has one field on each line, even if the account holder’s name contains a line break', () => {
     expect(createEpcPayload({ ...account, holder: 'Töpferei\r\nMüller' }, 1_680, 'S-000123')).toBe(
       'BCD\n002\n1\nSCT\n\nTöpferei Müller\nDE89370400440532013000\nEUR16.80\n\n\nS-000123',
     )
@@ -18,7 +18,7 @@ describe('the EPC QR code', () => {
     expect(listWithCode('POFICHBE')).toEqual(countries)
   })
 
-  test('is a square without a margin', () => {
+  test('is a square matrix without a margin', () => {
     const rows = createEpcMatrix(account, 1_680, 'S-000123')!
     expect(rows.map((row) => row.length)).toEqual(rows.map(() => rows.length))
     expect(rows[0]!.slice(0, 8).map(Number).join('')).toBe('11111110')

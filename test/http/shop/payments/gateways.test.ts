@@ -32,7 +32,7 @@ async function start({ gateways = [], ...options }: ShopOptions = {}) {
   return { app, stripe, paypal, shopper, order, read }
 }
 
-test('the shopper chooses by brand, switches, and returns from PayPal in another browser', async () => {
+test('a shopper can choose Stripe, switch to PayPal, and see the payment after returning in another browser', async () => {
   const { app, stripe, paypal, shopper, order } = await start()
   expect(shopper.text).toMatch(/"online:stripe"[^]*Card[^]*Visa[^]*"online:paypal"[^]*PayPal/)
   expect(shopper.text).not.toContain('Online payment')
@@ -64,7 +64,7 @@ test('after a declined payment, the page stops waiting, says so, and offers each
   expect(shopper.text).not.toMatch(/We’re waiting|hx-get="\/orders/)
 })
 
-test('a webhook records the payment, which the admin and the API show under its own provider', async () => {
+test('a provider’s webhook records the payment, and the admin and the API show it under that provider', async () => {
   const { app, paypal, order, read } = await start()
   const { id, url } = await order('online:paypal')
   paypal.account.approve(url)
@@ -94,7 +94,7 @@ test('a webhook records the payment, which the admin and the API show under its 
   expect((await clerk.get(`/admin/orders/${id}/refund`)).text).toContain('refund it through PayPal')
 })
 
-test('a gateway takes a webhook that is a form', async () => {
+test('a gateway can receive a form-encoded webhook', async () => {
   const { account, port } = connectMollie()
   const { app, order, read } = await start({ gateways: [port] })
   const { id, url } = await order('online:mollie')
@@ -104,7 +104,7 @@ test('a gateway takes a webhook that is a form', async () => {
   expect(await read(`orders/${id}`)).toMatchObject({ status: 'paid' })
 })
 
-test('refused credentials take a brand off the cached footer and the checkout, and are shown', async () => {
+test('when a provider rejects the credentials, its brand disappears from the cached footer and the checkout, and the dashboard says why', async () => {
   const { app, paypal, shopper } = await start()
   const readFooter = async () => (await fetchFrom(app, '/')).text.split('<footer')[1]
   expect(await readFooter()).toMatch(/Visa[^]*PayPal/)
@@ -114,14 +114,14 @@ test('refused credentials take a brand off the cached footer and the checkout, a
   expect((await (await AdminClient.at(app)).get('/admin')).text).toContain('PayPal rejects the API key')
 })
 
-test('the API lists each gateway as a choice', async () => {
+test('the API lists each gateway as a choice for online payment', async () => {
   const { app } = await start()
   expect((await fetchFrom(app, '/api/payment-methods')).json['methods']).toMatchObject([
     { id: 'online', gateways: [{ id: 'stripe', name: 'Card' }, { id: 'paypal' }] },
   ])
 })
 
-test('PayPal gets the address, but not by a lookup, and staff who change it are warned', async () => {
+test('PayPal gets the shipping address unless the payment link came from an order lookup, and staff who change the address after payment are warned', async () => {
   const { app, paypal, order, read } = await start()
   const { account } = paypal
   const { id, url } = await order('online:paypal')
@@ -150,7 +150,7 @@ test('PayPal gets the address, but not by a lookup, and staff who change it are 
   expect((await clerk.get(`/admin/orders/${id}`)).text).toContain('was changed after the payment')
 })
 
-test('in another browser, the address outlasts the choice of a provider and a return from it', async () => {
+test('a payment link opened in another browser still passes the shipping address to the provider, also after returning from it without paying', async () => {
   const { app, paypal, order, read } = await start()
   const { id } = await order('online:stripe')
   const choosePayPal = async (page: string) => {
@@ -163,7 +163,7 @@ test('in another browser, the address outlasts the choice of a provider and a re
   expect(await choosePayPal(first.urls.cancel_url)).toBe(first)
 })
 
-test('a lookup leads to no voucher, also not by a return from the provider', async () => {
+test('a payment link from an order lookup does not reveal the customer’s payment voucher, even after a return from the provider', async () => {
   const { app, stripe, order, read } = await start()
   const { id } = await order('online:paypal')
   const { number, paymentUrl } = await read(`orders/${id}`)
@@ -178,7 +178,7 @@ test('a lookup leads to no voucher, also not by a return from the provider', asy
   expect((await follow(String(paymentUrl))).headers.get('refresh')).toContain('/voucher/')
 })
 
-test('staff see why a payment is pending, and the dashboard lists it when it is their turn', async () => {
+test('staff see why a payment is pending, and the dashboard lists it only when the provider waits for the merchant', async () => {
   const { app, paypal, order } = await start()
   const { account } = paypal
   const { id, url } = await order('online:paypal')
@@ -197,7 +197,7 @@ test('staff see why a payment is pending, and the dashboard lists it when it is 
   expect(await isListedAfter('COMPLETED')).toBe(false)
 })
 
-test('a session ends when staff switch its order to payment on delivery', async () => {
+test('an open payment session at the provider expires when staff switch its order to payment on delivery', async () => {
   const { app, stripe, order } = await start()
   const { id } = await order('online:stripe')
   const put = (path: string, json: object) =>

@@ -33,7 +33,7 @@ async function leaveStripe(shopper: Shopper): Promise<OrderId> {
   return /o\w{32}/.exec(shopper.path)![0] as OrderId
 }
 
-test('the checkout says that no method takes 30 cents, and offers the one that does', async () => {
+test('the checkout refuses a total of 30 cents, which is too small to pay online, and accepts it once bank transfer is enabled', async () => {
   const app = await openShop()
   const shopper = new Shopper(app)
   expect(await applyCode(shopper, 'MOST')).toContain('A total of $0.30 can’t be paid online')
@@ -46,7 +46,7 @@ test('the checkout says that no method takes 30 cents, and offers the one that d
 })
 
 test.each(['*', 'quoted'])(
-  'the API refuses such an order with the hash %s, but not a retry',
+  'the API refuses an order that no payment method can take (hash: %s), but accepts the retry of an existing order',
   async (kind) => {
     const app = await openShop()
     const { token } = await guest(app)
@@ -65,7 +65,7 @@ test.each(['*', 'quoted'])(
   },
 )
 
-test('an automatic discount that leaves a total which no method takes is passed over', async () => {
+test('an automatic discount is skipped if it would leave a total that no payment method can take', async () => {
   const app = await openShop()
   await putCode(app.node, 'TENTH', { isAutomatic: true })
   await putCode(app.node, 'NEARLY-ALL', { isAutomatic: true, value: { type: 'amount', amount: 12_969 } })
@@ -86,7 +86,7 @@ test('an automatic discount that leaves a total which no method takes is passed 
   expect(await order((await quote())['hash'])).toMatchObject({ total: { amount: 30 } })
 })
 
-test('with a wrong key, the checkout says that nothing can be paid now, and blames no amount', async () => {
+test('with a wrong Stripe key, the checkout says that online payment is unavailable, not that the amount is refused', async () => {
   const stripe = new StripeConnection()
   await stripe.gateway.load()
   stripe.useKey('sk_test_wrong')
@@ -95,7 +95,7 @@ test('with a wrong key, the checkout says that nothing can be paid now, and blam
   expect(await applyCode(new Shopper(app), '')).toContain('Online payment is unavailable right now, and')
 })
 
-test('cart and checkout offer an unpaid order, and canceling it frees its code and stock', async () => {
+test('the cart and the checkout remind the shopper of an unpaid order, and canceling it there frees its discount code and stock', async () => {
   const app = await openShop()
   await setStock(app.node, 'LAMP', 1)
   const shopper = new Shopper(app)
@@ -111,7 +111,7 @@ test('cart and checkout offer an unpaid order, and canceling it frees its code a
   expect((await shopper.send('/checkout')).text).toContain('S-000002')
 })
 
-test('the offer does not cancel an order that was paid since', async () => {
+test('the reminder’s cancel button does not cancel an order that has been paid since', async () => {
   const app = await openShop()
   const shopper = new Shopper(app)
   const id = await leaveStripe(shopper)
@@ -121,7 +121,7 @@ test('the offer does not cancel an order that was paid since', async () => {
   expect((await shopper.open('/cart')).text).not.toContain('S-000001')
 })
 
-test('somebody who only types the e-mail address learns nothing of the order', async () => {
+test('a visitor who only types the same e-mail address at checkout is not shown the unpaid order', async () => {
   const app = await openShop()
   const id = await leaveStripe(new Shopper(app))
   const other = new Shopper(app)

@@ -17,7 +17,7 @@ async function placeOrder() {
   return { app, id, token, pay, nowMs, links: new OrderLinks(signer, '', nowMs), visitor: new Shopper(app) }
 }
 
-test('an email’s link shows the order and its invoice, allows payment, and changes nothing', async () => {
+test('the link in an email shows the order and its invoice and allows payment, but cannot cancel the order', async () => {
   const { id, pay, links, visitor } = await placeOrder()
   const url = links.url({ id })
   const { text, headers } = await visitor.open(url)
@@ -48,13 +48,13 @@ test('a shopper who returns in another browser sees the payment arrive, but not 
   expect(waiting.text + paid.text + invoice.text).not.toMatch(/Erika|Heidestraße|example\.org|INV-/)
 })
 
-test('the order’s own shopper keeps their actions, whatever the token', async () => {
+test('the order’s own shopper still sees the cancel button when opening the order by a link, even an expired one', async () => {
   const { app, id, token, links } = await placeOrder()
   for (const path of [links.url({ id }), `/orders/${id}?token=expired`])
     expect((await followLink(app, path, { token })).text).toContain(`action="/orders/${id}/cancel"`)
 })
 
-test('a token that is forged, expired or for another order offers the lookup', async () => {
+test('an order link that is forged, expired or for another order shows the order lookup instead', async () => {
   const { app, id, token, links, nowMs, visitor } = await placeOrder()
   const other = await buyLamps(app)
   const wrong = [
@@ -72,7 +72,7 @@ test('a token that is forged, expired or for another order offers the lookup', a
     }
 })
 
-test('an erasure ends the links, while the order is open and after it has closed', async () => {
+test('erasing the customer invalidates the order’s links, both while the order is open and after it has closed', async () => {
   const { app, id, links, visitor } = await placeOrder()
   const open = async (): Promise<number[]> => [
     (await visitor.open(links.url({ id }))).status,
@@ -85,7 +85,7 @@ test('an erasure ends the links, while the order is open and after it has closed
   expect(await open()).toEqual([404, 404])
 })
 
-test('a corrected email address ends the earlier links, and a corrected name does not', async () => {
+test('correcting an order’s email address invalidates its earlier links, and correcting the name does not', async () => {
   const { app, id, links } = await placeOrder()
   const correct = async (change: object): Promise<string[]> => {
     await app.node.orders.correctContact(id, { contact: { ...buyerContact, ...change } })
@@ -105,7 +105,7 @@ test('a corrected email address ends the earlier links, and a corrected name doe
   expect(await open([/\/orders\/\S+/.exec(confirmation?.text ?? '')?.[0] ?? ''])).toEqual([200])
 })
 
-test('staff who may only read orders see no token in an email', async () => {
+test('staff who may only read orders see an email’s order links without their tokens', async () => {
   const { app } = await placeOrder()
   const { event } = (await app.node.mail.previews.list()).items[0]!
   const countTokens = async (role: string): Promise<number> => {

@@ -48,7 +48,7 @@ async function listNumbers(app: TestNode, open: string): Promise<unknown[]> {
 }
 
 describe('the checkout', () => {
-  test('keeps the choice, and the order then shows how to pay', async () => {
+  test('keeps the chosen payment method after a validation error, and the order page then shows its instructions', async () => {
     const shopper = await atCheckout(await openShop())
     expect(shopper.form('/checkout')['paymentMethod']).toBe('bank-transfer')
     expect(shopper.text).not.toContain('IBAN')
@@ -58,7 +58,7 @@ describe('the checkout', () => {
     expect(shopper.text).not.toMatch(/IBAN|once we receive your payment/)
   })
 
-  test('a transfer shows what is left to pay, with its reference, until it is paid', async () => {
+  test('leads to an order page that shows a transfer’s remaining amount and reference, until it is paid', async () => {
     const app = await openShop()
     const shopper = await atCheckout(app)
     await shopper.send('/checkout', ada)
@@ -94,7 +94,7 @@ describe('the checkout', () => {
     expect(await listNumbers(app, 'to-ship')).toEqual(['S-000001'])
   })
 
-  test('names the unpaid order that holds a code for one use', async () => {
+  test('names the shopper’s unpaid order if that has already used a once-per-customer code', async () => {
     const app = await openShop()
     await putCode(app.node, 'ONCE', { isOncePerCustomer: true })
     const shopper = await atCheckout(app)
@@ -125,7 +125,7 @@ describe('the checkout', () => {
     expect(await listNumbers(app, 'any')).toEqual([])
   })
 
-  test('offers payment on delivery only for its countries', async () => {
+  test('offers payment on delivery only for the configured countries', async () => {
     const app = await openShop()
     await put(app, { bankTransfer, onDelivery: { ...onDelivery, countries: ['US'] } })
     const shopper = await atCheckout(app)
@@ -144,7 +144,7 @@ describe('the checkout', () => {
     expect(await order(app)).toMatchObject({ paymentMethod: 'on-delivery' })
   })
 
-  test('lets a shopper from another country pay at the pickup', async () => {
+  test('offers payment on delivery for a pickup in the shop’s country, even to a shopper from another country', async () => {
     const app = await openShop()
     await put(app, { bankTransfer, onDelivery: { ...onDelivery, countries: ['CA'] } })
     const countries = ['CA', 'US', 'DE']
@@ -160,7 +160,7 @@ describe('the checkout', () => {
     expect(await order(app, 'on-delivery')).toMatchObject({ paymentMethod: 'on-delivery' })
   })
 
-  test('leads to the provider only if chosen, and offers no transfer within a card’s deadline', async () => {
+  test('redirects to the provider only if online payment was chosen, and then shows no bank details', async () => {
     const app = await openShop(withGateway())
     const pay = async (paymentMethod: string): Promise<Shopper> => {
       const shopper = await atCheckout(app)
@@ -176,7 +176,7 @@ describe('the checkout', () => {
 })
 
 describe('the store API', () => {
-  test('lists the methods, and applies the first by default', async () => {
+  test('lists the payment methods, and uses the first by default', async () => {
     const app = await openShop()
     expect((await fetchFrom(app, '/api/payment-methods')).json['methods']).toEqual([
       { id: 'bank-transfer', name: 'Bank transfer', description: expect.not.stringContaining('IBAN') },
@@ -192,7 +192,7 @@ describe('the store API', () => {
     })
   })
 
-  test('rejects a method that is not offered, but not a retry', async () => {
+  test('rejects a payment method that is not offered, unless the request retries an existing order', async () => {
     const app = await openShop()
     const chosen = await prepareOrder(app)
     const unnamed = await prepareOrder(app)
@@ -237,7 +237,7 @@ describe('the admin', () => {
     expect(csv.text).toMatch(/Payment method,Holds,[^]*,on-delivery,,[^]*,bank-transfer,,/)
   })
 
-  test('issues an invoice that keeps its instructions, while the order shows the current ones', async () => {
+  test('issues an invoice that keeps the payment instructions of its day, while the order shows the current ones', async () => {
     const app = await openShop()
     await configure(app)
     const { id } = await order(app, 'bank-transfer')
@@ -250,7 +250,7 @@ describe('the admin', () => {
     expect(json['paymentInstructions']).toMatchObject({ text: 'IBAN AT11' })
   })
 
-  test('saves no transfer without an account, and nothing over an unseen change', async () => {
+  test('refuses to enable bank transfer without account details, and refuses a stale form', async () => {
     const { app } = await stockedShop()
     const clerk = await AdminClient.at(app)
     const path = '/admin/payments'

@@ -73,7 +73,7 @@ test('only a webhook with the right signature is accepted', async () => {
   expect((await admin('/admin')).text).not.toContain('could not be verified')
 })
 
-test('an order whose payment is processing does not ask for another', async () => {
+test('an order whose payment is still processing does not ask the shopper to pay again', async () => {
   const { account, app, read, pay } = await start()
   await pay('debit')
   expect(await read()).toMatchObject({ status: 'placed', isPaymentProcessing: true })
@@ -116,7 +116,7 @@ test('a visitor can’t use up Stripe’s rate limit through the payment link', 
   expect(await open()).toBe(429)
 })
 
-test('a test key does not complete the payment step of the checklist', async () => {
+test('a Stripe test key does not complete the payment step of the setup checklist', async () => {
   const { stripe, admin } = await start()
   const readSteps = async () => (await admin('/api/admin/setup')).json['steps']
   const step = (more: object) => expect.objectContaining({ id: 'payment', ...more })
@@ -127,7 +127,7 @@ test('a test key does not complete the payment step of the checklist', async () 
   expect(await readSteps()).toContainEqual(step({ status: 'done' }))
 })
 
-test('the API refunds at Stripe once per reference, and records a manual refund', async () => {
+test('the API refunds through Stripe once per reference, and only records a refund that is marked as manual', async () => {
   const { account, id, admin, read, pay } = await start()
   await pay()
   const refund = (json: object) => admin(`/api/admin/orders/${id}/refunds`, { json })
@@ -165,7 +165,7 @@ test('the refund form refunds once, and a failed refund can be sent again from t
   expect(account.refunds).toHaveLength(1)
 })
 
-test('a lost dispute leaves the order unpaid; neither it nor a late win is mailed as a refund', async () => {
+test('a lost dispute makes the order unpaid and a later win makes it paid again, and neither sends a refund e-mail', async () => {
   const { account, app, id, admin, read, pay, deliver } = await start({}, { email: 'ada@example.org' })
   await pay()
   const payment = (await app.node.orders.get(id as OrderId)).order.history.at(-1)!.reference!
@@ -179,7 +179,7 @@ test('a lost dispute leaves the order unpaid; neither it nor a late win is maile
   expect(await readMails(app)).toHaveLength(2)
 })
 
-test('during a dispute, no page asks for a refund, and its chargeback counts beside one', async () => {
+test('during a dispute, staff are told not to refund; if they record a refund anyway and the dispute is lost, the customer owes the excess', async () => {
   const { account, app, id, admin, read, deliver, pay } = await start()
   await pay()
   const payment = String((await read())['history']!.at(-1)!['reference'])
@@ -203,7 +203,7 @@ test('during a dispute, no page asks for a refund, and its chargeback counts bes
   expect((await (await AdminClient.at(app)).get('/admin')).text).toContain('open=unresolved')
 })
 
-test('during an inquiry, the pages offer the refund that ends it', async () => {
+test('during an inquiry (a dispute that still allows refunds), the order page offers a refund through Stripe', async () => {
   const { account, id, admin, deliver, pay } = await start()
   await pay()
   await admin(`/api/admin/orders/${id}/cancel`, { method: 'POST' })
@@ -216,7 +216,7 @@ test('during an inquiry, the pages offer the refund that ends it', async () => {
   await expect.poll(() => account.refunds).toMatchObject([{ amount: 12_999 }])
 })
 
-test('the payment link of a shopper who has yet to pay a voucher leads to it', async () => {
+test('the payment link leads to the voucher if the shopper has chosen one and not paid it yet', async () => {
   const { account, app, id, admin, read, pay, deliver, openPaymentPage } = await start()
   await pay('voucher')
   const { text } = await followLink(app, account.sessions[0]!.success_url!)
@@ -229,7 +229,7 @@ test('the payment link of a shopper who has yet to pay a voucher leads to it', a
   expect(await read()).not.toHaveProperty('isShopperActionNeeded')
 })
 
-test('a shop that has gone live lists its test payments until they are reversed', async () => {
+test('after switching to a live key, the dashboard lists earlier test payments until they are refunded', async () => {
   const { stripe, account, id, admin, pay } = await start()
   await pay()
   expect((await admin('/admin')).text).toContain('They count in your books')

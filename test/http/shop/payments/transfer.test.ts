@@ -22,7 +22,7 @@ const erika = {
   country: 'DE',
 }
 
-test('the image has the modules of the code inside its margin, and only euros have one', async () => {
+test('the PNG of a transfer’s QR code matches its matrix and has a margin, and exists only for euros', async () => {
   const way = {
     method: 'bank-transfer',
     amount: 1_680,
@@ -44,7 +44,7 @@ test('the image has the modules of the code inside its margin, and only euros ha
   expect(createTransferQr(way, 'CHF')).toBeNull()
 })
 
-test('order page, e-mail, API and invoice have the account, and the search finds the reference', async () => {
+test('the order page, e-mail, API and invoice all show the bank account, and the order search finds the payment reference', async () => {
   const { app } = await startShop({
     nodeConfig: { currency: 'EUR' },
     http: { publicUrl: 'https://shop.example' },
@@ -82,7 +82,7 @@ test('order page, e-mail, API and invoice have the account, and the search finds
   expect(app.host.stores.shop.invoices.get('INV-000001')?.payment?.account).toEqual(account)
 })
 
-test('a bad setting gets its error at the field, and changes nothing', async () => {
+test('an invalid payment setting gets an error at its field, and changes nothing', async () => {
   const { app } = await startShop()
   const clerk = await AdminClient.at(app)
   const form = {
@@ -104,7 +104,7 @@ test('a bad setting gets its error at the field, and changes nothing', async () 
   })
 })
 
-test('a QR-IBAN is refused, and an ordinary Swiss account in euros is asked for its BIC', async () => {
+test('a Swiss QR-IBAN is refused, and an ordinary Swiss account in a euro shop gets a request for its BIC', async () => {
   const { app } = await startShop({ nodeConfig: { currency: 'EUR' } })
   const save = (iban: string) => {
     const json = { bankTransfer: { enabled: true, account: { holder: 'Basar AG', iban } } }

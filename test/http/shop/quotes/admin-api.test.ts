@@ -9,7 +9,7 @@ const standard = { name: 'Standard', countries: ['US'], price: usd(500) }
 const newYork = { country: 'US', region: 'NY', rate: '8.875' }
 
 describe('the checkout settings', () => {
-  test('get defaults and one spelling, can be sent back, and reach the feed', async () => {
+  test('are normalized and filled with defaults, can be sent back unchanged, and appear in the event feed', async () => {
     const { app } = await startShop()
     const send = createClient(app, 'checkout-settings')
     const saved = await send(

@@ -48,7 +48,7 @@ describe('the general settings', () => {
     expect(settings()).toEqual(before)
   })
 
-  test('conflict with another edit of them, but not with a new rate', async () => {
+  test('refuse a stale form after another edit of them, but not after a new tax rate', async () => {
     const { clerk, fill, open, settings } = await openAdmin()
     const form = await open(path)
     await fill('/admin/tax/DE/new', { rate: '19' })
@@ -66,7 +66,7 @@ describe('a shipping rate', () => {
   const add = '/admin/shipping/new'
   const standard = { name: 'Standard', price: '4,90', 'country.DE': 'on' }
 
-  test('is added for the EU or all other countries, and an untouched form changes nothing', async () => {
+  test('can be added for the EU or for all other countries, and saving its form unedited changes nothing', async () => {
     const { clerk, fill, ratePaths, settings } = await openAdmin()
     await fill(add, { ...standard, freeFrom: '1.000', weightMax: '2,5', daysMin: '2', daysMax: '4' })
     await fill(add, { name: 'Standard', price: '9', eu: 'on' })
@@ -113,7 +113,7 @@ describe('a shipping rate', () => {
     expect(settings()).toEqual(before)
   })
 
-  test('is never confused with another one by a stale form', async () => {
+  test('that was deleted makes its stale form fail, instead of changing another rate', async () => {
     const { clerk, fill, open, ratePaths, settings } = await openAdmin()
     for (const name of ['One', 'Two']) await fill(add, { ...standard, name })
     const [one] = (await ratePaths(list)) as [string]
@@ -145,7 +145,7 @@ describe('tax rates', () => {
     expect(settings().taxRates).toEqual([])
   })
 
-  test('are pasted by the hundred, listed by page, and rejected by line', async () => {
+  test('can be pasted by the hundred and are listed in pages, and an error names its line', async () => {
     const { clerk, fill, open, ratePaths, settings } = await openAdmin()
     const table = '/admin/tax/table'
     const pasted = Array.from({ length: 300 }, (_, index) => `US\tNew York\t${10_000 + index}\t\t8,875`)
@@ -169,7 +169,7 @@ describe('tax rates', () => {
     expect(settings().taxRates).toEqual(taxRates)
   })
 
-  test('warn of countries without tax, as shipping rates do of the own country without a rate', async () => {
+  test('get a warning for countries without tax, and shipping rates get one if the shop’s own country has none', async () => {
     const { clerk, fill } = await openAdmin()
     await clerk.post('/admin/shipping/new', { name: 'Standard', price: '5', 'country.AT': 'on' })
     await fill('/admin/tax/FR/new', { rate: '0,2' })

@@ -10,7 +10,7 @@ import { createClient, listErrors, openAdmin } from './clients.ts'
 
 const path = '/admin/shipping'
 
-test('places are typed by name, code or range, and survive another save', async () => {
+test('a shipping rate’s places can be typed as names, postal codes or ranges, and saving the form again leaves them unchanged', async () => {
   const { fill, settings, ratePaths } = await openAdmin()
   await fill(`${path}/new`, { name: 'Islands', price: '15', only: '27498, 25980-25999\n18565' })
   const abroad = {
@@ -48,14 +48,14 @@ test.for([
   [{ 'country.GB': 'on', except: 'GB: IV1 IV2' }, 'except'],
   [{ 'country.LV': 'on', except: 'LV: 10' }, 'except'],
   [{ isPickup: 'on' }, 'instructions'],
-] as const)('%j gets an error at its field', async ([typed, name]) => {
+] as const)('a shipping rate with the invalid input %j gets an error at that field', async ([typed, name]) => {
   const { fill, settings } = await openAdmin()
   const response = await fill(`${path}/new`, { name: 'Post', price: '5', ...typed })
   expect(listErrors(response)).toEqual([name])
   expect(settings().shippingRates).toEqual([])
 })
 
-test('a new delivery goes before the pickup, and the merchant can move any method up', async () => {
+test('a new delivery method is listed before the pickup, and the merchant can move any method up', async () => {
   const { clerk, fill, settings } = await openAdmin()
   const listNames = () =>
     settings()
@@ -89,7 +89,7 @@ test('adding or deleting a rate of a method keeps the order of the methods', asy
   ).toBe('Pickup,Standard,Express,Express')
 })
 
-test('a free-shipping code keeps its methods and its highest price', async () => {
+test('a free-shipping code stores the shipping methods and the highest price that it pays for', async () => {
   const { app, fill } = await openAdmin()
   await fill(`${path}/new`, { name: 'Express', price: '15' })
   await fill('/admin/discounts/new', {
@@ -106,7 +106,7 @@ test('a free-shipping code keeps its methods and its highest price', async () =>
   })
 })
 
-test('a code names only methods that exist, and the list says when one is gone', async () => {
+test('a free-shipping code can name only existing shipping methods, and the discount list marks one that was removed', async () => {
   const { app, clerk, fill, ratePaths } = await openAdmin()
   await fill(`${path}/new`, { name: 'Express', price: '15' })
   const put = (name: string) =>
@@ -117,7 +117,7 @@ test('a code names only methods that exist, and the list says when one is gone',
   expect((await clerk.get('/admin/discounts')).text).toContain('Express (renamed or deleted)')
 })
 
-test('a state that the post does not require is required if shipping depends on it', async () => {
+test('the state is required if a shipping rate depends on it, even where the country’s postal rules make it optional', async () => {
   const { app } = await stockedShop()
   const except = [{ country: 'MY', region: '12', postalCodes: null }]
   await configure(app.node, { shippingRates: [shippingRate('Post', 500, { countries: ['MY'], except })] })
@@ -133,7 +133,7 @@ test('a state that the post does not require is required if shipping depends on 
   expect(response.json['errors']).toMatchObject([{ path: 'contact.region' }])
 })
 
-test('an address that the order’s method leaves out or prices differently needs a confirmation', async () => {
+test('staff must confirm a corrected address that the order’s shipping method excludes or prices differently', async () => {
   const { app, id, send } = await startPricedShop()
   const places = (postalCodes: string) => [{ country: 'US', region: null, postalCodes }]
   const shippingRates = [

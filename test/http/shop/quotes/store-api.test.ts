@@ -27,7 +27,7 @@ async function withCart(quantity = 1) {
 }
 
 describe('the cart', () => {
-  test('of a shop without rates has the sum of its lines, and the hash of its items', async () => {
+  test('of a shop without shipping or tax rates has the sum of its lines as its total, and the plain hash of its items', async () => {
     const { app, user, cart } = await withCart()
     const { hash } = await app.node.carts.view(user as never)
     expect(await cart()).toMatchObject({
@@ -39,7 +39,7 @@ describe('the cart', () => {
     })
   })
 
-  test('has the estimate, also for staff and in `cart-changed`, and its hash fixes the total', async () => {
+  test('includes estimated shipping and tax, and an order with its hash is placed only at that total', async () => {
     const { app, user, cart, order } = await withCart()
     await configure(app.node)
     const { hash } = await cart()
@@ -66,7 +66,7 @@ describe('the cart', () => {
 })
 
 describe('a quote', () => {
-  test('has the options and the hash with which the order is placed', async () => {
+  test('returns the shipping options, and the hash with which the order can be placed', async () => {
     const { app, quote, order } = await withCart()
     await configure(app.node)
     await putCode(app.node, 'TEN')
@@ -85,7 +85,7 @@ describe('a quote', () => {
     expect(await order({ ...choices, hash: quoted['hash'] })).toMatchObject({ ...totals, status: 'placed' })
   })
 
-  test('and an order say alike why a code does not apply', async () => {
+  test('gives the same reason as an order for a discount code that does not apply', async () => {
     const { app, quote, order } = await withCart()
     const startsAt = '2999-01-01T00:00:00.000Z'
     await putCode(app.node, 'BIG', { subtotalMin: 5_000 })
@@ -106,7 +106,7 @@ describe('a quote', () => {
     }
   })
 
-  test('and an order say alike why the cart is not shipped', async () => {
+  test('gives the same reason as an order for a cart that cannot be shipped', async () => {
     const { app, quote, order } = await withCart(5)
     await configure(app.node)
     for (const [choices, reason, options] of [
@@ -123,7 +123,7 @@ describe('a quote', () => {
   })
 })
 
-test('with rates, an address needs a country, unless the request retries an earlier order', async () => {
+test('in a shop with shipping or tax rates, an address needs a country, unless the request retries an earlier order', async () => {
   const { app, quote, order } = await withCart()
   const contact = { address: '1 Rue de Rivoli, Paris' }
   const { id } = await order({ hash: '*', contact }, 'before')
@@ -133,7 +133,7 @@ test('with rates, an address needs a country, unless the request retries an earl
   expect(await order({ hash: '*', contact }, 'before')).toMatchObject({ id, status: 'placed' })
 })
 
-test('an order can’t avoid a tax rate by omitting the region or postal code, which a quote may', async () => {
+test('an order must have the region and postal code that its tax depends on, while a quote may omit them', async () => {
   const { app, quote, order } = await withCart()
   const city = taxRate('US', '20', { region: 'NY', postalPrefix: '100' })
   await configure(app.node, { taxRates: [taxRate('US', '10', { region: 'NY' }), city] })
@@ -152,7 +152,7 @@ test('an order can’t avoid a tax rate by omitting the region or postal code, w
   expect(await order({ hash: '*', contact })).toMatchObject({ status: 'placed', tax: usd(0) })
 })
 
-test('`out-of-stock` has one shape with and without a log entry, and the cart stays', async () => {
+test('`out-of-stock` has the same fields whether too few units or none are left, and the cart is unchanged', async () => {
   const { app, cart, order } = await withCart(3)
   const variant = (await cart())['items']?.[0]?.['variant']
   for (const available of [2, 0]) {

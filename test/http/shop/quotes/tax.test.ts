@@ -32,8 +32,8 @@ async function openShop() {
   }
 }
 
-describe('the checklist and the dashboard', () => {
-  test('stay open until each country has a rate or a reason, and the EU its answer', async () => {
+describe('the tax warnings of the setup checklist and the dashboard', () => {
+  test('remain until each country has a tax rate or a reason for no tax, and the merchant has chosen the VAT for other EU countries', async () => {
     const { clerk, call, fill, shipTo, readTodo, findRate } = await openShop()
     await shipTo('DE', 'AT', 'CH')
     await fill('/admin/tax/DE/new', { rate: '19' })
@@ -56,7 +56,7 @@ describe('the checklist and the dashboard', () => {
     expect(await readTodo()).toBeNull()
   })
 
-  test('say so if a country has rates for some of its regions', async () => {
+  test('point out a country that has rates for only some of its regions', async () => {
     const { fill, shipTo, readTodo } = await openShop()
     await shipTo('DE', 'US')
     await fill('/admin/tax/DE/new', { rate: '19' })
@@ -65,7 +65,7 @@ describe('the checklist and the dashboard', () => {
     expect(await readTodo()).toMatch(/Your rates for United States don’t cover the whole country\.$/)
   })
 
-  test('ask about every country while an item that needs no shipping is for sale', async () => {
+  test('cover every country while an item that needs no shipping is for sale', async () => {
     const { clerk, call, fill, shipTo, readTodo } = await openShop()
     await shipTo('DE')
     await fill('/admin/tax/DE/new', { rate: '19' })
@@ -85,7 +85,7 @@ describe('the checklist and the dashboard', () => {
     expect(await readTodo()).toBeNull()
   })
 
-  test('ask a small business nothing more', async () => {
+  test('end once a small business has declared that it charges no tax', async () => {
     const { fill, readTodo } = await openShop()
     await fill('/admin/tax/others/new?exempt=true', { reason: 'small-business' })
     expect(await readTodo()).toBeNull()
@@ -125,7 +125,7 @@ describe('the checklist and the dashboard', () => {
   })
 })
 
-test('the form and the table keep two named taxes and a reason for no tax', async () => {
+test('the tax rate form and the rates table both preserve two named taxes and a reason for no tax', async () => {
   const { fill, settings, ratePaths } = await openShop()
   const typed = { region: 'MB', rate: '5', rate2: '7', name2: 'RST', skipsShipping2: 'on' }
   expect(listErrors(await fill('/admin/tax/CA/new', typed))).toEqual(['name'])
@@ -143,8 +143,8 @@ test('the form and the table keep two named taxes and a reason for no tax', asyn
   }
 })
 
-describe('a table from WooCommerce', () => {
-  test('can be pasted as it is, also with translated titles', async () => {
+describe('an imported tax table', () => {
+  test('can be pasted unchanged from WooCommerce, even with translated column titles', async () => {
     const { fill, settings } = await openShop()
     const csv = readFileSync(
       new URL('../../../cases/import/woocommerce-tax-rates.csv', import.meta.url),
@@ -178,7 +178,7 @@ describe('a table from WooCommerce', () => {
     expect(settings().postalRates?.countries).toEqual(['US'])
   })
 
-  test('is read by the chosen columns', async () => {
+  test('is read by the columns that staff have chosen', async () => {
     const { call, findRate } = await openShop()
     const csv = 'Tarief;Land\n\n21;NL\nmuch;BE'
     const send = (text: string) =>
@@ -188,7 +188,7 @@ describe('a table from WooCommerce', () => {
     expect(findRate({ country: 'NL' })?.rate).toBe('21')
   })
 
-  test('in Souk’s columns is refused for a code that has lost its zeros', async () => {
+  test('in Souk’s columns is refused if a postal code has lost its leading zeros, with a suggestion', async () => {
     const { importRates } = await openShop()
     for (const [place, restored] of [
       ['US,MA,2108', '02108'],
@@ -202,7 +202,7 @@ describe('a table from WooCommerce', () => {
       expect((await importRates(`${place},,5`)).status).toBe(200)
   })
 
-  test('without a state is refused for four digits, unless they are a range or a wildcard', async () => {
+  test('is refused if a row without a state has an ambiguous four-digit postal code, unless that comes from a range or a wildcard', async () => {
     const { importRates, findRate } = await openShop()
     for (const place of ['US,,2108', 'DE,,1067'])
       expect((await importRates(`${place},,5`)).text).toContain('may have lost its first zero')
@@ -212,7 +212,7 @@ describe('a table from WooCommerce', () => {
     expect(find('21080')).not.toBe('5')
   })
 
-  test('has ranges, wildcards, cities, compound taxes and lost zeros', async () => {
+  test('from WooCommerce may have ranges, wildcards, cities, compound taxes, and postal codes without their leading zeros', async () => {
     const { importRates, findRate } = await openShop()
     const response = await importRates(
       'CA,*,*,*,5,GST,1,0,1,',
@@ -246,13 +246,13 @@ describe('a table from WooCommerce', () => {
     [['US,OH,43004 43016,,5,,1,0,0,'], 'too long for one postal code'],
     [[1, 2, 3, 4, 5].map((priority) => `US,CO,,,1,,${priority},0,0,`), 'at most 4 taxes'],
     [['DE,,,,60,A,1,0,0,', 'DE,,,,60,B,2,0,0,'], 'Line 1, rate'],
-  ] as const)('%j changes nothing: %s', async ([lines, message]) => {
+  ] as const)('with the rows %j is refused with the message “%s”, and changes nothing', async ([lines, message]) => {
     const { importRates, settings } = await openShop()
     expect((await importRates(...lines)).text).toEqual(expect.stringContaining(message))
     expect(settings().taxRates).toEqual([])
   })
 
-  test('with all ZIP codes replaces only its country, and outlasts other edits', async () => {
+  test('with 40,000 ZIP codes replaces only that country’s rates, and is not lost when other settings are edited', async () => {
     const { clerk, call, fill, importRates, findRate, settings } = await openShop()
     await importRates('DE,,,,19', 'US,,,,0,,,,not-registered', 'US,OH,,,5')
     const zip = (index: number): string => String(10_000 + 2 * index)
@@ -277,7 +277,7 @@ describe('a table from WooCommerce', () => {
   })
 })
 
-test('a corrected address is refused if it has another tax', async () => {
+test('correcting an order’s address is refused if the new address has a different tax rate', async () => {
   const { app, send } = await startPricedShop()
   await app.node.quotes.update((settings) => ({
     ...settings,
@@ -292,7 +292,7 @@ test('a corrected address is refused if it has another tax', async () => {
   expect((await send('/contact', { ...contact, postalCode: '10010' }, 'PUT')).status).toBe(200)
 })
 
-test('a typing error in the city can be corrected after the rate has changed', async () => {
+test('a typing error in an order’s city can still be corrected after the tax rate has changed', async () => {
   const { app, send } = await startPricedShop()
   const taxRates = [taxRate('US', '11'), taxRate('US', '12', { postalPrefix: '10010' })]
   await app.node.quotes.update((settings) => ({ ...settings, taxRates }))
@@ -302,7 +302,7 @@ test('a typing error in the city can be corrected after the rate has changed', a
   expect(await correct({ region: 'OR', city: 'Portland', postalCode: '97201' })).toBe(409)
 })
 
-test('the page of an order says that its place had no rate', async () => {
+test('the admin’s order page warns if the order’s address had no tax rate', async () => {
   const { app } = await stockedShop()
   await configure(app.node)
   const clerk = await AdminClient.at(app)
@@ -317,11 +317,11 @@ test('the page of an order says that its place had no rate', async () => {
   expect(await isWarned({ region: 'OR' })).toBe(true)
 })
 
-describe('a rate with a first day', () => {
+describe('a scheduled tax rate', () => {
   const firstDay = '2099-07-01'
   const scheduled = { rate: '21', firstDay, startsAt: '2099-06-30T22:00:00.000Z' }
 
-  test('leaves the current rate in place, by form, table, import, presets and API', async () => {
+  test('leaves the current rate in effect, whether rates are saved by the form, the table, an import, the EU presets or the API', async () => {
     const { clerk, call, fill, ratePaths, settings, importRates, findRate } = await openShop()
     const expectRates = (current: string) => {
       const german = settings().taxRates.filter(({ country }) => country === 'DE')
@@ -349,7 +349,7 @@ describe('a rate with a first day', () => {
     expect(settings().taxRates.find(({ rate }) => rate === '21')?.startsAt).toBe('2099-06-30T23:00:00.000Z')
   })
 
-  test('needs a real day, and changes a cached page once that has begun', async () => {
+  test('needs a valid first day, and changes the prices on a cached page once that day has begun', async () => {
     const { app } = await stockedShop()
     const call = createClient(app, '')
     const put = (day: string) =>

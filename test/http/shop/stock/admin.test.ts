@@ -12,7 +12,7 @@ async function listQuantities(app: TestNode): Promise<unknown[]> {
   return json['items']!.map((item) => item['quantity'])
 }
 
-test('only edits are saved, and an order that was placed meanwhile is never overwritten', async () => {
+test('the stock form saves only edited rows, and never overwrites a sale that was made after it was rendered', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
   const first = { ...readFields(await clerk.get(path)), 'quantity.0': '1,000', 'quantity.1': '0' }

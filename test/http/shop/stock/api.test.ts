@@ -15,7 +15,7 @@ function send(app: TestNode, name: string, json: object, key?: string) {
 const put = (app: TestNode, handle: string, json: object) =>
   fetchFrom(app, `/api/admin/products/${handle}`, { method: 'PUT', headers: asAdmin, json })
 
-test('a node that may lack a variant does not say that there is none', async () => {
+test('a node that is cut off from the cluster returns 503, not 404, for a variant that it does not know', async () => {
   const { cluster, apps } = await startShop({ nodes: 3 })
   const [first, , last] = apps as [TestNode, TestNode, TestNode]
   await vi.waitUntil(() => cluster.voters().length === 3, 10_000)
@@ -26,7 +26,7 @@ test('a node that may lack a variant does not say that there is none', async () 
   expect((await send(first, 'VASE', change)).status).toBe(404)
 })
 
-test('a quantity is set only by a client that has seen the current one', async () => {
+test('setting a quantity requires the current one as `expectedQuantity`, or `*` to overwrite any', async () => {
   const { app } = await stockedShop()
   const { json: first } = await get(app, 'stock/LAMP')
   expect(first).toMatchObject({
@@ -66,7 +66,7 @@ test('a quantity is set only by a client that has seen the current one', async (
   expect(json['items']?.[0]?.['data']).toEqual({ stock: { variant: first['variant'], now: first } })
 })
 
-test('a delta needs a key and a tracked variant, and counts once', async () => {
+test('a stock `delta` needs an idempotency key and a tracked variant, and is applied once per key', async () => {
   const { app } = await stockedShop()
   expect((await send(app, 'LAMP', { delta: -1 }, 'a')).json).toMatchObject({
     status: 412,
@@ -101,7 +101,7 @@ test('a batch changes all of its variants or none, and names the change at fault
   expect(json).toMatchObject({ items: [{ quantity: 4 }, { quantity: 0 }] })
 })
 
-test('every list has each of its variants once, with any page size', async () => {
+test('every filter of the stock list returns each matching variant exactly once, with any page size', async () => {
   const { app } = await stockedShop()
   const set = (sku: string, quantity: number) => ({ sku, quantity, expectedQuantity: null })
   await send(app, '', { changes: [set('SHIRT-S', 0), set('SHIRT-M', 5), set('LAMP', 6)] })

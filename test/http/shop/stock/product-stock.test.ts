@@ -18,7 +18,7 @@ async function start() {
   return { app, clerk, submit, read }
 }
 
-test('the product form saves its stock, which survives a step, and the list shows it', async () => {
+test('the product form keeps a typed quantity when it is redisplayed and then saves it, and the product list shows it', async () => {
   const { clerk, submit, read } = await start()
   expect((await submit({ 'stock_quantity.0': '20', step: 'update' })).status).toBe(200)
   expect(await read()).toEqual(['Brass Lamp', 8])
@@ -35,7 +35,7 @@ test('an invalid quantity saves nothing', async () => {
   expect(await read()).toEqual(['Brass Lamp', 8])
 })
 
-test('an untouched quantity keeps a sale that was made meanwhile', async () => {
+test('saving the product form with an unedited quantity does not undo a sale that was made meanwhile', async () => {
   const { app, submit, read } = await start()
   await placeGuestOrder(app, 'Bo')
   expect((await submit({ title: 'Lantern' })).status).toBe(303)

@@ -14,7 +14,7 @@ async function setStock(app: TestNode, sku: string, quantity: number): Promise<v
 const listAvailable = (text: string): string =>
   [...text.matchAll(/"available":(\w+)/g)].map(([, value]) => value).join()
 
-test('`available` follows the stock through the response cache, ETags and the feed', async () => {
+test('a variant’s `available` follows its stock in cached responses, ETags and the event feed', async () => {
   const { app } = await stockedShop()
   const { port } = await listenLocally(app.app)
   const get = (path: string, headers = {}) => fetch(`http://127.0.0.1:${port}/api/${path}`, { headers })
@@ -42,7 +42,7 @@ test('`available` follows the stock through the response cache, ETags and the fe
   }
 })
 
-test('a product can be sent back with its ETag, whatever sells out and whatever its texts are', async () => {
+test('a product can be PUT back with its ETag after a variant has sold out, even if its texts look like JSON', async () => {
   const { app } = await stockedShop()
   const path = '/api/admin/products/shirt'
   const odd = { title: '\\","options":{', options: { id: 'a', sku: 'b', title: 'c', options: '{' } }
@@ -72,7 +72,7 @@ test('a product can be sent back with its ETag, whatever sells out and whatever 
   ])
 })
 
-test('pages preselect what can be bought, and mark what can’t', async () => {
+test('the product page preselects a variant that is in stock, and pages mark what is sold out', async () => {
   const { app } = await stockedShop()
   const get = async (path: string) => (await fetchFrom(app, path)).text.replace(/\s+/g, ' ')
   await setStock(app, 'SHIRT-S', 0)

@@ -81,7 +81,7 @@ test('an invalid webhook is rejected and changes nothing', async () => {
   expect((await call(app, '')).json['items']).toEqual([])
 })
 
-test('the dashboard reports a webhook that was disabled automatically, but not by an operator', async () => {
+test('the dashboard reports a webhook that was disabled automatically, but not one that an operator disabled', async () => {
   const shop = await stockedShop()
   const receiver = createReceiver(shop)
   receiver.statusFor = () => 410
@@ -148,7 +148,7 @@ test('an operator creates a webhook in the admin UI and sees the receiver’s re
   expect((await clerk.get(`${page}/books`)).status).toBe(404)
 })
 
-test('a URL that delivery would reject is not saved, and its webhook can still be disabled', async () => {
+test('a webhook cannot be saved with a URL that delivery would reject, but an existing webhook with such a URL can be disabled', async () => {
   const { app, cluster } = await stockedShop()
   const url = 'https://inside.example/'
   await call(app, '/old', { method: 'PUT', json: { url } })

@@ -18,7 +18,7 @@ async function select(app: TestNode, action: string, orders: readonly OrderRecor
 const read = async (app: TestNode, path: string) =>
   (await fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin })).json
 
-test('a bulk cancellation restocks once, and spares an order paid since the confirmation', async () => {
+test('a bulk cancellation restocks only once if it is resubmitted, and skips an order that was paid after the confirmation page was shown', async () => {
   const app = await mailingShop()
   await setStock(app.node, 'SHIRT-S', 10)
   const one = await order(app)
@@ -35,7 +35,7 @@ test('a bulk cancellation restocks once, and spares an order paid since the conf
   expect((await readMails(app)).filter(({ subject }) => subject.includes('canceled'))).toHaveLength(2)
 })
 
-test('deleted spam is restocked, erased and unlisted without an e-mail, until money arrives', async () => {
+test('an order deleted as spam is restocked, erased and hidden from lists without an e-mail, and reappears if a payment arrives', async () => {
   const app = await mailingShop()
   await setStock(app.node, 'SHIRT-S', 10)
   const open = await order(app, { note: 'Buy pills' })
@@ -54,7 +54,7 @@ test('deleted spam is restocked, erased and unlisted without an e-mail, until mo
   expect((await read(app, 'orders?payment=refund-due'))['items']).toMatchObject([{ id: open.id }])
 })
 
-test('an order that has a payment or an invoice, or has shipped, is not deleted', async () => {
+test('an order that has a payment or an invoice, or has shipped, cannot be deleted as spam', async () => {
   const app = await mailingShop()
   const { orders } = app.node
   const all = [await order(app), await order(app), await order(app), await order(app)] as const

@@ -18,8 +18,8 @@ async function getStatus(app: TestNode, id: string | undefined): Promise<string>
   return String((await fetchFrom(app, `/api/admin/orders/${id}`, { headers: asAdmin })).json['status'])
 }
 
-describe('the list', () => {
-  test('counts what waits in its tabs, and has a tab for a rare list only while that is open', async () => {
+describe('the order list', () => {
+  test('shows counts in its tabs, and gives a rarely used list a tab only while that list is shown', async () => {
     const { clerk } = await setUp('Ada', 'Grace')
     const readTabs = async (query: string) => {
       const [tabs] = /<nav class="tabs"[^]*?<\/nav>/.exec((await clerk.get(`/admin/orders?${query}`)).text)!
@@ -105,7 +105,7 @@ describe('the list', () => {
 })
 
 describe('the order page', () => {
-  test('is the only place that ships an order on hold, which is marked and has no packing slip', async () => {
+  test('is the only place where an order on hold can be shipped; such an order is marked, and has no packing slip', async () => {
     const { app, clerk, orders } = await setUp('Ada')
     const id = orders[0]!.id as OrderId
     const list = (await clerk.get('/admin/orders?open=to-ship')).text
@@ -218,7 +218,7 @@ test('the admin search finds products, and orders by number, name and email', as
   expect((await find('x'.repeat(300))).status).toBe(400)
 })
 
-test('a search that has found nothing so far says so, and links to its continuation', async () => {
+test('an order search that stops early without a result says so, and links to the next page', async () => {
   const { app, clerk } = await setUp()
   app.node.orders.list = async () => ({ items: [], next: 'c_later', stale: false })
   app.node.customers.list = async () => ({ items: [], next: 'later' })

@@ -26,7 +26,7 @@ async function setUp(paid = 0) {
   return { ...shop, clerk, path, review, show }
 }
 
-test('a short payment is recorded with its amount, and a wrong one keeps its input', async () => {
+test('a partial payment is recorded with its amount, and an invalid amount shows an error and keeps the input', async () => {
   const { clerk, path, show, read } = await setUp()
   expect(await show(path)).toMatch(
     /Discount \(TEN\) −\$30.90 Shipping \(Ground\) \$5.00[^]*the order expires on/,
@@ -68,7 +68,7 @@ test('a free order that was reported as paid and then canceled is refunded witho
   })
 })
 
-test('an amount can be for a line or the shipping, and staff can say later what one was for', async () => {
+test('staff can refund an amount on a line or the shipping, and can later assign an earlier refund to items', async () => {
   const { clerk, path, send, review, show, read, countLamps } = await setUp(31_089)
   await send('', { status: 'shipped' }, 'PATCH')
   const tooMuch = await review({ shippingAmount: '5.01' })
@@ -87,7 +87,7 @@ test('an amount can be for a line or the shipping, and staff can say later what 
   expect(await show(path)).not.toContain('names no item')
 })
 
-test('a refund shows its amount first, applies once, and appears for shopper and accountant', async () => {
+test('a refund is previewed, is applied only once if resubmitted, and appears on the shopper’s page and in the CSV export', async () => {
   const { app, clerk, path, id, token, review, show, read, countLamps } = await setUp(31_089)
   const { summary, fields } = await review({ 'quantity-0': '1', shipping: 'true', amount: '2' })
   expect(summary).toContain(
@@ -118,7 +118,7 @@ test('a refund shows its amount first, applies once, and appears for shopper and
   ])
 })
 
-test('nothing is refunded that the summary did not show, or from a stale page', async () => {
+test('a refund is refused if it differs from the summary that staff saw, or comes from a stale page', async () => {
   const { clerk, path, review, send, read } = await setUp(31_089)
   expect((await review({ 'quantity-0': '3' })).summary).toContain('Enter a quantity from 0 to 2.')
   expect((await review({ amount: '311' })).summary).toContain('Enter at most $310.89')
@@ -134,7 +134,7 @@ test('nothing is refunded that the summary did not show, or from a stale page', 
   expect((await read())['refunded']).toEqual(usd(12_869))
 })
 
-test('a restocking fee is kept after shipping, up to the items’ value, until a full refund', async () => {
+test('a restocking fee is allowed only after shipping and up to the items’ value, and a full refund returns it', async () => {
   const { clerk, path, review, send, show, read } = await setUp(31_089)
   const early = await send('/refunds', { reference: 'r', lines: [{ line: 0, quantity: 1 }], fee: usd(100) })
   expect(early.status).toBe(409)
@@ -157,7 +157,7 @@ test('a restocking fee is kept after shipping, up to the items’ value, until a
   expect(await read()).toMatchObject({ status: 'refunded', refunded: usd(31_089), balance: usd(0) })
 })
 
-test('the return of an unpaid order is a credit, and takes it out of the sales figures', async () => {
+test('a return on an unpaid order is recorded as a credit, and is deducted from the sales figures', async () => {
   const { clerk, path, review, send, show, countLamps } = await setUp()
   await send('', { status: 'shipped' }, 'PATCH')
   const { summary, fields } = await review({ restock: 'false' }, '?all=true')
@@ -179,7 +179,7 @@ test('a canceled order is refunded from its page, but not by more than was paid'
   expect(await countLamps()).toBe(8)
 })
 
-test('an address is corrected by its country’s rules', async () => {
+test('when staff correct an order’s address, it is validated by its country’s rules', async () => {
   const { clerk, path, show } = await setUp()
   const form = {
     ...readFormFields((await clerk.get(`${path}/address`)).text, 'box correction'),

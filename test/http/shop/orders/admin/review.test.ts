@@ -18,7 +18,7 @@ async function setUp() {
   return { app, cluster, buy, api, clerk: await AdminClient.at(app) }
 }
 
-test('staff find the old orders on the dashboard, and release them one by one or all at once', async () => {
+test('after a restore, the dashboard points staff to the orders that await review, which they release one by one or all at once', async () => {
   const { app, buy, api, clerk } = await setUp()
   const first = await buy()
   const second = await buy()
@@ -44,7 +44,7 @@ test('staff find the old orders on the dashboard, and release them one by one or
   expect(await api('/review')).toEqual({ isOpen: false, orders: 0 })
 })
 
-test('the page of an expired order offers to reopen it, and the customer is told', async () => {
+test('the page of an expired order offers to reopen it, which notifies the customer', async () => {
   const { app, cluster, buy, api, clerk } = await setUp()
   const { id } = await buy()
   cluster.setClusterTime(1.5 * hourMs)

@@ -96,7 +96,7 @@ async function press(admin: AdminClient, id: OrderId, habit: RegExp, reference: 
   return `${form.label} ${status}`
 }
 
-test.for(['insists', 'givesUp'] as const)('a merchant who %s can settle any order', async (habit) => {
+test.for(['insists', 'givesUp'] as const)('after any random sequence of events, the buttons on the order page lead to a settled order (merchant’s strategy: %s)', async (habit) => {
   const app = await mailingShop()
   const admin = await AdminClient.at(app)
   const random = seededRandom(seed)

@@ -7,7 +7,7 @@ import { contact, startPricedShop, usd } from '#test/http/priced-shop.ts'
 const total = 31_089
 const oneLamp = [{ line: 0, quantity: 1 }]
 
-test('short and double payments move the balance', async () => {
+test('a partial payment leaves a balance due, and an overpayment makes a refund due', async () => {
   const { send } = await startPricedShop()
   const short = { reference: 'p1', amount: usd(30_000) }
   const first = await send('/payments', short)
@@ -23,7 +23,7 @@ test('short and double payments move the balance', async () => {
   expect(back.json).toMatchObject({ status: 'paid', payment: 'paid', credited: usd(0), balance: usd(0) })
 })
 
-test('a refund matches its preview, restocks once, and the feed has the amounts of each moment', async () => {
+test('a refund matches its preview and restocks only once if retried, and each refund event has the order’s amounts at that time', async () => {
   const { app, send, countLamps } = await startPricedShop()
   await send('/payments', { reference: 'p', amount: usd(total) })
   await send('', { status: 'shipped' }, 'PATCH')
@@ -55,7 +55,7 @@ test('a refund matches its preview, restocks once, and the feed has the amounts 
   ])
 })
 
-test('an error names the field and its limit, and changes nothing', async () => {
+test('an invalid order change gets an error that names the field and its limit, and changes nothing', async () => {
   const { send, read } = await startPricedShop()
   await send('/payments', { reference: 'p', amount: usd(10_000) })
   const wrong: [string, object, number, string, number?][] = [
@@ -91,7 +91,7 @@ test('crediting all of an unpaid order cancels it, and counts as a cancellation'
   expect(text).toMatch(/orders_cancelled_total\S* 1\n[^]*orders_refunded_total\S* 0\n/)
 })
 
-test('a cancellation can keep the units out of stock, and can be repeated', async () => {
+test('a cancellation can skip restocking, and is idempotent', async () => {
   const { send, countLamps } = await startPricedShop()
   const first = await send('/cancel', { restock: false })
   expect(first.json['status']).toBe('cancelled')

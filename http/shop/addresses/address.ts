@@ -24,7 +24,7 @@ import { formatLabel } from './label.ts'
 import { joinOptions, renderOptions, type RenderedOptions } from './options.ts'
 import { findRegion, listRegions } from './regions.ts'
 import { getAddressRules, listFields, type AddressRules, type PlaceField } from './rules.ts'
-import { checkAddress, isDoubted, keepDoubted, normalizePhone, phoneLengthMax } from './validation.ts'
+import { checkAddress, cleanUnknown, isUnknown, normalizePhone, phoneLengthMax } from './validation.ts'
 
 /** Each field's maximum length, which fits on a shipping label, and its autofill token. */
 const inputs = {
@@ -106,7 +106,7 @@ function readRegion(typed: FormValues, country: string): string {
  * contains the country and the code, so the confirmation lapses if either is changed.
  */
 function toConfirmation(country: string, postalCode = ''): string {
-  return `${country} ${keepDoubted('postalCode', postalCode) ?? ''}`
+  return `${country} ${cleanUnknown('postalCode', postalCode) ?? ''}`
 }
 
 function describeProblem(i18n: I18n, rules: AddressRules, name: PlaceField, isMissing: boolean): string {
@@ -185,8 +185,8 @@ export function addressToFormValues(address: Address, isBilling = false): FormVa
   const { country = '', region, postalCode } = address
   const values = {
     ...address,
-    ...(isDoubted(address, 'region') && { region: unlisted, otherRegion: region }),
-    ...(isDoubted(address, 'postalCode') && { confirmed: toConfirmation(country, postalCode) }),
+    ...(isUnknown(address, 'region') && { region: unlisted, otherRegion: region }),
+    ...(isUnknown(address, 'postalCode') && { confirmed: toConfirmation(country, postalCode) }),
   }
   const entries = Object.entries(values).filter(([, value]) => typeof value === 'string')
   return Object.fromEntries(
@@ -270,8 +270,8 @@ export function addressFields(i18n: I18n, filled: FormState, options: AddressFor
   const isConfirmed = typed['confirmed'] === confirmation
   const asks =
     (isConfirmed || filled.errors?.[`${prefix}postalCode`] !== undefined) &&
-    keepDoubted('postalCode', postalCode) !== null &&
-    isDoubted({ country, postalCode }, 'postalCode')
+    cleanUnknown('postalCode', postalCode) !== null &&
+    isUnknown({ country, postalCode }, 'postalCode')
   const choice = [confirmation, i18n.t('address.confirm', { code: postalCode })] as const
   const box =
     asks &&

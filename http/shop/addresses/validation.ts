@@ -38,7 +38,7 @@ function normalizeField(country: string, name: PlaceField, text: string): string
  * Normalizes a region or postal code that is not in the address data, so that it can be stored once a person
  * has confirmed it. Returns null if the text can't possibly be a region or postal code.
  */
-export function keepDoubted(name: PlaceField, typed: string): string | null {
+export function cleanUnknown(name: PlaceField, typed: string): string | null {
   const text = toPlainText(typed)
   if (!/[\p{L}\p{N}]/u.test(text)) return null
   if (name === 'region') return text.length <= 100 ? text : null
@@ -73,7 +73,7 @@ export function checkAddress(
   for (const name of fields) {
     const text = given[name]?.trim() ?? ''
     const known = text === '' ? null : normalizeField(country, name, text)
-    const value = known ?? (isConfirmed?.(name) === true ? keepDoubted(name, text) : null)
+    const value = known ?? (isConfirmed?.(name) === true ? cleanUnknown(name, text) : null)
     if (value !== null) address[name] = value
     else if (text !== '') problems[name] = 'invalid'
     else if (required.includes(name) || isNeeded?.(name) === true) problems[name] = 'missing'
@@ -84,7 +84,7 @@ export function checkAddress(
 /**
  * Returns whether the region or postal code of a stored address is not valid according to the address data.
  */
-export function isDoubted(address: Address, name: 'region' | 'postalCode'): boolean {
+export function isUnknown(address: Address, name: 'region' | 'postalCode'): boolean {
   return isCountry(address.country ?? '') && checkAddress(address).problems[name] === 'invalid'
 }
 

@@ -21,7 +21,7 @@ import { quantityChange } from '#http/shop/carts/actions.ts'
 import { checkLine } from '#http/shop/carts/fields.ts'
 import { itemCountCookie } from '#http/shop/carts/storefront/components.ts'
 import { wantsFragment } from '#http/shop/carts/storefront/pages.ts'
-import { forgetKeptCode, isFinalRefusal, readKeptCode } from '#http/shop/discounts/link.ts'
+import { forgetSavedCode, isFinalRefusal, readSavedCode } from '#http/shop/discounts/link.ts'
 import { findOrderByKey } from '#http/shop/orders/order-contact.ts'
 import { findPaymentUrl } from '#http/shop/orders/payment/provider.ts'
 import { orderBody } from '#http/shop/orders/schemas.ts'
@@ -210,7 +210,7 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
       await saveAddress(checkout, contact)
     const isPayable = findPaymentUrl(shop, placed) !== null
     const next = `/orders/${placed.id}${isPayable ? payPath : '?new=true'}`
-    return seeOther(shop, next, itemCountCookie(shop, context, { items: [] }), ...forgetKeptCode(checkout))
+    return seeOther(shop, next, itemCountCookie(shop, context, { items: [] }), ...forgetSavedCode(checkout))
   } catch (error) {
     if (isMethodRefusal(error)) {
       const priced = await priceCheckout(checkout)
@@ -239,9 +239,9 @@ async function update(checkout: Checkout): Promise<View | Response> {
   // code had yet to be applied. Show a message that asks the shopper to review the form.
   const isHeldUp = typed['step'] === undefined || typed['step'] === 'enter'
   const message = shop.i18n.t(codeError === null ? 'checkout.review' : 'checkout.discountInvalid')
-  const kept = readKeptCode(checkout)
-  const isKeptReplaced = typed['step'] === 'remove' || (priced.enteredCode ?? kept) !== kept
-  const cookies = isKeptReplaced ? forgetKeptCode(checkout) : []
+  const savedCode = readSavedCode(checkout)
+  const isSavedReplaced = typed['step'] === 'remove' || (priced.enteredCode ?? savedCode) !== savedCode
+  const cookies = isSavedReplaced ? forgetSavedCode(checkout) : []
   const view = { ...checkoutView(priced, isHeldUp ? { message } : {}), cookies }
   if (codeError === null || wantsFragment(context)) return view
   return codeError.cause === undefined ? { ...view, status: 422 } : withProblemStatus(view, codeError.cause)
@@ -309,11 +309,11 @@ async function show({ shop, context, shopper }: Visit): Promise<View | Response>
     ...billingToFormValues(shop.node.quotes.requiresShipping(cart) ? contact : {}),
     ...omitUndefined({ email: profile.email }),
     to: saved.find(isOffered)?.id ?? newAddress,
-    discountCode: readKeptCode({ shop, context }) ?? '',
+    discountCode: readSavedCode({ shop, context }) ?? '',
   }
   const checkout = { shop, context, cart, saved, typed, key: randomUUID() }
   const priced = await priceCheckout(checkout)
-  const cookies = isFinalRefusal(priced.codeError?.refusal) ? forgetKeptCode(checkout) : []
+  const cookies = isFinalRefusal(priced.codeError?.refusal) ? forgetSavedCode(checkout) : []
   return { ...checkoutView(priced), profile, cookies }
 }
 

@@ -15,7 +15,7 @@ import { createGuestId } from '#util/ids.ts'
 import { pathCode } from './actions.ts'
 
 const cookieName = 'souk_code'
-const keptSeconds = 14 * 86_400
+const savedSeconds = 14 * 86_400
 const localOrigin = 'http://shop.invalid'
 /**
  * A placeholder user id for checking a code on behalf of a visitor without a session. This user has never
@@ -24,7 +24,7 @@ const localOrigin = 'http://shop.invalid'
 const newGuest = createGuestId(0, new Uint8Array(12))
 
 function createCookie({ shop, context }: AppRequest, code: string): string {
-  const maxAge = code === '' ? 0 : keptSeconds
+  const maxAge = code === '' ? 0 : savedSeconds
   return shop.cookies.create(context, cookieName, code, { sameSite: 'Lax', maxAge })
 }
 
@@ -32,13 +32,13 @@ function createCookie({ shop, context }: AppRequest, code: string): string {
  * Returns the discount code that the last discount link saved in the browser's cookie, if any. The code has
  * not been checked, and may not exist.
  */
-export function readKeptCode({ shop, context }: AppRequest): string | undefined {
+export function readSavedCode({ shop, context }: AppRequest): string | undefined {
   return discountCodeSchema.safeParse(normalizeCode(shop.cookies.read(context, cookieName) ?? '')).data
 }
 
 /** Returns the Set-Cookie values that delete the cookie with the saved discount code, if there is one. */
-export function forgetKeptCode(request: AppRequest): string[] {
-  return readKeptCode(request) === undefined ? [] : [createCookie(request, '')]
+export function forgetSavedCode(request: AppRequest): string[] {
+  return readSavedCode(request) === undefined ? [] : [createCookie(request, '')]
 }
 
 /**
@@ -101,8 +101,8 @@ export const discountLink = visitors.get('/discount/:code', { cost: costs.remote
   const refusal = checked?.discountRefusal ?? null
   // Save the code in the cookie unless it is permanently refused. In that case, a code from an earlier link
   // stays in the cookie.
-  const isKept = !isFinalRefusal(refusal) && discountCodeSchema.safeParse(code).success
-  const cookies = isKept ? [createCookie(visit, code)] : []
+  const isSaved = !isFinalRefusal(refusal) && discountCodeSchema.safeParse(code).success
+  const cookies = isSaved ? [createCookie(visit, code)] : []
   const isUsable = refusal === null || refusal.reason === 'below-minimum'
   // Redirect at once if the code is usable and the link names a target, or if the check failed. The cart
   // checks the code again, so a failed check only means that the shopper sees no confirmation page.

@@ -94,8 +94,8 @@ function documentPage(
   end: string,
   respond: (visit: Visit, invoice: Invoice, access: OrderAccess) => PageResult,
 ) {
-  const facts = { cost: costs.remote, hasLinkToken: true }
-  return visitors.get(`/orders/:id/invoices/:number${end}`, facts, async (visit) => {
+  const options = { cost: costs.remote, hasLinkToken: true }
+  return visitors.get(`/orders/:id/invoices/:number${end}`, options, async (visit) => {
     const { shop, context, shopper } = visit
     const id = pathOrder(context)
     const access = await openOrder(visit)

@@ -5,7 +5,7 @@
 
 import type { AppRequest } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
-import { forgetKeptCode, isFinalRefusal, readKeptCode } from '#http/shop/discounts/link.ts'
+import { forgetSavedCode, isFinalRefusal, readSavedCode } from '#http/shop/discounts/link.ts'
 import { discountRefusalText, quoteWithCode, unusedCodeText } from '#http/shop/quotes/codes.ts'
 import type { CartQuote } from '#http/shop/quotes/serializers.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
@@ -22,7 +22,7 @@ export type Estimate = { readonly quoted: CartQuote; readonly note: string; read
  */
 export async function estimateCart(request: AppRequest, cart: CartView): Promise<Estimate> {
   const { i18n, node } = request.shop
-  const code = cart.items.length === 0 ? undefined : readKeptCode(request)
+  const code = cart.items.length === 0 ? undefined : readSavedCode(request)
   if (code === undefined) return { quoted: node.quotes.estimate(cart), note: '', cookies: [] }
   const quoted = await bestEffort(quoteWithCode(request, cart, { discountCode: code }))
   const explain = (reason: string): string => i18n.t('discount.notApplied', { code, reason })
@@ -31,5 +31,5 @@ export async function estimateCart(request: AppRequest, cart: CartView): Promise
   const refusal = quoted.discountRefusal
   if (refusal === null) return { quoted, note: unusedCodeText(i18n, code, quoted), cookies: [] }
   const note = explain(discountRefusalText(i18n, refusal, cart.currency))
-  return { quoted, note, cookies: isFinalRefusal(refusal) ? forgetKeptCode(request) : [] }
+  return { quoted, note, cookies: isFinalRefusal(refusal) ? forgetSavedCode(request) : [] }
 }

@@ -27,7 +27,7 @@ import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { buyerLines, hasBuyerDetails, vatIdWarning } from '#http/shop/addresses/billing.ts'
-import { hasZipOfOtherState, isDoubted } from '#http/shop/addresses/validation.ts'
+import { hasZipOfOtherState, isUnknown } from '#http/shop/addresses/validation.ts'
 import { lineMetadataHtml, orderMetadataCard } from '#http/shop/orders/metadata.ts'
 import { loadPaymentRecord, mustAwaitDispute } from '#http/shop/orders/payment/refunds.ts'
 import { canChange, toVisibleOrder } from '#http/shop/orders/permissions.ts'
@@ -146,10 +146,11 @@ function customerCard(visit: AdminVisit, order: OrderRecord): Html {
   const unusualZip = t(
     'This ZIP code is unusual for the state. Check the address and the tax before you ship.',
   )
-  const isUnknown = isDoubted(contact ?? {}, 'region') || isDoubted(contact ?? {}, 'postalCode')
+  const hasUnknownPlace = isUnknown(contact ?? {}, 'region') || isUnknown(contact ?? {}, 'postalCode')
   const unknownPlace = t('Souk does not know this region or postal code. Check the address and the tax.')
   const card = html`<address>${addressHtml(shop, order)}</address>
-    ${order.quote?.lacksTaxRate ? warningNotice(untaxed) : ''} ${isUnknown ? warningNotice(unknownPlace) : ''}
+    ${order.quote?.lacksTaxRate ? warningNotice(untaxed) : ''}
+    ${hasUnknownPlace ? warningNotice(unknownPlace) : ''}
     ${hasZipOfOtherState(contact ?? {}) ? quietNotice(unusualZip) : ''}
     ${email === undefined ? '' : html`<p>${textLink(toMailtoUrl(email), formatEmail(email))}</p>`}
     ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`} ${buyerHtml(shop, order)}

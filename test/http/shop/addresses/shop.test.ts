@@ -43,13 +43,16 @@ test.each([
   ['NY', '06390', false],
   ['OR', '10097', true],
   ['TN', '42223', true],
-])('an order to the state %s with the ZIP code %s is placed, and staff are warned of a mismatch: %s', async (region, postalCode, isWarned) => {
-  const { app, order } = await setUp()
-  const { status, json } = await order({ ...ada, region, postalCode })
-  const { text } = await (await AdminClient.at(app)).get(`/admin/orders/${String(json['id'])}`)
-  expect(status).toBe(201)
-  expect(text.includes('ZIP code is unusual')).toEqual(isWarned)
-})
+])(
+  'an order to the state %s with the ZIP code %s is placed, and staff are warned of a mismatch: %s',
+  async (region, postalCode, isWarned) => {
+    const { app, order } = await setUp()
+    const { status, json } = await order({ ...ada, region, postalCode })
+    const { text } = await (await AdminClient.at(app)).get(`/admin/orders/${String(json['id'])}`)
+    expect(status).toBe(201)
+    expect(text.includes('ZIP code is unusual')).toEqual(isWarned)
+  },
+)
 
 describe('the API', () => {
   test('refuses an invalid address with an error for each field, and normalizes a valid one', async () => {
@@ -223,9 +226,12 @@ describe('a value that the reference data does not list', () => {
     expect(orders().map(({ contact }) => contact)).toEqual([doubted, doubted])
   })
 
-  test.each(['BE1000000021', 'CY60000000S', 'IE7654086TO'])('is not flagged as a typing error if it is a VAT ID from a new number range, such as %s', async (vatId) => {
-    expect(await isVatIdSuspect(vatId)).toBe(false)
-  })
+  test.each(['BE1000000021', 'CY60000000S', 'IE7654086TO'])(
+    'is not flagged as a typing error if it is a VAT ID from a new number range, such as %s',
+    async (vatId) => {
+      expect(await isVatIdSuspect(vatId)).toBe(false)
+    },
+  )
 
   test.each(['BE0403019262', 'BE04030192611', 'DE13669597', 'ATU1358562'])(
     'is flagged as a typing error if it is a VAT ID with a wrong length or check digit, such as %s',

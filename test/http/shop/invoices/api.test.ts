@@ -67,26 +67,29 @@ test('the CSV export has one row per document and tax rate, with negative amount
   expect(text.trim()).toBe((await get('/api/admin/invoices/INV-000001')).text)
 })
 
-test.for(['orders', 'invoices'])('the CSV export of %s marks values such as postal codes, so that a spreadsheet program does not alter them', async (name) => {
-  const { app } = await setUp()
-  const { id } = await buyLamps(app, {
-    contact: { ...buyerContact, postalCode: '01067', address: 'Weg 1; Hof', name: 'DEC-25', city: '50%' },
-  })
-  const shipment = { carrier: 'DHL', tracking: '340434161094042557' }
-  await app.node.orders.change(id, { to: 'shipped', shipment })
-  const download = async (query: string): Promise<string> => {
-    const response = await app.app.fetch(
-      new Request(`http://shop.test/api/admin/${name}/export${query}`, { headers: asAdmin }),
-      {},
-    )
-    // `text()` would drop the byte order mark.
-    return Buffer.from(await response.arrayBuffer()).toString()
-  }
-  expect(await download('')).toMatch(/^\uFEFFNumber,(?=[^]*,264\.88\b)[^]*,"Weg 1; Hof",'01067,/)
-  expect(await download('')).toMatch(/,'DEC-25,.*,'50%,/)
-  expect((await download('')).includes(`,'${shipment.tracking},`)).toBe(name === 'orders')
-  expect(await download('?decimalMark=comma')).toMatch(/^\uFEFFNumber;(?=[^]*;"264,88")[^]*;'01067;/)
-})
+test.for(['orders', 'invoices'])(
+  'the CSV export of %s marks values such as postal codes, so that a spreadsheet program does not alter them',
+  async (name) => {
+    const { app } = await setUp()
+    const { id } = await buyLamps(app, {
+      contact: { ...buyerContact, postalCode: '01067', address: 'Weg 1; Hof', name: 'DEC-25', city: '50%' },
+    })
+    const shipment = { carrier: 'DHL', tracking: '340434161094042557' }
+    await app.node.orders.change(id, { to: 'shipped', shipment })
+    const download = async (query: string): Promise<string> => {
+      const response = await app.app.fetch(
+        new Request(`http://shop.test/api/admin/${name}/export${query}`, { headers: asAdmin }),
+        {},
+      )
+      // `text()` would drop the byte order mark.
+      return Buffer.from(await response.arrayBuffer()).toString()
+    }
+    expect(await download('')).toMatch(/^\uFEFFNumber,(?=[^]*,264\.88\b)[^]*,"Weg 1; Hof",'01067,/)
+    expect(await download('')).toMatch(/,'DEC-25,.*,'50%,/)
+    expect((await download('')).includes(`,'${shipment.tracking},`)).toBe(name === 'orders')
+    expect(await download('?decimalMark=comma')).toMatch(/^\uFEFFNumber;(?=[^]*;"264,88")[^]*;'01067;/)
+  },
+)
 
 test('shoppers can read the invoices of their own orders, and no others', async () => {
   const { app, get } = await setUp()

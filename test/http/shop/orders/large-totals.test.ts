@@ -30,19 +30,22 @@ test.for([unitsMax, unitsMax + 1])(
 test.for([
   { lineCount: 1, quantity: unitsMax },
   { lineCount: 20, quantity: 1_000_000 },
-])('staff can’t create or edit an order to have $lineCount × $quantity units at the highest price', async (size) => {
-  const app = await mailingShop()
-  const { id } = await order(app)
-  const line = { sku: 'LAMP', quantity: size.quantity, unitPrice: usd(priceAmountMax) }
-  const lines = Array.from({ length: size.lineCount }, () => line)
-  for (const refused of [
-    await call(app, 'orders', { lines, contact }),
-    await call(app, `orders/${id}/lines`, { lines }, 'PUT'),
-  ]) {
-    expect(refused.text).toContain(`at most ${orderTotalMax} minor units`)
-    expect(refused.status).toBe(409)
-  }
-})
+])(
+  'staff can’t create or edit an order to have $lineCount × $quantity units at the highest price',
+  async (size) => {
+    const app = await mailingShop()
+    const { id } = await order(app)
+    const line = { sku: 'LAMP', quantity: size.quantity, unitPrice: usd(priceAmountMax) }
+    const lines = Array.from({ length: size.lineCount }, () => line)
+    for (const refused of [
+      await call(app, 'orders', { lines, contact }),
+      await call(app, `orders/${id}/lines`, { lines }, 'PUT'),
+    ]) {
+      expect(refused.text).toContain(`at most ${orderTotalMax} minor units`)
+      expect(refused.status).toBe(409)
+    }
+  },
+)
 
 test('a payment is refused if the order’s payments would exceed twice the highest order total', async () => {
   const app = await mailingShop()

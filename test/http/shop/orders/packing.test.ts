@@ -32,20 +32,23 @@ test.for([
   'POST /admin/orders/pick-list',
   'POST /admin/orders/addresses',
   'POST /admin/orders/print',
-])('after %s marks an order as being packed, the shopper can only request a cancellation, which is emailed to the merchant', async (route) => {
-  const { app, id, cancel, clerk } = await start()
-  const [method, path] = route.replace('ID', id).split(' ') as [string, string]
-  if (path.startsWith('/api')) await fetchFrom(app, path, { headers: asAdmin })
-  else if (method === 'GET') await clerk.get(path)
-  else await clerk.post(path, { [`pick.${id}`]: 'true', sheet: 'slip', decimalMark: 'point' })
-  for (const _ of [1, 2])
-    expect(await cancel()).toMatchObject({
-      status: 202,
-      json: { status: 'placed', isCancellationRequested: true },
-    })
-  const subjects = (await readMails(app, 'merchant')).map(({ subject }) => subject)
-  expect(subjects.filter((subject) => subject.startsWith('Request to cancel'))).toHaveLength(1)
-})
+])(
+  'after %s marks an order as being packed, the shopper can only request a cancellation, which is emailed to the merchant',
+  async (route) => {
+    const { app, id, cancel, clerk } = await start()
+    const [method, path] = route.replace('ID', id).split(' ') as [string, string]
+    if (path.startsWith('/api')) await fetchFrom(app, path, { headers: asAdmin })
+    else if (method === 'GET') await clerk.get(path)
+    else await clerk.post(path, { [`pick.${id}`]: 'true', sheet: 'slip', decimalMark: 'point' })
+    for (const _ of [1, 2])
+      expect(await cancel()).toMatchObject({
+        status: 202,
+        json: { status: 'placed', isCancellationRequested: true },
+      })
+    const subjects = (await readMails(app, 'merchant')).map(({ subject }) => subject)
+    expect(subjects.filter((subject) => subject.startsWith('Request to cancel'))).toHaveLength(1)
+  },
+)
 
 test('editing an order that is being packed shows a warning, and the API refuses the edit without `ignorePacking`', async () => {
   const { app, id, clerk } = await start()

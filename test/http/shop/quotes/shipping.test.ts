@@ -48,12 +48,15 @@ test.for([
   [{ 'country.GB': 'on', except: 'GB: IV1 IV2' }, 'except'],
   [{ 'country.LV': 'on', except: 'LV: 10' }, 'except'],
   [{ isPickup: 'on' }, 'instructions'],
-] as const)('a shipping rate with the invalid input %j gets an error at that field', async ([typed, name]) => {
-  const { fill, settings } = await openAdmin()
-  const response = await fill(`${path}/new`, { name: 'Post', price: '5', ...typed })
-  expect(listErrors(response)).toEqual([name])
-  expect(settings().shippingRates).toEqual([])
-})
+] as const)(
+  'a shipping rate with the invalid input %j gets an error at that field',
+  async ([typed, name]) => {
+    const { fill, settings } = await openAdmin()
+    const response = await fill(`${path}/new`, { name: 'Post', price: '5', ...typed })
+    expect(listErrors(response)).toEqual([name])
+    expect(settings().shippingRates).toEqual([])
+  },
+)
 
 test('a new delivery method is listed before the pickup, and the merchant can move any method up', async () => {
   const { clerk, fill, settings } = await openAdmin()

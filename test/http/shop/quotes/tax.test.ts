@@ -246,11 +246,14 @@ describe('an imported tax table', () => {
     [['US,OH,43004 43016,,5,,1,0,0,'], 'too long for one postal code'],
     [[1, 2, 3, 4, 5].map((priority) => `US,CO,,,1,,${priority},0,0,`), 'at most 4 taxes'],
     [['DE,,,,60,A,1,0,0,', 'DE,,,,60,B,2,0,0,'], 'Line 1, rate'],
-  ] as const)('with the rows %j is refused with the message “%s”, and changes nothing', async ([lines, message]) => {
-    const { importRates, settings } = await openShop()
-    expect((await importRates(...lines)).text).toEqual(expect.stringContaining(message))
-    expect(settings().taxRates).toEqual([])
-  })
+  ] as const)(
+    'with the rows %j is refused with the message “%s”, and changes nothing',
+    async ([lines, message]) => {
+      const { importRates, settings } = await openShop()
+      expect((await importRates(...lines)).text).toEqual(expect.stringContaining(message))
+      expect(settings().taxRates).toEqual([])
+    },
+  )
 
   test('with 40,000 ZIP codes replaces only that country’s rates, and is not lost when other settings are edited', async () => {
     const { clerk, call, fill, importRates, findRate, settings } = await openShop()

@@ -96,23 +96,26 @@ async function press(admin: AdminClient, id: OrderId, habit: RegExp, reference: 
   return `${form.label} ${status}`
 }
 
-test.for(['insists', 'givesUp'] as const)('after any random sequence of events, the buttons on the order page lead to a settled order (merchant’s strategy: %s)', async (habit) => {
-  const app = await mailingShop()
-  const admin = await AdminClient.at(app)
-  const random = seededRandom(seed)
-  const read = (id: OrderId): OrderRecord => app.host.stores.shop.orders.get(id)!
-  for (let run = 0; run < cases(100, 6); run += 1) {
-    let { id } = await placeOrder(app, { paymentMethod: random.pick(['bank-transfer', 'on-delivery']) })
-    for (let step = random.below(12); step >= 0; step -= 1)
-      id = await disturb(app, random, read(id), `k${run}_${step}`)
-    const findUnsettled = () => listRelated(read, read(id)).findLast((order) => !isSettled(order))
-    const pressed: string[] = []
-    for (let order = findUnsettled(); order !== undefined; order = findUnsettled()) {
-      pressed.push(await press(admin, order.id, habits[habit], `${run} ${pressed.length}`))
-      expect(
-        pressed.length < 20 && pressed.at(-1)!.endsWith(' 303'),
-        `${pressed.join()}: ${JSON.stringify(order)}`,
-      ).toBe(true)
+test.for(['insists', 'givesUp'] as const)(
+  'after any random sequence of events, the buttons on the order page lead to a settled order (merchant’s strategy: %s)',
+  async (habit) => {
+    const app = await mailingShop()
+    const admin = await AdminClient.at(app)
+    const random = seededRandom(seed)
+    const read = (id: OrderId): OrderRecord => app.host.stores.shop.orders.get(id)!
+    for (let run = 0; run < cases(100, 6); run += 1) {
+      let { id } = await placeOrder(app, { paymentMethod: random.pick(['bank-transfer', 'on-delivery']) })
+      for (let step = random.below(12); step >= 0; step -= 1)
+        id = await disturb(app, random, read(id), `k${run}_${step}`)
+      const findUnsettled = () => listRelated(read, read(id)).findLast((order) => !isSettled(order))
+      const pressed: string[] = []
+      for (let order = findUnsettled(); order !== undefined; order = findUnsettled()) {
+        pressed.push(await press(admin, order.id, habits[habit], `${run} ${pressed.length}`))
+        expect(
+          pressed.length < 20 && pressed.at(-1)!.endsWith(' 303'),
+          `${pressed.join()}: ${JSON.stringify(order)}`,
+        ).toBe(true)
+      }
     }
-  }
-})
+  },
+)

@@ -33,7 +33,7 @@ describe('in a browser', needs(chromium), () => {
     return visit
   }
 
-  test('a merchant views the dashboard, ships orders, prints, edits a product and undoes that', async () => {
+  test('a merchant views the dashboard, ships orders, prints, edits a product and undoes the edit', async () => {
     const { page, errors: wrong } = await enter()
     await page.getByRole('link', { name: /orders? to ship/ }).click()
     await page.getByLabel('Select all').check()
@@ -86,7 +86,7 @@ describe('in a browser', needs(chromium), () => {
     expect(wrong).toEqual([])
   })
 
-  test('a file that is dropped on the import page is previewed, imported, and then in the shop', async () => {
+  test('a CSV file that is dropped on the import page is previewed and imported, and its product appears in the shop', async () => {
     const { page, errors: wrong } = await enter()
     await page.goto('/admin/import')
     const csv = 'Type,Name,Regular price,Purchase note\nsimple,Cork Trivet,7.5,Thanks\n'
@@ -104,7 +104,7 @@ describe('in a browser', needs(chromium), () => {
   })
 
   test.each([true, false])(
-    'an import with errors, then one without the file; JavaScript: %s',
+    'an import’s preview lists changes and errors, and can be confirmed without choosing the file again (JavaScript: %s)',
     async (javaScriptEnabled) => {
       const { page, errors: wrong } = await enter({ javaScriptEnabled })
       await page.getByRole('link', { name: 'Products', exact: true }).click()

@@ -107,7 +107,7 @@ const adminPaths = [
   '/problems/conflict',
 ]
 
-describe('axe and the browser console', needs(chromium), () => {
+describe('the accessibility checker (axe) and the browser console', needs(chromium), () => {
   const fill = async (app: TestNode): Promise<void> => {
     await stock(app)
     const picks = { title: 'Picks', description: '<p>Ours.</p>', products: ['shirt', 'lamp'] }

@@ -36,7 +36,7 @@ describe('in a browser', needs(chromium), () => {
   const shop = visitedShop(addShirts)
 
   test.each([true, false])(
-    'several colors can be chosen on a phone, with JavaScript %s',
+    'the color filter allows choosing several colors on a phone (JavaScript: %s)',
     async (javaScriptEnabled) => {
       const { page } = await shop.visit({ ...phone, javaScriptEnabled })
       await page.goto('/collections/new')
@@ -53,7 +53,7 @@ describe('in a browser', needs(chromium), () => {
     },
   )
 
-  test('a card loads its second photo on hover, and the breadcrumb keeps the list’s filter', async () => {
+  test('a product card loads its second photo only on hover, and the product page’s breadcrumb keeps the list’s filter', async () => {
     const { page } = await shop.visit()
     const requested: string[] = []
     page.on('request', (request) => requested.push(request.url()))
@@ -67,7 +67,7 @@ describe('in a browser', needs(chromium), () => {
     expect(await crumbs.last().getAttribute('href')).toMatch(/new-in\?option=Color:Red$/)
   })
 
-  test('a phone shows “Add to cart” at once, and related photos when they are reached', async () => {
+  test('on a phone, “Add to cart” is on the first screen, and the photos of related products appear only when scrolled to', async () => {
     const { page } = await shop.visit(phone)
     await page.goto('/products/a')
     const { y, height } = (await page.locator('#add').boundingBox())!

@@ -39,7 +39,7 @@ describe('the checkout', needs(chromium), () => {
     return visit
   }
 
-  test('follows address, shipping method and code by keyboard, and announces the total', async () => {
+  test('updates the total as the address, shipping method and discount code are changed by keyboard, and announces it to screen readers', async () => {
     const { page, errors } = await atCheckout()
     await expectTotal(page, '$54.00')
     await fillIn(page, '.checkout', ada)
@@ -66,7 +66,7 @@ describe('the checkout', needs(chromium), () => {
     expect(errors.filter((error) => !error.includes('net::ERR_'))).toEqual([])
   })
 
-  test('unfolds a billing address, follows its country, and keeps it across a reload', async () => {
+  test('shows the billing address fields on request, adapts them to the country, and keeps their input across a reload', async () => {
     const { page } = await atCheckout()
     await fillIn(page, '.checkout', ada)
     await page.click('#billing summary')
@@ -85,7 +85,7 @@ describe('the checkout', needs(chromium), () => {
     await page.waitForSelector(`${placed}:has-text("51147 Köln")`)
   })
 
-  test('keeps what is typed while an update is on its way, and never shows an outdated one', async () => {
+  test('keeps text that is typed while an update is in flight, and ignores an outdated response', async () => {
     const { page } = await atCheckout()
     const held: (() => void)[] = []
     await page.route('**/checkout', async (route) => {
@@ -111,7 +111,7 @@ describe('the checkout', needs(chromium), () => {
     await expectTotal(page, '$69.00')
   })
 
-  test('says so if an update fails, and then confirms the total before it orders', async () => {
+  test('shows an error if an update fails, and then asks the shopper to confirm the new total before ordering', async () => {
     const { page } = await atCheckout()
     await page.route('**/checkout', (route) => route.abort())
     await fillIn(page, '.checkout', ada)
@@ -123,7 +123,7 @@ describe('the checkout', needs(chromium), () => {
     expect(await page.textContent(placed)).toContain('$58.90')
   })
 
-  test('restores country, shipping method and code after a visit to the cart', async () => {
+  test('restores the country, shipping method and discount code after a visit to the cart', async () => {
     const { page } = await atCheckout()
     await fillIn(page, '.checkout', { country: 'DE', postalCode: '10115', code: 'TEN' })
     await page.click('#apply-code')
@@ -137,7 +137,7 @@ describe('the checkout', needs(chromium), () => {
     expect(await page.locator('#region').count()).toBe(0)
   })
 
-  test('works without JavaScript, also when too little is left', async () => {
+  test('works without JavaScript, including lowering a quantity that exceeds the stock', async () => {
     const { page } = await atCheckout({ javaScriptEnabled: false }, '2')
     await setStock(shop.app.node, 'SHIRT-S', 1)
     await page.selectOption('#country', 'DE')

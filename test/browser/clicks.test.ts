@@ -29,7 +29,7 @@ const screen = (width: number, deviceScaleFactor: number): BrowserContextOptions
   deviceScaleFactor,
 })
 
-describe('a click on a card', needs(chromium), () => {
+describe('a click on a product card', needs(chromium), () => {
   const shop = visitedShop(stock)
 
   /** Opens the list of products, and records what scripts fetch from then on. */
@@ -52,7 +52,7 @@ describe('a click on a card', needs(chromium), () => {
     [1_280, 1, 640],
     [1_600, 2, 1_400],
   ])(
-    'at %i px and density %d, fetches the photo that the page shows: %i px',
+    'at a width of %i px and a pixel density of %d, prefetches exactly the photo that the product page shows, which is %i px wide',
     async (width, density, wanted) => {
       const { errors, fetched, open } = await openList(screen(width, density))
       const shown = await open('jug')
@@ -61,13 +61,13 @@ describe('a click on a card', needs(chromium), () => {
     },
   )
 
-  test('begins the fetch while a finger rests on the card', async () => {
+  test('starts prefetching the photo as soon as a finger touches the card', async () => {
     const { page, fetched } = await openList(screen(390, 2))
     await page.dispatchEvent('.product-card[href="/products/jug"]', 'pointerdown', { pointerType: 'touch' })
     await expect.poll(() => fetched).toEqual([expect.stringContaining('/768.webp')])
   })
 
-  test('fetches nothing for a touch that scrolls, or if the page begins with another photo', async () => {
+  test('prefetches nothing if the touch becomes a scroll, or if the product page starts with a different photo', async () => {
     const { page, fetched, open } = await openList(screen(390, 2))
     await page.evaluate(`for (const type of ['pointerdown', 'pointercancel'])
       document.querySelector('.product-card[href="/products/jug"]')
@@ -76,7 +76,7 @@ describe('a click on a card', needs(chromium), () => {
     expect(fetched).toEqual([])
   })
 
-  test('fetches nothing for a visitor who saves data', async () => {
+  test('prefetches nothing for a visitor whose browser is set to save data', async () => {
     const { page, fetched, open } = await openList(screen(390, 2))
     await page.evaluate(`Object.defineProperty(navigator.connection, 'saveData', { value: true })`)
     await open('jug')

@@ -10,7 +10,7 @@ const timeLimitMs = 180_000
 const silentNodeTimeoutMs = 60_000
 
 test(
-  'the console fails over to another node when its node is killed or paused',
+  'the cluster console fails over to another node when its node is killed or paused',
   { ...needs(chromium), timeout: timeLimitMs },
   async () => {
     await withCluster({ nodes: 3 }, async (cluster) => {

@@ -127,7 +127,7 @@ for (const { name, requirements, launch } of engines)
       await expect.poll(readVendor).toBe('Lumen')
     })
 
-    test('a form with a file keeps its input after an error, and is then saved', async () => {
+    test('a form with a file upload keeps its input after an error response, and can then be saved', async () => {
       const directory = mkdtempSync(join(tmpdir(), 'souk-logo-'))
       onTestFinished(() => rmSync(directory, { recursive: true }))
       writeFileSync(join(directory, 'logo.svg'), toSvg('teal'))

@@ -13,7 +13,7 @@ import { callAdmin } from '#test/http/ops/extensions/buyer.ts'
 import { chromium, launchBrowser } from './browser.ts'
 
 test(
-  'a field outlasts the choice of a variant, is in no URL, and updates the quote',
+  'an extension’s custom fields keep their input when the variant changes, never appear in a URL, and update the shipping options',
   needs(chromium),
   async () => {
     const courier = await install((souk) => {

@@ -248,11 +248,11 @@ async function checkAuditLog(owner: Page): Promise<void> {
 describe.each([
   ['desk', { viewport: { width: 1_280, height: 800 } }],
   ['phone', { viewport: { width: 360, height: 740 }, hasTouch: true }],
-])('the first month on a %s', (_, device) => {
+])('a merchant’s first month, on a %s', (_, device) => {
   describe('with 25 orders', needs(chromium), () => {
     const shop = visitedShop(setUpShop)
 
-    test('has a phone order, split shipment, exchange and dismissed packer, and exact books', async () => {
+    test('ends with correct accounts after a telephone order, a split shipment, an exchange and the dismissal of a packer', async () => {
       const visit = () => shop.visit({ ...device, reducedMotion: 'reduce' })
       const owner = await visit()
       const packer = await visit()

@@ -42,7 +42,7 @@ describe('unsaved input', needs(chromium), () => {
 
   const leave = (page: Page) => page.click('.admin-bar .brand')
 
-  test('no page has any before staff type', async () => {
+  test('no admin page shows the “unsaved changes” note before staff have typed', async () => {
     const { page } = await open('/admin')
     const menu = features.flatMap((feature) => feature.menu ?? []).map(({ href }) => href)
     const forms = [
@@ -65,21 +65,24 @@ describe('unsaved input', needs(chromium), () => {
     ['/admin/shop', '[name=description]'],
     ['/admin/products/lamp', '[name=title]'],
     ['/admin/orders/new', '[name=city]'],
-  ])('%s asks before a link or a reload, unless the edit is undone', async (path, field) => {
-    const { page, asked } = await open(path)
-    const before = await page.inputValue(field)
-    await page.click(field)
-    await page.fill(field, '77')
-    expect(await page.isVisible(note)).toBe(true)
-    await leave(page)
-    await page.evaluate('location.reload()')
-    await expect.poll(() => asked).toEqual(['confirm', 'beforeunload'])
-    await page.fill(field, before)
-    await leave(page)
-    await page.waitForURL(/\/admin$/)
-  })
+  ])(
+    'after an edit, %s asks for confirmation before following a link or reloading, unless the edit is undone',
+    async (path, field) => {
+      const { page, asked } = await open(path)
+      const before = await page.inputValue(field)
+      await page.click(field)
+      await page.fill(field, '77')
+      expect(await page.isVisible(note)).toBe(true)
+      await leave(page)
+      await page.evaluate('location.reload()')
+      await expect.poll(() => asked).toEqual(['confirm', 'beforeunload'])
+      await page.fill(field, before)
+      await leave(page)
+      await page.waitForURL(/\/admin$/)
+    },
+  )
 
-  test('another form of the page asks, and the form itself does not', async () => {
+  test('submitting another form on the page asks for confirmation, and submitting the edited form does not', async () => {
     const { page, asked } = await open(orderPath)
     await page.getByText('Add a note').click()
     await page.fill('[name=text]', 'Call first')
@@ -89,7 +92,7 @@ describe('unsaved input', needs(chromium), () => {
     expect(await page.innerText('.notes')).toContain('Call first')
   })
 
-  test('a form that returns with a refused value, or after a conflict, is still unsaved', async () => {
+  test('a form that comes back with a validation error or a conflict still counts as unsaved', async () => {
     const { page, asked } = await open('/admin/shop')
     const other = await open('/admin/shop')
     await other.page.fill('[name=description]', 'Theirs')
@@ -109,26 +112,29 @@ describe('unsaved input', needs(chromium), () => {
     { path: '/admin/discounts/new', field: '[name=code]', reason: 'may have at most' },
     { path: '/admin/shop', field: '[name=description]', reason: 'invalid characters' },
     { path: '/find-order', field: 'main [name=email]', reason: 'check the URL or the information' },
-  ])('an error page replaces no input of $path', async ({ path, field, reason }) => {
-    const { page } = await open(path)
-    await page.fill(field, 'TYPED')
-    const form = page.locator(`form:has(${field.replace('main ', '')})`).first()
-    const value = reason === 'may have at most' ? 'x'.repeat(200_000) : '\0'
-    await form.evaluate((element, text) => {
-      const extra = { type: 'hidden', name: 'extra', value: text }
-      element.noValidate = true
-      element.append(Object.assign(element.ownerDocument.createElement('input'), extra))
-      element.requestSubmit()
-    }, value)
-    expect(await page.innerText('#lost')).toContain(reason)
-    expect(await page.inputValue(field)).toBe('TYPED')
-  })
+  ])(
+    'if the server rejects the form on $path, the error is shown without replacing the typed input',
+    async ({ path, field, reason }) => {
+      const { page } = await open(path)
+      await page.fill(field, 'TYPED')
+      const form = page.locator(`form:has(${field.replace('main ', '')})`).first()
+      const value = reason === 'may have at most' ? 'x'.repeat(200_000) : '\0'
+      await form.evaluate((element, text) => {
+        const extra = { type: 'hidden', name: 'extra', value: text }
+        element.noValidate = true
+        element.append(Object.assign(element.ownerDocument.createElement('input'), extra))
+        element.requestSubmit()
+      }, value)
+      expect(await page.innerText('#lost')).toContain(reason)
+      expect(await page.inputValue(field)).toBe('TYPED')
+    },
+  )
 
   test.each([
     { ageMs: 0, serviceWorkers: 'allow' },
     { ageMs: 3_600_000, serviceWorkers: 'block' },
   ] as const)(
-    'input outlasts its session until a login in another tab: %o',
+    'a form keeps its input when the session ends, and can be saved after a login in another tab: %o',
     async ({ ageMs, ...options }) => {
       const { page } = await open('/admin/shop', options)
       const description = `Written for ${ageMs} ms`
@@ -146,7 +152,7 @@ describe('unsaved input', needs(chromium), () => {
     },
   )
 
-  test('the login page replaces no part of a form', async () => {
+  test('if the session has ended, a form’s live update shows a notice instead of inserting the login page', async () => {
     const { page } = await open('/admin/orders/new')
     await page.context().clearCookies()
     await page.fill('[name=email]', 'ada@example.org')
@@ -162,7 +168,7 @@ describe('unsaved input', needs(chromium), () => {
     expect(tab.x + tab.width).toBeLessThanOrEqual(row.x + row.width + 1)
   })
 
-  test('the bulk actions appear with a selection, and the sum of payments follows it', async () => {
+  test('the bulk actions appear once orders are selected, and the total on “Mark as paid” follows the selection', async () => {
     await placeGuestOrder(shop.app, 'Bob')
     const { page, asked } = await open('/admin/orders?status=')
     expect(await page.isVisible('.bulk')).toBe(false)

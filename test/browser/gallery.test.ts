@@ -96,7 +96,7 @@ const readFits = (page: Page, images = ':is(.gallery, .zoom) img'): Promise<stri
 describe('the gallery', needs(chromium), () => {
   const shop = visitedShop(stock)
 
-  test('thumbnails and zoom work by mouse and keyboard, and a variant sets its photo and price', async () => {
+  test('thumbnails and zoom work by mouse and keyboard, and choosing a variant shows its photo and price', async () => {
     const { page, errors } = await shop.visit(desk)
     await page.goto('/products/vase')
     await shot(page, 'desk')
@@ -160,7 +160,7 @@ describe('the gallery', needs(chromium), () => {
     expect(errors).toEqual([])
   })
 
-  test('a long option is a menu, which updates the price', async () => {
+  test('an option with many values is a dropdown, and choosing a value updates the price', async () => {
     const { page } = await shop.visit(desk)
     await page.goto('/products/jug')
     await page.getByLabel('Size').selectOption('39 cm')

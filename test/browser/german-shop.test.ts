@@ -179,7 +179,7 @@ async function correctInvoice(page: Page): Promise<void> {
 describe('a German shop', needs(chromium), () => {
   const shop = visitedShop(async () => {}, 1, {}, { currency: 'EUR' })
 
-  test('sells with gross prices, two tax rates, a code and stock, and refunds a part', async () => {
+  test('sells with tax-inclusive prices, two tax rates, a discount code and tracked stock, and makes a partial refund', async () => {
     const merchant = await shop.visit()
     const shopper = await shop.visit()
     await logInToAdmin(merchant.page)

@@ -25,7 +25,7 @@ describe('an SVG logo', needs(chromium), () => {
     return { page, upload }
   }
 
-  test('keeps its colors for light mode, also on a dark system', async () => {
+  test('is converted to a PNG with its light-mode colors, even if the browser is in dark mode', async () => {
     const { page, upload } = await openForm()
     for (const [name, content] of Object.entries({
       ...redContents,
@@ -39,9 +39,12 @@ describe('an SVG logo', needs(chromium), () => {
     }
   })
 
-  test.for(['', '<unclosed>'])('with the content "%s" is refused at its field', async (content) => {
-    const { page, upload } = await openForm()
-    await upload(toSvg('', content))
-    expect(await page.textContent('#logo-error')).toContain('export it as PNG')
-  })
+  test.for(['', '<unclosed>'])(
+    'that is empty or malformed (content "%s") is refused with an error at its field',
+    async (content) => {
+      const { page, upload } = await openForm()
+      await upload(toSvg('', content))
+      expect(await page.textContent('#logo-error')).toContain('export it as PNG')
+    },
+  )
 })

@@ -50,7 +50,7 @@ describe('lost responses', needs(chromium), () => {
     expect(wire.left, JSON.stringify(request)).toBe(0)
   }
 
-  test('after two lost responses, each form takes effect once and each link opens', async () => {
+  test('even if the first two responses to each request are lost, each form takes effect once and each link opens', async () => {
     const page = await openShop(browser, `${wire.url}/?q=hammered+copper`)
     const fill = async (fields: Fields, form = 'article form'): Promise<void> =>
       await fillIn(page, form, fields)
@@ -100,7 +100,7 @@ describe('lost responses', needs(chromium), () => {
   })
 
   test.each([true, false])(
-    'from the same cached page, each addition counts once (JavaScript: %s)',
+    'each “Add to cart” from the same cached page counts exactly once, although a response is lost (JavaScript: %s)',
     async (javaScriptEnabled) => {
       const page = await newPage(browser, { javaScriptEnabled })
       for (const expected of ['1', '2', '3']) {
@@ -118,7 +118,7 @@ describe('lost responses', needs(chromium), () => {
     },
   )
 
-  test('the browser checks the service worker in its cache, not at the shop after each page', async () => {
+  test('the service worker is registered so that update checks use the HTTP cache, instead of a request after each page', async () => {
     const page = await openShop(browser, `${wire.url}${product}`)
     expect(await page.evaluate('navigator.serviceWorker.ready.then((one) => one.updateViaCache)')).toBe('all')
   })

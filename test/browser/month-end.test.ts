@@ -31,7 +31,7 @@ describe('the month-end page', needs(chromium), () => {
   })
 
   test.each([1_280, 360])(
-    'is accessible at a width of %i, and its download has every document',
+    'is accessible at a width of %i px, and its ZIP download has every invoice and credit note',
     async (width) => {
       const { page, errors } = await shop.visit({ viewport: { width, height: 800 } })
       await logInToAdmin(page)

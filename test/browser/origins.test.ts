@@ -13,7 +13,7 @@ describe('origins', needs(chromium), () => {
   const shop = visitedShop(stock)
   const secureShop = visitedShop(stock, 1, { publicUrl: 'https://shop.example' })
 
-  test('a link on another site opens its order without JavaScript, and survives a reload', async () => {
+  test('an order link that is clicked on another site opens the order without JavaScript, and still works after a reload', async () => {
     const { id } = await placeGuestOrder(shop.app, 'Ada', 'SHIRT-S')
     const links = new OrderLinks(signer, shop.url, () => shop.app.node.clusterTime.nowMs())
     const { page, errors } = await shop.visit({ javaScriptEnabled: false })
@@ -29,7 +29,7 @@ describe('origins', needs(chromium), () => {
     expect(errors).toEqual([])
   })
 
-  test('styles load an image from another origin on a shared page, but not on a private one', async () => {
+  test('a stylesheet may load an image from another origin on a public page such as the search, but not on a private page such as the login', async () => {
     const { page, errors } = await shop.visit({ serviceWorkers: 'block' })
     const requested: string[] = []
     await page.route('http://other.example/*', (route) => {
@@ -47,7 +47,7 @@ describe('origins', needs(chromium), () => {
     await expect.poll(() => requested).toEqual(['http://other.example/search'])
   })
 
-  test('staff of a shop with HTTPS can log in through a tunnel to a node', async () => {
+  test('staff of an HTTPS shop can log in over plain HTTP at localhost, as through a tunnel to a node', async () => {
     const { page } = await secureShop.visit()
     await logInToAdmin(page)
     expect((await page.context().cookies()).map(({ name }) => name)).toContain('__Host-souk_admin')

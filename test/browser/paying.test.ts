@@ -70,7 +70,7 @@ describe('payment', needs(chromium), () => {
   const idIn = (page: Page): string => /orders\/(\w+)/.exec(page.url())?.[1] ?? ''
 
   test.each([true, false])(
-    'the shopper returns to a paid order; JavaScript: %s',
+    'the shopper returns from the provider to an order that is marked as paid (JavaScript: %s)',
     async (javaScriptEnabled) => {
       const page = await order({ javaScriptEnabled })
       await approve(page)
@@ -86,7 +86,7 @@ describe('payment', needs(chromium), () => {
     },
   )
 
-  test('the shopper returns with their session after shopping at localhost', async () => {
+  test('a shopper who ordered at localhost keeps their session, although the provider returns them to 127.0.0.1', async () => {
     const page = await order({ baseURL: publicUrl.replace('127.0.0.1', 'localhost') })
     await approve(page)
     await page.waitForSelector('#order[data-status=paid]')

@@ -112,8 +112,8 @@ async function openCart(): Promise<Page> {
   return page
 }
 
-describe('options', needs(chromium), () => {
-  test('the last of three choices gets its price, and a quantity typed meanwhile stays', async () => {
+describe('choosing a product’s options', needs(chromium), () => {
+  test('after three quick choices, the page shows the price of the last, and keeps a quantity that was typed meanwhile', async () => {
     const page = await open('/products/tee')
     await page.fill('[name=quantity]', '2')
     const release = await hold(page, /products\/tee\?/)
@@ -128,7 +128,7 @@ describe('options', needs(chromium), () => {
     await page.waitForSelector('.added:has-text("$120.00")')
   })
 
-  test('a size that the server replaces, or that fails to load, is not left selected', async () => {
+  test('the selection always matches the variant shown, also if the server picks another size or the request fails', async () => {
     const page = await open('/products/tee')
     await choose(page, 'M', 'L')
     await expectShown(page, choice, ['$30.00', 'White', 'L'])
@@ -140,7 +140,7 @@ describe('options', needs(chromium), () => {
     await expectShown(page, choice, ['$50.00', 'Blue', 'M'])
   })
 
-  test('a choice that is made before the scripts have loaded gets its price', async () => {
+  test('a choice that is made before the scripts have loaded still updates the price', async () => {
     const { page } = await shop.visit({ serviceWorkers: 'block' })
     const release = await hold(page, /\.js$/)
     await page.goto('/products/tee', { waitUntil: 'commit' })
@@ -149,7 +149,7 @@ describe('options', needs(chromium), () => {
     await expectShown(page, choice, ['$30.00', 'White', 'L'])
   })
 
-  test('both quick additions arrive before the cart opens, and a repeated press adds nothing', async () => {
+  test('two quick additions both arrive before the cart page opens, and pressing “Add to cart” again meanwhile adds nothing', async () => {
     const page = await open('/products/tee')
     const release = await hold(page, /cart\/items/)
     await page.press('#add', 'Enter')
@@ -164,7 +164,7 @@ describe('options', needs(chromium), () => {
 })
 
 describe('the cart', needs(chromium), () => {
-  test('the checkout waits for every change', async () => {
+  test('opening the checkout waits until all pending quantity changes are saved', async () => {
     const page = await openCart()
     const release = await hold(page, /cart\/change/)
     for (let count = 0; count < 3; count += 1) await page.click('#step1-Cap')
@@ -178,20 +178,23 @@ describe('the cart', needs(chromium), () => {
   test.each([
     [0, ['1', '2', '$30.00']],
     [1, ['2', '1', '$45.00']],
-  ])('if change %i of two fails, the page shows the error and the actual cart', async (failing, shown) => {
-    const page = await openCart()
-    const release = await hold(page, /cart\/change/, failAt(failing))
-    await page.click('#step1-Cap')
-    await page.click('#step1-Mug')
-    await page.click('#checkout')
-    release()
-    await expectShown(page, cart, shown)
-    expect(await page.locator('#lost').count()).toBe(1)
-  })
+  ])(
+    'if change number %i of two fails, the page shows the error and the cart as it is stored',
+    async (failing, shown) => {
+      const page = await openCart()
+      const release = await hold(page, /cart\/change/, failAt(failing))
+      await page.click('#step1-Cap')
+      await page.click('#step1-Mug')
+      await page.click('#checkout')
+      release()
+      await expectShown(page, cart, shown)
+      expect(await page.locator('#lost').count()).toBe(1)
+    },
+  )
 })
 
-describe('lists', needs(chromium), () => {
-  test('the last sort order wins over earlier ones and “Show more”; an open menu stays open', async () => {
+describe('product lists', needs(chromium), () => {
+  test('the sort order chosen last wins over pending earlier ones and “Show more”, and an open filter menu stays open', async () => {
     const page = await open('/products?limit=2')
     const release = await hold(page, /\/products\?/)
     await page.click('.pages .next')
@@ -204,7 +207,7 @@ describe('lists', needs(chromium), () => {
     expect(await page.locator('.facet[open]').count()).toBe(1)
   })
 
-  test('a sort order that is refused changes neither the menu nor the URL', async () => {
+  test('if the request for a sort order fails, neither the sort menu nor the URL changes', async () => {
     const page = await open('/products')
     await page.route(/sort=price/, (route) => route.fulfill({ status: 429, body: '' }))
     await page.selectOption('[name=sort]', 'price')
@@ -212,7 +215,7 @@ describe('lists', needs(chromium), () => {
     expect(page.url()).toBe(`${shop.url}/products`)
   })
 
-  test('after Back and Forward, a list has its order, its suggestions and the cart count', async () => {
+  test('after Back and Forward, a list shows the right sort order and cart count, and search suggestions still work', async () => {
     const page = await openCart()
     await page.goto('/products')
     await page.selectOption('[name=sort]', 'price')
@@ -232,7 +235,7 @@ describe('lists', needs(chromium), () => {
     }
   })
 
-  test('after Back, a page has its new price', async () => {
+  test('after Back, a product page shows a price that has changed in the meantime', async () => {
     const { page } = await shop.visit()
     const put = (amount: number) =>
       fetchFrom(shop.app, '/api/admin/products/mug', {
@@ -249,7 +252,7 @@ describe('lists', needs(chromium), () => {
     await put(500)
   })
 
-  test('after Back, a list does not have the scroll position of another sort order', async () => {
+  test('after Back, a list does not keep the scroll position that it had under another sort order', async () => {
     const page = await open('/products')
     await page.setViewportSize({ width: 390, height: 400 })
     await page.selectOption('[name=sort]', 'price')
@@ -260,7 +263,7 @@ describe('lists', needs(chromium), () => {
     await expectTrue(page, `scrollY < ${before + 75}`)
   })
 
-  test('Enter searches for what was typed last, and opens no suggestion for the earlier text', async () => {
+  test('Enter searches for the text that was typed last, instead of opening a suggestion for the earlier text', async () => {
     const page = await open('/products')
     const box = page.getByRole('combobox', { name: 'Search' })
     await box.fill('mug')
@@ -273,7 +276,7 @@ describe('lists', needs(chromium), () => {
     expect(page.url()).toMatch(/\?q=cap$/)
   })
 
-  test('after Back, the filters of the admin are those of its list', async () => {
+  test('after Back, the admin’s filter inputs match the list that is shown', async () => {
     const page = await open('/products')
     await logInToAdmin(page)
     await page.goto('/admin/products')
@@ -286,7 +289,7 @@ describe('lists', needs(chromium), () => {
 })
 
 describe('the service worker', needs(chromium), () => {
-  test('is not replaced while the shop is open in a tab', async () => {
+  test('is not replaced by a new version while the shop is open in a tab', async () => {
     const { page } = await shop.visit()
     await page.goto('/')
     await expect.poll(() => page.evaluate('navigator.serviceWorker.controller?.state')).toBe('activated')

@@ -35,7 +35,7 @@ describe('in a browser', needs(chromium), () => {
     await fetchFrom(app, '/api/admin/products/tee', { method: 'PUT', headers: asAdmin, json: tee })
   })
 
-  test('suggestions open, can be selected by keyboard, and close on Escape', async () => {
+  test('search suggestions open, can be selected by keyboard, and close on Escape', async () => {
     const { page, errors: wrong } = await shop.visit()
     await page.goto('/products')
     const box = page.getByRole('combobox', { name: 'Search' })
@@ -59,7 +59,7 @@ describe('in a browser', needs(chromium), () => {
     expect(wrong).toEqual([])
   })
 
-  test('a late response to earlier input is never shown', async () => {
+  test('search suggestions that arrive late for earlier input are never shown', async () => {
     const { page } = await shop.visit({ serviceWorkers: 'block' })
     await page.goto('/products')
     let isHeld = false
@@ -128,7 +128,7 @@ describe('in a browser', needs(chromium), () => {
     expect(wrong).toEqual([])
   })
 
-  test('the first product is only a few tab stops away', async () => {
+  test('the first product of a list is only a few presses of the Tab key away', async () => {
     const { page } = await shop.visit()
     await page.goto('/products')
     let steps = 0

@@ -15,7 +15,7 @@ const patience = { timeout: 15_000 }
 /** The last snippet that needs no consent. Once it has run, all others have run that may. */
 const marker = { placement: 'footer', purpose: 'necessary', html: '<script>window.hasRun = true</script>' }
 
-describe('snippets', needs(chromium), () => {
+describe('third-party snippets', needs(chromium), () => {
   const shop = visitedShop(stock)
   const party = thirdParty()
   const listHits = () => party.hits.map(({ tracker, name }) => `${tracker} ${name}`).sort()
@@ -25,7 +25,7 @@ describe('snippets', needs(chromium), () => {
   }
   const isAsked = (page: Page) => page.isVisible('.consent-banner')
 
-  test('trackers wait for consent, then get the view and each addition that succeeded', async () => {
+  test('trackers load only after consent, and then receive the earlier product view and each successful “Add to cart”', async () => {
     await putSnippets(shop.app, [...Object.values(publishedSnippets(party.origin)), marker])
     await (await shop.visit({ javaScriptEnabled: false })).page.goto('/products/lamp')
     const { page, errors } = await shop.visit({ viewport: { width: 390, height: 844 } })
@@ -60,7 +60,7 @@ describe('snippets', needs(chromium), () => {
     expect(errors).toEqual([])
   })
 
-  test('a choice holds for each purpose until it is withdrawn, expires, or the origins grow', async () => {
+  test('consent applies per purpose, until it is withdrawn, expires, or a snippet adds a new origin', async () => {
     const { analytics, pixel } = publishedSnippets(party.origin)
     await putSnippets(shop.app, [analytics, pixel, marker])
     const { page } = await shop.visit()
@@ -100,7 +100,7 @@ describe('snippets', needs(chromium), () => {
     expect(await readLoaded()).toEqual([])
   })
 
-  test('a withdrawal deletes all that a snippet has stored, and keeps the cart', async () => {
+  test('withdrawing consent deletes the cookies and storage of snippets, but keeps the cart', async () => {
     const html = `<script>
       if (location.pathname === '/products/lamp') {
         const cookies = ['__kla_id=1; path=/', 'sbjs_first=1; path=/; domain=shop.localhost', 'default=1',
@@ -136,7 +136,7 @@ describe('snippets', needs(chromium), () => {
     expect(errors).toEqual([])
   })
 
-  test('Global Privacy Control declines, even after an earlier consent', async () => {
+  test('the browser’s Global Privacy Control signal blocks trackers, even after an earlier consent', async () => {
     await putSnippets(shop.app, [publishedSnippets(party.origin).pixel, marker])
     const { page } = await shop.visit()
     await open(page, '/products/lamp')
@@ -147,7 +147,7 @@ describe('snippets', needs(chromium), () => {
     expect(await page.evaluate('typeof fbq')).toBe('undefined')
   })
 
-  test('a widget runs in order with its styles and product data; broken HTML stays in place', async () => {
+  test('a widget’s scripts run in order, with its styles and the product’s data, and a snippet with broken HTML does not break the page', async () => {
     const title = `</script><img src=x>"&'`
     const json = { ...lamp, title, variants: [{ ...lamp.variants[0], sku: 'ODD' }] }
     await fetchFrom(shop.app, '/api/admin/products/odd', { method: 'PUT', headers: asAdmin, json })
@@ -168,7 +168,7 @@ describe('snippets', needs(chromium), () => {
     expect(errors).toEqual([])
   })
 
-  test('a purchase is reported once, from a frame that sees neither the page nor its URL', async () => {
+  test('a purchase is reported to trackers once, from an iframe that can read neither the order page nor its URL', async () => {
     const probe = `<p>Thanks for {{ order.number }}</p><script>
       try { window.seen = parent.location.href + parent.document.body.innerText }
       catch { window.seen = 'nothing' }
@@ -256,7 +256,7 @@ describe('snippets', needs(chromium), () => {
     expect(await page.evaluate('JSON.stringify(messages)')).not.toContain('page-token')
   })
 
-  test('no snippet runs in a Safari that sends no Fetch Metadata', async () => {
+  test('no snippet runs in an old Safari that sends no `Sec-Fetch-*` headers', async () => {
     await putSnippets(shop.app, [marker, publishedSnippets(party.origin).pixel])
     const { page, errors } = await shop.visit()
     await page.addInitScript(`HTMLScriptElement.supports = (type) => type !== 'importmap'`)
@@ -268,7 +268,7 @@ describe('snippets', needs(chromium), () => {
     expect(errors).toEqual([])
   })
 
-  test('a snippet can’t lock staff out through the service worker', async () => {
+  test('a snippet can’t lock staff out of the admin by tampering with the service worker', async () => {
     await putSnippets(shop.app, [marker])
     const { page } = await shop.visit()
     await logInToAdmin(page)

@@ -20,7 +20,7 @@ const press = (page: Page, name: string) => page.getByRole('button', { name, exa
 describe('staff', () => {
   const shop = visitedShop(async () => {})
 
-  test('an owner requires passkeys, invites a packer, and dismisses them', async () => {
+  test('an owner can require passkeys, invite a packer who must then add one, and remove the packer, which ends their session', async () => {
     const admin = `${shop.url.replace('127.0.0.1', 'localhost')}/admin`
     const { page, errors } = await shop.visit()
     await addAuthenticator(page)

@@ -47,51 +47,55 @@ function writeGuide(directory: string, shopUrl: string): void {
   }
 }
 
-test('the guide’s storefront searches, fills a cart and orders', needs(chromium), async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'souk-store-'))
-  onTestFinished(() => rmSync(directory, { recursive: true }))
-  const { port, release } = await claimBasePort()
-  onTestFinished(release)
-  const site = `http://localhost:${port}`
-  const { app } = await startShop({ http: { corsOrigins: [site] } })
-  await importSample(app)
-  const shopUrl = `http://127.0.0.1:${(await listenLocally(app.app)).port}`
+test(
+  'the example storefront from the documentation can search, fill a cart and place an order',
+  needs(chromium),
+  async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'souk-store-'))
+    onTestFinished(() => rmSync(directory, { recursive: true }))
+    const { port, release } = await claimBasePort()
+    onTestFinished(release)
+    const site = `http://localhost:${port}`
+    const { app } = await startShop({ http: { corsOrigins: [site] } })
+    await importSample(app)
+    const shopUrl = `http://127.0.0.1:${(await listenLocally(app.app)).port}`
 
-  writeGuide(directory, shopUrl)
-  symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'))
-  await run(tool('oazapfts'), [`${shopUrl}/openapi.json`, 'src/souk.ts'], { cwd: directory })
-  writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions, include: ['src'] }))
-  await run(tool('tsc'), ['-p', '.'], { cwd: directory })
+    writeGuide(directory, shopUrl)
+    symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'))
+    await run(tool('oazapfts'), [`${shopUrl}/openapi.json`, 'src/souk.ts'], { cwd: directory })
+    writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions, include: ['src'] }))
+    await run(tool('tsc'), ['-p', '.'], { cwd: directory })
 
-  const vite = await createServer({
-    root: directory,
-    configFile: false,
-    logLevel: 'error',
-    cacheDir: join(directory, 'cache'),
-    server: { host: 'localhost', port, strictPort: true, hmr: false, fs: { strict: false } },
-  })
-  onTestFinished(async () => await vite.close())
-  await vite.listen()
+    const vite = await createServer({
+      root: directory,
+      configFile: false,
+      logLevel: 'error',
+      cacheDir: join(directory, 'cache'),
+      server: { host: 'localhost', port, strictPort: true, hmr: false, fs: { strict: false } },
+    })
+    onTestFinished(async () => await vite.close())
+    await vite.listen()
 
-  const browser = await launchBrowser()
-  onTestFinished(async () => await browser.close())
-  const page = await browser.newPage()
-  const wrong: string[] = []
-  page.on('pageerror', ({ message }) => wrong.push(message))
-  page.on('console', (message) => message.type() === 'error' && wrong.push(message.text()))
-  onTestFailed(() => console.error('errors in the browser:', wrong))
-  page.setDefaultTimeout(stepTimeoutMs)
-  await page.goto(site)
-  await page.waitForSelector('#products article')
-  await page.fill('#search input', 'copper table lamp')
-  await page.press('#search input', 'Enter')
-  await page.click('#products article:first-child:has-text("Copper Table Lamp") button')
-  await page.waitForSelector('#cart li:has-text("1 × ")')
-  await page.fill('[name=name]', 'Ada')
-  await page.fill('[name=email]', 'ada@example.org')
-  await page.click('#order button')
-  await page.waitForSelector('#news:has-text("Your order is S-000001.")')
-  if (process.env['SOUK_SHOTS'])
-    await page.screenshot({ path: join(process.env['SOUK_SHOTS'], 'storefront.png') })
-  expect(wrong).toEqual([])
-})
+    const browser = await launchBrowser()
+    onTestFinished(async () => await browser.close())
+    const page = await browser.newPage()
+    const wrong: string[] = []
+    page.on('pageerror', ({ message }) => wrong.push(message))
+    page.on('console', (message) => message.type() === 'error' && wrong.push(message.text()))
+    onTestFailed(() => console.error('errors in the browser:', wrong))
+    page.setDefaultTimeout(stepTimeoutMs)
+    await page.goto(site)
+    await page.waitForSelector('#products article')
+    await page.fill('#search input', 'copper table lamp')
+    await page.press('#search input', 'Enter')
+    await page.click('#products article:first-child:has-text("Copper Table Lamp") button')
+    await page.waitForSelector('#cart li:has-text("1 × ")')
+    await page.fill('[name=name]', 'Ada')
+    await page.fill('[name=email]', 'ada@example.org')
+    await page.click('#order button')
+    await page.waitForSelector('#news:has-text("Your order is S-000001.")')
+    if (process.env['SOUK_SHOTS'])
+      await page.screenshot({ path: join(process.env['SOUK_SHOTS'], 'storefront.png') })
+    expect(wrong).toEqual([])
+  },
+)

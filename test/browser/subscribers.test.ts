@@ -16,7 +16,7 @@ eve@example.org,subscribed,inactive
 describe('the import of subscribers', needs(chromium), () => {
   const shop = visitedShop(stock)
 
-  test('asks who has agreed, and skips a line with an unknown status', async () => {
+  test('asks how the subscribers gave their consent, and skips a line with an unknown status', async () => {
     const { page } = await shop.visit({ viewport: { width: 1280, height: 900 } })
     await logInToAdmin(page)
     await page.goto('/admin/subscribers/import')

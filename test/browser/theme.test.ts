@@ -59,7 +59,7 @@ describe('the theme', needs(chromium), () => {
   }
 
   test.each(Object.entries(presets))(
-    'axe finds nothing in the preset %s, and nothing overflows',
+    'the preset %s has no accessibility violations, and no page overflows',
     async (_, style) => {
       await publishTheme(shop.app, style)
       for (const device of [desk, phone]) {
@@ -75,7 +75,7 @@ describe('the theme', needs(chromium), () => {
     },
   )
 
-  test('the guide lists the stable names, each class exists, and each property has an effect', async () => {
+  test('the theme guide lists exactly the stable CSS names, and each of those classes and custom properties is in use', async () => {
     const guide = readFileSync(join(root, 'docs/extending/theme.md'), 'utf8')
     const documented = Array.from(
       /## Custom properties[^]+## Files/.exec(guide)![0].matchAll(/`((?:\.|--)[\w-]+)`/g),
@@ -101,7 +101,7 @@ describe('the theme', needs(chromium), () => {
   })
 
   test.each([true, false])(
-    'a phone has one row of header, with a menu and a search (JavaScript: %s)',
+    'on a phone, the header is a single row with a working menu and search (JavaScript: %s)',
     async (javaScriptEnabled) => {
       const { page } = await shop.visit({ ...phone, javaScriptEnabled })
       await page.goto('/')
@@ -129,7 +129,7 @@ describe('the theme', needs(chromium), () => {
     },
   )
 
-  test('the preview follows a new section, which is added once, and Enter does not publish', async () => {
+  test('the preview shows a new section once as it is typed, and Enter saves the draft without publishing it', async () => {
     const { page, errors } = await shop.visit(desk)
     await logInToAdmin(page)
     await page.goto('/admin/home/add?type=text')
@@ -147,7 +147,7 @@ describe('the theme', needs(chromium), () => {
     expect(errors).toEqual([])
   })
 
-  test('a button that buys follows all choices, and the consent banner covers no price', async () => {
+  test('“Add to cart” and the order button come after all choices, and the consent banner does not cover the price', async () => {
     const { page } = await visitWithCart({ ...phone, viewport: { width: 390, height: 600 } })
     const readBox = async (selector: string) => {
       const { y, height } = (await page.locator(selector).last().boundingBox())!

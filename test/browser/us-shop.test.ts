@@ -100,7 +100,7 @@ async function readDocuments(page: Page): Promise<void> {
 describe('a US shop', needs(chromium), () => {
   const shop = visitedShop(async () => {})
 
-  test('adds sales tax by state and ZIP code without JavaScript, and refunds a part', async () => {
+  test('adds sales tax by state and ZIP code without JavaScript, and makes a partial refund', async () => {
     const merchant = await shop.visit()
     const shopper = await shop.visit({ javaScriptEnabled: false })
     await logInToAdmin(merchant.page)

@@ -166,7 +166,7 @@ async function saveAddress({ shop, cart, key }: Checkout, contact: Contact): Pro
     await shop.node.addresses.save(cart.user, { ...pickAddress(contact), id: key })
   } catch (error) {
     if (!isSoukError(error)) throw error
-    shop.logger.info({ code: error.code }, 'an address could not be saved')
+    shop.logger.info({ code: error.code }, 'placed an order, but failed to save its address')
   }
 }
 

@@ -14,7 +14,7 @@ const describeDocument: MailRule['draft'] = async (shop, { invoice }) => {
   const { order, stale } = await node.orders.get(invoice.order)
   // Fail if the order was read without a quorum, so that the email is retried later. A lagging node may still
   // have an email address that has since been erased or corrected.
-  if (stale) throw noPrimary('no quorum confirmed the order’s address')
+  if (stale) throw noPrimary('cannot read the order’s current email address without a quorum')
   const { number, corrects, replaces, isReversal, orderNumber } = invoice
   const title = formatInvoiceTitle(i18n, invoice)
   const text = isReversal ? 'withdrawn' : corrects !== null ? 'corrected' : replaces ? 'replaced' : 'text'

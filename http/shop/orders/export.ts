@@ -228,7 +228,8 @@ export async function exportOrders(
     const page = await shop.node.orders.list({ ...filter, cursor })
     // Abort the download if a later page is stale, because the headers that would mark it so are already
     // sent.
-    if (page.stale && !first.stale) throw new SoukError('no-primary', 'the quorum was lost during the export')
+    if (page.stale && !first.stale)
+      throw new SoukError('no-primary', 'the cluster lost its quorum during the export; download it again')
     return page
   }
   const header = format === 'csv' ? formatHeader(columns, decimalMark) : ''

@@ -27,7 +27,7 @@ async function readLogo(shop: AppContext, hash: string): Promise<PdfLogo | null>
     return await rasterizeLogo(Buffer.from(logo.base64, 'base64'))
   } catch (error) {
     if (!isSoukError(error) || error.code === 'overloaded') throw error
-    shop.logger.warn({ reason: error.message }, 'failed to read the logo; invoices have none')
+    shop.logger.warn({ reason: error.message }, 'failed to read the logo; rendering invoices without it')
     return null
   }
 }

@@ -43,7 +43,7 @@ const lineField = z
   })
   .refine(({ quantity, amount }) => (quantity ?? amount) !== undefined, {
     path: ['quantity'],
-    error: 'name a quantity or an amount',
+    error: 'send a quantity or an amount',
   })
 const goodsFields = {
   lines: z
@@ -160,9 +160,9 @@ function toChange(
     ...omitUndefined({ ...body, lines: lines?.map((line) => ({ ...line, quantity: line.quantity ?? 0 })) }),
   }
   if (body.amount === undefined && !namesGoods(change))
-    throw invalidField('amount', 'name an amount, lines or shipping')
+    throw invalidField('amount', 'send at least one of amount, lines, shipping and shippingAmount')
   if (body.shipping === true && body.shippingAmount !== undefined)
-    throw invalidField('shippingAmount', 'name all of the shipping or a part, not both')
+    throw invalidField('shippingAmount', 'send either shipping or shippingAmount, not both')
   return change
 }
 

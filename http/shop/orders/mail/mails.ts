@@ -158,7 +158,7 @@ export function withEarlierOrders(compose: typeof placed): MailRule['draft'] {
       const { order, stale } = await shop.node.orders.get(next.order)
       // Fail if the earlier order was read without a quorum, so that the email is retried later. A lagging
       // node may not have that order's return yet.
-      if (stale) throw noPrimary('no quorum confirmed the exchanged order')
+      if (stale) throw noPrimary('cannot read the original order of this exchange without a quorum')
       earlier.push(order)
     }
     return await forOrder((_shop, order, number) => compose(shop, order, number, earlier))(shop, event)

@@ -48,5 +48,6 @@ async function update() {
 }
 
 form.elements.country.addEventListener('change', () => void update())
-// The country may have been chosen, or restored by the browser, before this script ran.
+// Update the fields at once if they were rendered for another country. The shopper may have chosen the
+// country, or the browser may have restored it, before this script ran.
 if (form.elements.country.value !== form.elements.fieldsCountry.value) void update()

@@ -57,7 +57,7 @@ const form = shopperForm({
   },
   errors: { conflict: 'address.many' },
   view({ address }, { shop: { i18n }, context, message }) {
-    // A new id is generated with the form, so submitting it twice adds only one address.
+    // Generate a new address's id while rendering the form, so that submitting it twice adds only one address.
     const action = `${addressBookPath}/${context.req.param('address') ?? randomUUID()}`
     const body = html`${message} ${shopperFormHtml(action, i18n.t('address.save'), address)}
       <p>${textLink('/account', i18n.t('address.back'))}</p>`

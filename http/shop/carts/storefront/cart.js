@@ -44,7 +44,7 @@
    * @param {URLSearchParams} body
    */
   const add = async (action, body) => {
-    // Unlike `randomUUID`, this also works without HTTPS.
+    // Generate the idempotency key with `getRandomValues`, because `randomUUID` works only over HTTPS.
     body.set('key', crypto.getRandomValues(new Uint32Array(4)).join('.'))
     const response = await fetch(action, { method: 'POST', body, headers: fragmentHeaders })
     const text = await response.text()
@@ -136,7 +136,7 @@
     if (changes.delete(ctx)) void endChange(ctx)
   })
 
-  // A page restored from the back/forward cache may show an outdated cart.
+  // Reload the cart page if it was restored from the back/forward cache, because the cart may have changed.
   addEventListener('pageshow', ({ persisted }) => {
     if (persisted && location.pathname === '/cart') location.reload()
   })

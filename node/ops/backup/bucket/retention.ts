@@ -181,7 +181,7 @@ export function findExpired({
     return mayReplace && isPast && endMs < newest.atMs && !isNeeded
   })
   // Delete the objects of this cluster's other histories once they are old, if those histories made no
-  // changes of their own. Such objects are left by a clone that did nothing, or by a restart of an idle shop.
+  // changes of their own. For example, a clone that took no order leaves such objects.
   const foreignEndMs = foreign.history.reduce(
     (endMs, { startedAtMs }) => Math.max(endMs, startedAtMs),
     findSpan(foreign).endMs,

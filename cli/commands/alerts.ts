@@ -8,8 +8,9 @@ import { formatDuration } from '#util/durations.ts'
 const testTimeoutMs = 10 * 60_000
 const noRecipient = 'Nobody gets alerts. Create an owner’s account, or add an address at /admin/alerts.'
 const noMail =
-  'No node can send e-mail. Give each --smtp-url-file, and enter a sender address at /admin/mail.'
-const noHeartbeat = 'No heartbeat is sent, so the loss of all hosts goes unnoticed. See --heartbeat-url-file.'
+  'No node can send e-mail. Give each node --smtp-url-file, and enter a sender address at /admin/mail.'
+const noHeartbeat =
+  'No external monitor gets a heartbeat, so nobody is alerted if all hosts fail. See --heartbeat-url-file.'
 
 function showStatus(status: AlertStatus): CommandResult {
   const { afterMs, recipients, mailNodes, heartbeatNodes, testedAt, open, lastNotice } = status
@@ -21,9 +22,11 @@ function showStatus(status: AlertStatus): CommandResult {
   const lines = [
     ...(gaps.length > 0
       ? gaps
-      : [`A trouble that lasts ${formatDuration(afterMs)} is e-mailed to ${recipients.join(', ')}.`]),
+      : [`A problem that lasts ${formatDuration(afterMs)} is e-mailed to ${recipients.join(', ')}.`]),
     heartbeatNodes.length === 0 ? noHeartbeat : `--heartbeat-url is set at ${heartbeatNodes.join(', ')}.`,
-    testedAt === null ? 'No test alert has gone out: souk alerts test.' : `The last test was at ${testedAt}.`,
+    testedAt === null
+      ? 'No test alert has been sent yet. To send one, run: souk alerts test'
+      : `The last test was at ${testedAt}.`,
     open.length === 0 ? 'No alert is open.' : `Open alerts (${delivery}):`,
     ...new Set(open.map(({ sentence }) => `  ${sentence}`)),
   ]
@@ -47,19 +50,21 @@ function showTest(test: AlertTest): CommandResult {
         ? 'The monitor accepted a heartbeat.'
         : `The heartbeat failed: ${heartbeat.error}`,
     ...(isSent ? ['Check that the e-mail arrives, and not in the spam folder.'] : []),
-    ...(isSent && !isRecorded ? ['The checklist stays open, because the test could not be recorded.'] : []),
+    ...(isSent && !isRecorded
+      ? ['The test could not be recorded, so the setup checklist still asks for it. Try again later.']
+      : []),
   ]
   return { json: test, text: lines.join('\n'), exitCode: Number(!isRecorded || Boolean(heartbeat?.error)) }
 }
 
 /** `souk alerts`: shows the open alerts and their recipients, or sends a test alert. */
 export const command = defineCommand({
-  summary: 'show who is told of troubles, or send a test alert',
+  summary: 'show the open alerts and their recipients, or send a test alert',
   details:
-    'The owners get an e-mail when a trouble lasts. That takes --smtp-url-file on ' +
+    'The owners get an e-mail when a health problem persists. That requires --smtp-url-file on ' +
     'the nodes, and a sender address at /admin/mail.\n' +
-    'With --heartbeat-url-file, a monitor elsewhere notices the loss of all hosts.\n' +
-    '`status` exits with 1 if an alert is open, or if none could be e-mailed.\n' +
+    'With --heartbeat-url-file, an external monitor notices if all hosts are down.\n' +
+    '`status` exits with 1 if an alert is open, or if alerts can’t be e-mailed.\n' +
     '`test` sends an e-mail to every recipient, and a heartbeat. It exits with 1 if one of them fails.',
   examples: ['souk alerts status', 'souk alerts test'],
   operands: ['status|test'],

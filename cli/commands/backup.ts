@@ -15,10 +15,13 @@ const timeoutMs = 24 * 3_600_000
 
 const flagTable = {
   ...clusterFlags,
-  'backup-to': { ...backupFlags['backup-to'], help: 'what `verify` checks if it is given nothing else' },
+  'backup-to': {
+    ...backupFlags['backup-to'],
+    help: 'the backup location that `verify` checks if FILE_OR_URL is omitted',
+  },
   'backup-every': {
     ...backupFlags['backup-every'],
-    help: 'the nodes’ interval of backups (default 1h)',
+    help: 'how often the nodes take a backup (default 1h)',
   },
   'max-age': timeFlag(
     '`verify` fails if the newest state is older (default: twice --backup-every; none ' +
@@ -26,13 +29,13 @@ const flagTable = {
   ),
   cluster: restoreFlags.cluster,
   ...s3Flags,
-  yes: { help: 'let `discard` delete', typed: true },
+  yes: { help: 'confirm that `discard` deletes the backups', typed: true },
 } as const
 
 async function verify(source: string | null, flags: FlagValues<typeof flagTable>): Promise<CommandResult> {
   if (source === null)
     throw new UsageError(
-      'FILE_OR_URL is missing (or SOUK_BACKUP_TO); with sudo, it is this host’s --backup-to',
+      'FILE_OR_URL is missing; pass it, set SOUK_BACKUP_TO, or use sudo to check this host’s --backup-to',
     )
   const { createRestorePorts, verifyRestorable } = await import('#server/offline.ts')
   // For a bucket, fetch the node's backup status before reading the bucket. In this order, every upload that

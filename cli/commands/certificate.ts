@@ -17,12 +17,12 @@ export const command = defineCommand({
   details:
     'Use it if a private key may have leaked, or the certificate authority ' +
     'has revoked a certificate. Each name\n' +
-    'gets a new key, and the cluster a new account. The old certificates are served until then.',
+    'gets a new key, and the cluster a new ACME account. The old certificates are served until then.',
   examples: ['souk certificate replace'],
   operands: ['replace'],
   flags: clusterFlags,
   async run({ flags, operands: [action] }) {
-    if (action !== 'replace') throw new UsageError(`${action} is not replace`)
+    if (action !== 'replace') throw new UsageError(`unknown action ${action}; the only action is replace`)
     const client = ClusterClient.fromFlags(flags)
     const response = await client.write('/api/admin/cluster/certificate-replacement', { method: 'POST' })
     const { requestedAt } = (await response.json()) as { requestedAt: string }
@@ -35,7 +35,7 @@ export const command = defineCommand({
       return waiting === undefined ? null : `${waiting.names.join()}: ${waiting.error ?? 'ordering'}`
     }, timeoutMs)
     if (blocker !== null)
-      throw new CliError(`the cluster keeps trying to replace the certificate of ${blocker}`)
+      throw new CliError(`a certificate is not replaced yet, and the cluster keeps trying: ${blocker}`)
     const lines = replaced.map(
       ({ names, expiresAt }) =>
         `The new certificate for ${names.join()} is valid until ${expiresAt?.slice(0, 10)}.`,

@@ -14,7 +14,9 @@ function deferSignals(): AbortSignal {
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined)
   for (const name of ['SIGINT', 'SIGTERM'])
     process.once(name, () => {
-      process.stderr.write('Stopping after this host, and going back unless it is the last.\n')
+      process.stderr.write(
+        'Finishing the current host. Unless it is the last one, all hosts are then rolled back.\n',
+      )
       interruption.abort()
     })
   return interruption.signal
@@ -24,9 +26,9 @@ function deferSignals(): AbortSignal {
 export const command = defineCommand({
   summary: 'change the settings of all hosts',
   details:
-    'One host after the other checks the flags, copies their files to /etc/souk, and reloads its node, or\n' +
-    'restarts it when the others can spare it. If a node does not start, all hosts go back.\n' +
-    'Flags that describe one host, such as --zone, change only this one.\n' +
+    'Each host in turn checks the flags, copies their files to /etc/souk, and reloads its node, or\n' +
+    'restarts it once the cluster can do without it. If a node does not start, all hosts are rolled back.\n' +
+    'Flags that describe one host, such as --zone, change only this host.\n' +
     'Flags that you leave out keep their values. An empty value removes a setting.',
   examples: [
     'sudo souk configure --smtp-url-file smtp-url --stripe-key-file stripe-key',

@@ -113,7 +113,7 @@ export const command = defineCommand({
   details:
     'FILE is a CSV export of Shopify or WooCommerce, or JSON Lines with one product per line.\n' +
     'Products and variants that are not in it are unchanged. ' +
-    'The report names everything that was not kept.\n' +
+    'The report lists everything in the file that was not imported.\n' +
     'The exit code is 1 if a line was rejected; the other lines are still imported.',
   examples: ['souk import catalog.csv --dry-run', 'souk import catalog.csv'],
   operands: ['FILE'],
@@ -127,11 +127,15 @@ export const command = defineCommand({
     },
     columns: {
       value: 'FIELD=COLUMN,…',
-      help: 'columns with other titles, as in sku=Nr,price=3',
+      help: 'map fields to columns, by title or number, as in sku=Nr,price=3',
       optional: true,
     },
-    consent: { value: 'agreed|left|by-column', help: 'who is in a file of subscribers', optional: true },
-    wording: { value: 'TEXT', help: 'how those subscribers have agreed', optional: true },
+    consent: {
+      value: 'agreed|left|by-column',
+      help: 'whether the subscribers in the file have agreed to get mail, or have left',
+      optional: true,
+    },
+    wording: { value: 'TEXT', help: 'how the subscribers gave their consent', optional: true },
     'dry-run': { help: 'show what would change, without changing it' },
     'delete-variants': { help: 'delete the variants of its products that the file does not name' },
     'link-images': { help: 'leave images at other hosts linked, instead of copying them' },

@@ -9,9 +9,9 @@ export const command = defineCommand({
   summary: 'set up the first host of a new or restored shop',
   details:
     'It checks this host, creates the secrets and settings, starts the service, ' +
-    'and prints the command for the other hosts.\n' +
+    'and prints the command with which other hosts join.\n' +
     'Getting a certificate accepts the terms of the certificate authority. ' +
-    'Repeating the command keeps the shop.',
+    'It is safe to repeat the command: it never replaces an existing shop.',
   examples: [
     'sudo souk init --domain shop.example --currency EUR',
     'sudo souk init --domain copy.example --restore recovery-file --copy',

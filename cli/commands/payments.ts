@@ -35,7 +35,7 @@ export const command = defineCommand({
     json: { help: 'print JSON' },
   },
   async run({ flags, operands: [action, wanted] }) {
-    if (action !== 'check') throw new UsageError(`${action} is not check`)
+    if (action !== 'check') throw new UsageError(`unknown action ${action}; the only action is check`)
     checkGatewayFlags(flags)
     const { checkSandbox, openGateways } = await import('#server/offline.ts')
     const files = flags.extension?.split(',') ?? []

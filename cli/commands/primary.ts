@@ -6,7 +6,7 @@ export const command = defineCommand({
   summary: 'transfer the primary role to NODE, or to the best voter',
   details:
     'The primary commits orders and catalog changes. No request fails during the transfer.\n' +
-    'With several zones, the role then stays at NODE. Without NODE, Souk chooses again by distance.',
+    'With several zones, the role then stays at NODE. Without NODE, Souk chooses again by network distance.',
   examples: ['souk primary n2', 'souk primary'],
   operands: ['[NODE]'],
   flags: clusterFlags,

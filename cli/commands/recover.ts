@@ -15,7 +15,7 @@ export const command = defineCommand({
     data: { value: 'DIR', help: 'data directory of the stopped node' },
     confirm: {
       value: 'TEXT',
-      help: 'confirm that this node’s data is to be the shop',
+      help: 'confirm that the shop continues from this node’s data',
       optional: true,
       typed: true,
     },

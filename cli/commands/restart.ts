@@ -8,7 +8,7 @@ import { refuseRemovedFlags } from '#server/flags/removed-flags.ts'
 
 /** `souk restart`: restarts this host's service when the other nodes can spare it. */
 export const command = defineCommand({
-  summary: 'restart this host’s node when the others can spare it',
+  summary: 'restart this host’s node once the cluster can do without it',
   details:
     'Hosts that run it at the same time take turns. It ends when the node is ready again.\n' +
     'Installing another Debian package runs it for you. ' +

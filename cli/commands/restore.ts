@@ -6,8 +6,8 @@ import { restoreFlags, s3Flags, takeoverFlags } from '#server/flags/backup-flags
 export const command = defineCommand({
   summary: 'inspect a backup, or restore it as a new cluster',
   details:
-    'With --data, it creates the first node of a new cluster: a --copy, for a rehearsal.\n' +
-    'With --take-over instead, it becomes the live shop, and the old one stops for good.\n' +
+    'With --data, it creates the first node of a new cluster. With --copy, that is a test copy.\n' +
+    'With --take-over instead, it becomes the live shop, and the old cluster stops permanently.\n' +
     'A takeover refuses while the old shop still runs, unless you add --force.\n' +
     'Start that node as usual, and all others with empty data directories.\n' +
     'With --to, it lists the orders that would be lost, and changes nothing without --yes.',
@@ -20,7 +20,7 @@ export const command = defineCommand({
   flags: {
     data: { value: 'DIR', help: 'empty data directory for the first node', optional: true, typed: true },
     ...restoreFlags,
-    yes: { help: 'give up what came after --to', typed: true },
+    yes: { help: 'confirm that all changes after --to are lost', typed: true },
     ...takeoverFlags,
     ...s3Flags,
     json: { help: 'print JSON' },

@@ -44,14 +44,14 @@ function formatCertificate(certificate: ClusterView['certificate']): string {
   if (certificate?.state !== 'valid') return ''
   const { names, expiresAt, renewsAt, source } = certificate
   const renewal =
-    source === 'acme' && renewsAt !== null ? `, and is renewed from ${renewsAt.slice(0, 10)}` : ''
+    source === 'acme' && renewsAt !== null ? `, and is due for renewal on ${renewsAt.slice(0, 10)}` : ''
   return `\nThe certificate for ${names.join(', ')} is valid until ${expiresAt?.slice(0, 10)}${renewal}.`
 }
 
 function formatBackup({ backup }: ClusterView): string {
   if (!backup || backup.isBehind) return ''
   if (backup.ageMs === null) return '\nNo copy in the bucket is known yet.'
-  const state = backup.lagMs === 0 ? 'no change is waiting' : 'newer changes are on their way'
+  const state = backup.lagMs === 0 ? 'no change is waiting' : 'newer changes are being uploaded'
   return `\nThe newest copy in the bucket is ${formatDuration(backup.ageMs)} old; ${state}.`
 }
 
@@ -110,7 +110,7 @@ async function explainStop(): Promise<void> {
   if (process.getuid?.() !== 0) return
   const { peekStaleReason } = await import('#server/offline.ts')
   const reason = peekStaleReason(readDataDirectory())
-  if (reason !== null) throw new CliError(`this host's node has stopped for good: ${reason}`)
+  if (reason !== null) throw new CliError(`this host's node has stopped permanently: ${reason}`)
 }
 
 /** `souk status`: prints the cluster's health and members. */

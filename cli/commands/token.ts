@@ -11,7 +11,7 @@ import { duration } from '#server/flags/flag-values.ts'
 export const command = defineCommand({
   summary: 'create, list or revoke join tokens',
   details:
-    'A token gives any number of hosts the shop’s secrets until it expires. ' +
+    'Until a join token expires, any number of hosts can use it to join and get the shop’s secrets. ' +
     'Its ID is the part before the first dot.',
   examples: [
     'sudo souk token create --for 1d',

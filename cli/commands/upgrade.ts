@@ -7,9 +7,9 @@ import { UsageError } from '#server/flags/command-line.ts'
 export const command = defineCommand({
   summary: 'show where an upgrade stands, or finalize it',
   details:
-    'A new release holds back its new features until the upgrade is finalized, ' +
-    'which happens by itself a day after ' +
-    'the last node was upgraded. After that, no host can go back.',
+    'The new features of a release stay off until the upgrade is finalized, ' +
+    'which happens automatically a day after ' +
+    'the last node was upgraded. After that, no host can be downgraded.',
   examples: ['souk upgrade status', 'souk upgrade finalize'],
   operands: ['status|finalize'],
   flags: clusterFlags,
@@ -22,6 +22,6 @@ export const command = defineCommand({
     if (action !== 'finalize') throw new UsageError(`${action} is neither status nor finalize`)
     const response = await client.write('/api/admin/cluster/upgrade-finalization', { method: 'POST' })
     const upgrade = (await response.json()) as ClusterView['upgrade']
-    return { json: upgrade, text: `${upgrade.sentence} The newest rules are in effect.` }
+    return { json: upgrade, text: `${upgrade.sentence} The upgrade is finalized.` }
   },
 })

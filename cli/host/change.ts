@@ -210,7 +210,7 @@ export async function changeHost(host: Host, given: Changes, options: ChangeOpti
     if (view === null) throw error
     const [reason = ''] = getErrorMessage(error).split(/ Its log ends| See: |\n/)
     const failure = `${reason}\nThe node's log ends with:\n${machine.readLog()}`
-    machine.report('The node does not run with these settings. Going back.')
+    machine.report('The node does not work with the new settings. Rolling back.')
     await restore()
     await recover(host).catch((second: unknown) => {
       throw new CliError(

@@ -69,7 +69,7 @@ async function planOthers(host: Host, changes: Changes, isConfirmed: boolean): P
   if (view === null)
     throw new CliError(
       "this host's node does not respond, so the other hosts are unknown. " +
-        'To change only this one, add --local',
+        'To change only this host, add --local',
     )
   const members = view.members.filter(({ node }) => node !== view.node)
   if (members.length === 0) return null
@@ -87,7 +87,7 @@ async function planOthers(host: Host, changes: Changes, isConfirmed: boolean): P
     throw new ConfirmationRequiredError(
       `nothing was changed.\n${skipped.join('\n')}\nTo change the other hosts, add --yes. ` +
         'That also permits ' +
-        `restarts that interrupt the shop. Later, ${syncCommand} brings a host that is back in line.`,
+        `restarts that interrupt the shop. Later, ${syncCommand} updates the hosts that were skipped.`,
     )
   return { others, reachable: members.filter((_, index) => obstacles[index] === null), skipped }
 }
@@ -116,12 +116,12 @@ async function changeAll(host: Host, own: Changes, plan: Plan, { flags, signal }
   } catch (error) {
     const lines = [getErrorMessage(error)]
     for (const one of changed) {
-      machine.report(`Taking the change back on ${one.node}.`)
+      machine.report(`Rolling back the change on ${one.node}.`)
       await one.goBack().then(
-        () => lines.push(`The change was taken back on ${one.node}.`),
+        () => lines.push(`The change was rolled back on ${one.node}.`),
         (cause: unknown) =>
           lines.push(
-            `The change could not be taken back on ${one.node}: ${getErrorMessage(cause)}`,
+            `The change could not be rolled back on ${one.node}: ${getErrorMessage(cause)}`,
             `When that is fixed, run ${syncCommand} on a host whose settings are right.`,
           ),
       )

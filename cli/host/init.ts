@@ -200,7 +200,7 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
     const hasSecret = [call.variables, stored].some((settings) => 'SOUK_SECRET_FILE' in settings)
     if (flags.takeOver && findRecoveryFile(flags) === null && !hasSecret) machine.report(withoutRecoveryFile)
     else if (flags.takeOver && 'SOUK_BACKUP_TO' in call.variables)
-      machine.report('Old hosts stop by themselves only if this --backup-to is theirs.')
+      machine.report('The old hosts stop by themselves only if they use the same --backup-to.')
     if (!hasData) await restoreShop(host, flags, flags.restore, { ...preview.flags, backupKeyFile })
     changeOwner(host.dataDirectory, machine.owner)
   }

@@ -93,8 +93,8 @@ export class OtherHosts {
     await waitUntil(poll, 4 * silenceMsMax, 2 * slowPollIntervalMs)
     if (progress !== null && progress.state !== 'running') return progress
     throw new CliError(
-      `${member.node} has not said what came of the change, so it may have either settings. ` +
-        "There, see: sudo journalctl -u souk -u 'souk-configure@*'",
+      `${member.node} did not report the result, so it may have the old or the new settings. ` +
+        "On that host, run: sudo journalctl -u souk -u 'souk-configure@*'",
     )
   }
 }

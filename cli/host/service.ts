@@ -221,7 +221,7 @@ function listMissingSettings(settings: Variables): string[] {
     ...(settings['SOUK_BACKUP_TO'] ? [] : ['This host makes no backups. See `souk help configure`.']),
     ...(Object.keys(settings).some((name) => /^SOUK_(SMTP|HEARTBEAT)_URL/.test(name))
       ? []
-      : ['This host can tell nobody of a failure. See `souk help alerts`.']),
+      : ['This host can’t send alerts about failures. See `souk help alerts`.']),
   ]
 }
 

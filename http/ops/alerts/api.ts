@@ -47,7 +47,7 @@ const testResponse = responseObject('AlertTest', {
 /** The endpoints that configure, show and test alerts. */
 export const alertRoutes = [
   administrator('system').get('/api/admin/alerts', {
-    summary: 'Get who is told of troubles, and the open alerts',
+    summary: 'Get the open alerts, and who receives alerts',
     responses: { 200: statusResponse },
     handler: ({ shop }) => shop.node.alerts.status(),
   }),

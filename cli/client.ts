@@ -253,7 +253,8 @@ export class ClusterClient {
     await this.fetchStatus()
     const { body, headers } = await this.getStream(path, { headers: this.adminHeaders(), timeoutMs })
     if (body === null) throw new CliError('the response has no body')
-    // `values()` locks the body. Node.js cancels an unlocked body when its Response is garbage collected.
+    // Call `values()` now, to lock the body. Node.js cancels an unlocked body when its Response is garbage
+    // collected.
     return { headers, pieces: body.values() }
   }
 

@@ -36,7 +36,8 @@ export async function removeMember(client: ClusterClient, node: string, isConfir
   try {
     await client.write(toMemberPath(node), { method: 'DELETE' }, isConfirmed)
   } catch (error) {
-    // A retry after a lost response fails because the member is already gone, which counts as success.
+    // Treat the error as success if the member is gone. If the response to the first attempt was lost, the
+    // retry fails because the member was already removed.
     if (!(error instanceof CliError) || (await isMember(client, node))) throw error
   }
 }

@@ -17,8 +17,8 @@ export const command = defineCommand({
     const checked = checkFlags(flags)
     const { runNode } = await import('#server/main.ts')
     await runNode(checked, variables)
-    // Writes a missing compile cache now and frees its buffers. Node.js would do so at exit, which a killed
-    // node never reaches.
+    // Write Node.js's compile cache to disk now, which also frees its buffers. By default that happens at
+    // exit, which a killed process never reaches.
     flushCompileCache()
   },
 })

@@ -49,9 +49,9 @@ export function editSettings(text: string | null, changes: Variables): string {
   const current = parseSettings(text)
   const changed = new Map(Object.entries(changes).filter(([name, value]) => (current[name] ?? '') !== value))
   const lines = (text ?? heading).trimEnd().split('\n')
-  const kept = lines.filter((line) => !changed.has(/^\s*(\w+)\s*=/.exec(line)?.[1] ?? ''))
+  const unchanged = lines.filter((line) => !changed.has(/^\s*(\w+)\s*=/.exec(line)?.[1] ?? ''))
   const added = [...changed].flatMap(([name, value]) => (value === '' ? [] : [formatLine(name, value)]))
-  return `${[...kept, ...added].join('\n')}\n`
+  return `${[...unchanged, ...added].join('\n')}\n`
 }
 
 /** Returns the URL at which commands on this host reach a node with these settings. */

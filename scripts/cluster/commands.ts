@@ -173,7 +173,7 @@ async function wipe(options: Options, { directory, record, local }: Target): Pro
   const left = nodes.filter(
     (node) => node.state === 'ready' && node.local.name !== local.name && voters.includes(node.local.name),
   )
-  // If no node responds, any node with data may be a voter.
+  // If no node responds, the voters are unknown, so assume that a node with data is a voter.
   const isVoter = view === null ? hasData(local) : voters.includes(local.name)
   const isNeeded = isVoter && left.length <= voters.length / 2
   if (isNeeded) {

@@ -64,7 +64,8 @@ async function waitSameCatalog(nodes: readonly LocalNode[]): Promise<void> {
 }
 
 async function startAll(directory: string, options: Options, count: number): Promise<ClusterRecord> {
-  // `--fresh` preserves the base port.
+  // Read the stored base port before `--fresh` deletes cluster.json, so that the new cluster uses the same
+  // ports.
   const basePort = options.basePort ?? readRecord(directory)?.basePort ?? null
   if (options.fresh) await deleteCluster(directory)
   if (options.copyOf !== null) createCopy(directory, { ...options, basePort }, options.copyOf)

@@ -9,13 +9,13 @@ const { dirname } = require('path')
  */
 const requirements = {
   'Node.js 26 or newer': () => parseInt(process.versions.node) >= 26,
-  // The type stripper is a WebAssembly module, and so is the HTTP parser of fetch.
+  // Node.js needs WebAssembly to strip TypeScript types, and for the HTTP parser of `fetch`.
   'type stripping and WebAssembly': () => process.features.typescript && WebAssembly,
   // A Node.js built with small ICU has only English locale data, and lacks the code pages that imported CSV
   // files may use.
   'the full ICU data': () => Intl.NumberFormat.supportedLocalesOf('de').length > 0 && new TextDecoder('gbk'),
-  // The first three secure the connections between nodes, and scrypt hashes passwords. FIPS mode forbids
-  // some.
+  // The first three algorithms secure the connections between nodes, and scrypt hashes passwords. OpenSSL's
+  // FIPS mode disables some of them.
   'ChaCha20-Poly1305, X25519, Ed25519 and scrypt in OpenSSL': () => {
     const crypto = require('crypto')
     crypto.createCipheriv('chacha20-poly1305', Buffer.alloc(32), Buffer.alloc(12), { authTagLength: 16 })

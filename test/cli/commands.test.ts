@@ -60,8 +60,11 @@ async function souk(name: string, ...args: string[]): Promise<CommandResult> {
   return result ?? { json: null, text: '' }
 }
 
-test('`souk status` starts with the health summary, and `souk events` lists the election of the primary', async () => {
+test('`souk status` starts with the health summary', async () => {
   expect((await souk('status', '--wait', '10s')).text).toMatch(/^The cluster is healthy\.\n\nNODE {2}ROLE/)
+})
+
+test('`souk events` lists the election of the primary with its time', async () => {
   expect((await souk('events')).text).toMatch(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d {2}n1 is the primary\.$/m)
 })
 
@@ -201,8 +204,11 @@ test('a download survives garbage collection before it is read', async () => {
   expect((await souk('restore', file('collected.backup'))).text).toContain('orders: ')
 })
 
-test('the CLI rejects flags and warns about CSV columns that would have no effect', async () => {
+test('`souk key --revoke` fails without the name of a key', async () => {
   await expect(souk('key', '--revoke')).rejects.toThrow('NAME is missing')
+})
+
+test('`souk import` warns about a misspelled column, which it ignores', async () => {
   writeFileSync(file('misspelled.csv'), 'Handle,Titel\nlamp,Lamp\n')
   expect((await souk('import', file('misspelled.csv'), '--dry-run')).text).toContain(
     'ignored columns: Titel (1 value)',

@@ -178,7 +178,7 @@ describe('the cluster', () => {
     })
   })
 
-  test('an administrator can transfer the primary role, and update and remove members', async () => {
+  test('an administrator can transfer the primary role to the best voter or to a named one', async () => {
     const { app } = await startShop({ nodes: 3 })
     const admin = { headers: asAdmin }
     const primary = '/api/admin/cluster/primary'
@@ -191,6 +191,11 @@ describe('the cluster', () => {
     expect((await fetchFrom(app, primary, { json: { node: 'n9' }, ...admin })).status).toBe(404)
     expect((await fetchFrom(app, primary, { json: { node: '../x' }, ...admin })).status).toBe(400)
     expect((await fetchFrom(app, primary, { method: 'POST' })).status).toBe(401)
+  })
+
+  test('an administrator can update and remove a cluster member', async () => {
+    const { app } = await startShop({ nodes: 3 })
+    const admin = { headers: asAdmin }
     const member = '/api/admin/cluster/members/n2'
     const patch = async (json: unknown, path = member) =>
       await fetchFrom(app, path, { method: 'PATCH', json, ...admin })
@@ -202,7 +207,7 @@ describe('the cluster', () => {
     expect((await fetchFrom(app, member, { method: 'DELETE', ...admin })).status).toBe(404)
   })
 
-  test('/healthz, /readyz and /metrics report the node’s state', async () => {
+  test('/readyz fails with the reason if the node is not ready, and with ?orders also if orders are waiting', async () => {
     const { app } = await stockedShop()
     expect((await fetchFrom(app, '/healthz')).status).toBe(200)
     expect((await fetchFrom(app, '/readyz')).status).toBe(200)
@@ -224,6 +229,11 @@ describe('the cluster', () => {
     expect(unready.headers.get('retry-after')).toBe('1')
     expect(unready.json['detail']).toContain('not a member yet')
     expect((await fetchFrom(app, '/readyz?orders')).json['type']).toBe('/problems/behind')
+  })
+
+  test('/metrics has the metrics of the node, of HTTP requests and of the process', async () => {
+    const { app } = await startShop()
+    await fetchFrom(app, '/healthz')
     const metrics = await fetchFrom(app, '/metrics')
     expect(metrics.headers.get('content-type')).toContain('text/plain')
     expect(metrics.text).toContain('souk_requests_passed_on_total 0')

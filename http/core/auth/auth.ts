@@ -250,7 +250,8 @@ export class Authenticator {
     const host = URL.parse(origin)?.host
     if (host === undefined || (isTls(context) && !origin.startsWith('https:'))) return false
     if (host === new URL(context.req.url).host) return true
-    // A proxy may have rewritten Host, while Origin still has the public host.
+    // Also accept the host of `--public-url` as the origin, because a proxy may have rewritten the Host
+    // header. That does not apply to requests for the admin's own host name.
     return host === this.#publicHost && this.#deps.hosts.findSide(context) !== 'admin'
   }
 

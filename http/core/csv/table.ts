@@ -55,7 +55,7 @@ export class Header {
   /** The titles by which columns are looked up. They may differ from those in the file. */
   readonly names: readonly string[]
   readonly #columns: Map<string, readonly number[]>
-  readonly #kept = new Set<number>()
+  readonly #importedColumns = new Set<number>()
 
   constructor(titles: readonly string[], line: number, names = titles) {
     this.titles = titles.map((title) => title.trim())
@@ -104,7 +104,7 @@ export class Header {
   /** Like `keep`, but a second column with the same title is only reported as ignored. */
   keepFirst(...titles: readonly string[]): Column {
     const column = this.find(...titles)
-    if (column !== undefined) this.#kept.add(column)
+    if (column !== undefined) this.#importedColumns.add(column)
     return column
   }
 
@@ -118,7 +118,7 @@ export class Header {
   }
 
   isKept(column: number): boolean {
-    return this.#kept.has(column)
+    return this.#importedColumns.has(column)
   }
 
   /** Returns a column's title for a report. */

@@ -46,8 +46,8 @@ function serve(shop: AppContext, spec: Route): void {
   const { path, cost, permission, cacheControl } = spec
   const recorder = shop.metrics.route(spec.method.toUpperCase(), path.replace(/:(\w+)/g, '{$1}'))
   const route = { spec, recorder }
-  // The route's own factory adds Cache-Control, because adding a header to a finished Response converts all
-  // its headers.
+  // If the route declares Cache-Control, give it its own response factory that sets the header. Adding it to
+  // a finished Response would be slower, because that converts all its headers.
   const own =
     cacheControl === undefined
       ? shop

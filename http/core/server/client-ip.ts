@@ -114,8 +114,8 @@ export class ClientIpResolver {
   isSecure(incoming: Incoming | undefined): boolean {
     if (incoming?.socket.encrypted === true) return true
     if (incoming !== undefined && this.isProxy(incoming.socket.remoteAddress)) {
-      // Use the first entry, from the outermost proxy. Forging it affects only the Secure flag of the
-      // forger's cookie.
+      // Use the first entry, which the outermost proxy has set. A client that forges it changes only the
+      // Secure flag of its own cookies.
       const [scheme = ''] = String(incoming.headers['x-forwarded-proto'] ?? '').split(',', 1)
       if (/^\s*https?\s*$/i.test(scheme)) return scheme.trim().toLowerCase() === 'https'
     }

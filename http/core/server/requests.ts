@@ -48,7 +48,8 @@ export function createFetchHandler(shop: AppContext) {
   return (request: Request, env: RequestEnv = {}): Response | Promise<Response> => {
     const beganMs = performance.now()
     const isLogged = logger.level === 'debug'
-    // A generated trace id correlates this node's log lines with those of the home server.
+    // Use the request's trace id. At level debug, generate one if there is none, so that this node's log
+    // lines can be matched with those of the shopper's home server.
     const trace =
       parseTraceparent(env.incoming?.headers['traceparent']) ?? (isLogged ? newTrace() : undefined)
     const measured = (response: Response): Response => {

@@ -53,8 +53,8 @@ const socketOptions = {
 /** Responds to input that Node's HTTP parser rejects. */
 function handleClientError(shop: AppContext, error: NodeJS.ErrnoException, socket: Socket): void {
   shop.logger.debug({ code: error.code }, 'closed a connection after a malformed request')
-  // After a request timeout, close without an error response, which the client could match to its next
-  // request.
+  // After a request timeout, close the connection without an error response. The client could mistake such a
+  // response for the response to its next request.
   if (!socket.writable || socket.destroyed || error.code === 'ERR_HTTP_REQUEST_TIMEOUT') {
     socket.destroy()
     return

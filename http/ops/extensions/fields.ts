@@ -145,23 +145,23 @@ export function pickReadable(fields: Fields, value: object): Record<string, unkn
 }
 
 function imageInput(shop: AppContext, name: string, label: string, options: InputOptions, field: Field) {
-  const kept = `${name}.src`
+  const srcName = `${name}.src`
   const removal = `${name}.remove`
   const attributes = html`accept="${imageTypes.join()}"`
   return new Input<string | null>({
-    format: (src) => ({ [kept]: src ?? '' }),
+    format: (src) => ({ [srcName]: src ?? '' }),
     // Store the uploaded file at once, so that it need not be uploaded again if another field has an error.
-    upload: async (file) => ({ [kept]: (await getUploader(shop).addFile(file)).src, [removal]: '' }),
+    upload: async (file) => ({ [srcName]: (await getUploader(shop).addFile(file)).src, [removal]: '' }),
     parse(typed) {
-      const src = typed[removal] ? '' : (typed[kept] ?? '')
+      const src = typed[removal] ? '' : (typed[srcName] ?? '')
       if (parseImageUrl(src) !== null) return src
       return src === '' && isOptional(field) ? null : new Invalid(t('Choose an image.'))
     },
     render(form) {
-      const src = form.typed[kept] ?? ''
+      const src = form.typed[srcName] ?? ''
       const remove = isOptional(field) ? checkbox(form, removal, t('Remove image')) : ''
       const current = html`<div class="cover row">
-        ${hidden({ [kept]: src })} ${productImage(src, t('Current image'))} ${remove}
+        ${hidden({ [srcName]: src })} ${productImage(src, t('Current image'))} ${remove}
       </div>`
       // Never mark the file input as `required`, because the record may already have an image.
       const control = { ...options, name, label, type: 'file', isOptional: true, attributes } as const

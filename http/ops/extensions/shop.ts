@@ -78,7 +78,7 @@ export function toProduct({ node }: AppContext, product: StoredProduct): Product
     sku: variant.sku,
     title: variant.title,
     price: variant.price.amount,
-    // A getter, so that a cached page depends on the stock only if it shows it.
+    // Use a getter, so that a cached page depends on the stock only if the extension reads this property.
     get isSoldOut() {
       return node.stock.isSoldOut(variant.id)
     },

@@ -66,8 +66,8 @@ export function computeBudgets(shoppers: number): Budgets {
     slowRequests: { perSecond, burst },
   })
   const factor = Math.max(0.1, shoppers / 1_000)
-  // Each shopper's limit on operations is a tenth of that for 1,000 shoppers, enough to fill a cart in one
-  // burst.
+  // A single shopper may use a tenth of the default limit of an IP address, which is enough to fill a cart in
+  // one burst.
   const count = (perSecond: number, burst: number): Rates => ({
     address: scale(factor, perSecond, burst),
     shopper: scale(0.1, perSecond, burst),

@@ -54,7 +54,8 @@ export const shownClasses = [...formats.map(([className]) => className), scrolle
 
 function toClasses(name: string, attributes: Attributes): string {
   const style = new Map(parseStyle(attributes))
-  // Older editors align with an attribute or element, and Quill and WordPress with a class.
+  // Detect the alignment in each form that editors write: an `align` attribute or a `center` element (older
+  // editors), or a class (Quill and WordPress).
   const aligned = /align-?(left|center|right|justify)\b/.exec(attributes['class'] ?? '')?.[1]
   const alignment = name === 'center' ? name : (attributes['align']?.toLowerCase() ?? aligned)
   if (alignment !== undefined && name !== 'table' && !style.has('text-align'))
@@ -79,9 +80,9 @@ function rewriteElement(name: string, given: Attributes): readonly [start: strin
   const shown =
     replacements.get(name) ?? (shownElements.has(name) ? name : blockElements.has(name) ? 'div' : null)
   if (shown === null) return name === 'button' || name === 'label' ? [' ', ' '] : ['', '']
-  const kept = [...(keptAttributes['*'] ?? []), ...(keptAttributes[shown] ?? [])]
+  const keptNames = [...(keptAttributes['*'] ?? []), ...(keptAttributes[shown] ?? [])]
   const attributes = {
-    ...Object.fromEntries(kept.map((key) => [key, given[key]])),
+    ...Object.fromEntries(keptNames.map((key) => [key, given[key]])),
     class: toClasses(name, given) || undefined,
   }
   if (shown === 'img') {

@@ -11,7 +11,7 @@ const rules: sanitizeHtml.IOptions = {
   allowedTags: [...shownElements],
   selfClosing: [...voidElements],
   allowedAttributes: {
-    ...Object.fromEntries(Object.entries(keptAttributes).map(([name, kept]) => [name, [...kept]])),
+    ...Object.fromEntries(Object.entries(keptAttributes).map(([name, names]) => [name, [...names]])),
     a: ['href', 'rel'],
     div: ['tabindex'],
     img: ['src', 'srcset', 'sizes', 'alt', 'width', 'height', 'loading'],

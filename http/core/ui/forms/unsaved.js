@@ -54,7 +54,7 @@
   /**
    * The forms that the server has sent back with rejected input. They count as unsaved even without an edit.
    */
-  const returned = new Set(
+  const rejectedForms = new Set(
     listForms().filter((form) => {
       const { pathname } = new URL(form.getAttribute('action') ?? '', location.href)
       const hasRefused = listControls(form).some(({ name }) => refused.has(name) || refused.has('*'))
@@ -68,7 +68,7 @@
   /** @param {HTMLFormElement} form */
   const isEdited = (form) => readInput(form) !== (saved.get(form) ?? readRendered(form))
   /** @param {HTMLFormElement} form */
-  const isUnsaved = (form) => returned.has(form) || isEdited(form)
+  const isUnsaved = (form) => rejectedForms.has(form) || isEdited(form)
 
   const showState = () => {
     document.querySelector('.unsaved-note')?.toggleAttribute('hidden', !listForms().some(isUnsaved))
@@ -130,7 +130,7 @@
       // Ask before the submission discards input in other forms. If this form was sent back as rejected,
       // count only actual edits in the others: forms with the same URL may all be marked as rejected,
       // although only one was.
-      const isLost = returned.has(form) ? isEdited : isUnsaved
+      const isLost = rejectedForms.has(form) ? isEdited : isUnsaved
       const losesOthers = listForms().some((other) => other !== form && isLost(other))
       if (losesOthers && !confirm(bar?.dataset.unsavedPrompt)) cancel(event)
     },
@@ -168,7 +168,7 @@
   addEventListener('session-ended', showSessionEnded)
   addEventListener('form-saved', ({ detail: form }) => {
     saved.set(form, readInput(form))
-    returned.delete(form)
+    rejectedForms.delete(form)
     showState()
   })
   for (const type of ['input', 'change', 'click', 'dragend', 'pageshow']) addEventListener(type, showState)

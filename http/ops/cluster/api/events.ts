@@ -40,7 +40,7 @@ export const clusterEvents: Endpoint = anybody.get('/api/cluster/events', {
     const since =
       (isStream ? timestampSchema.safeParse(context.req.header('last-event-id')).data : undefined) ?? after
     const known = events.after(since)
-    // Without a cursor, return the newest events.
+    // Without a cursor, return the newest events. With one, return the oldest events after it.
     const items = since === undefined ? known.slice(-limit) : known.slice(0, limit)
     if (!isStream) return shop.responses.json({ items })
     const kind = isRestricted(shop, '/cluster') ? 'administrator' : 'visitor'

@@ -141,7 +141,7 @@ describe('storefront', () => {
     expect((await post('/login', 'email=ada%40example.org&password=battery+staple', '')).status).toBe(401)
   })
 
-  test('assets have an ETag and a long cache lifetime, and placeholder images are generated safely for any name', async () => {
+  test('assets have an ETag and a long cache lifetime', async () => {
     const { get, app } = await shop()
     for (const name of ['shop.css', 'admin.css', 'shop.js', 'worker.js', 'cluster.js', 'souk.svg']) {
       const { status, headers } = await get(`/assets/${name}`)
@@ -150,6 +150,10 @@ describe('storefront', () => {
       const seen = { 'if-none-match': headers.get('etag') ?? '' }
       expect((await fetchFrom(app, `/assets/${name}`, { headers: seen })).status).toBe(304)
     }
+  })
+
+  test('a placeholder image is generated for any name, without markup from that name', async () => {
+    const { get } = await shop()
     const drawing = await get('/drawings/%3Cscript%3E%26.svg')
     expect(drawing.headers.get('content-type')).toBe('image/svg+xml')
     expect(drawing.text).not.toContain('<script')

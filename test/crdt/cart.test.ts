@@ -177,13 +177,23 @@ describe('merge', () => {
     assert.deepEqual(quantities(other), { tea: 3 })
   })
 
-  test('a cart rejects inconsistent frames: a delta loaded as a full state, a wrong compaction count, or Yjs v2 bytes', () => {
-    const doc = create()
-    const update = doc.edit(add(1), writer).update
+  test('a delta cannot be loaded as a full state', () => {
+    const update = create().edit(add(1), writer).update
     assert.ok(update)
     assert.throws(() => CartDocument.load(update, { clientId: 2 }), hasCode('invalid-request'))
+  })
+
+  test('a frame with the cart’s document id but another compaction count is rejected', () => {
+    const doc = create()
+    doc.edit(add(1), writer)
     const frame = decodeFrame(doc.encode())
     assert.throws(() => doc.merge(encodeFrame({ ...frame, compactionCount: 3 })), hasCode('invalid-request'))
+  })
+
+  test('an update in the Yjs v2 encoding is rejected', () => {
+    const doc = create()
+    doc.edit(add(1), writer)
+    const frame = decodeFrame(doc.encode())
     const v2 = new Uint8Array([0, 0, 3, 1, 1, 1, 0, 0])
     assert.throws(() => doc.merge(encodeFrame({ ...frame, update: v2 })), hasCode('invalid-request'))
   })

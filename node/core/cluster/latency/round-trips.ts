@@ -132,8 +132,8 @@ export class RoundTrips {
     const tookMs = link.meter.end()
     link.hasFailed = response === null
     if (response === null) return
-    const kept = this.#isInOwnZone(peer) ? roundTripsMax.withinZone : roundTripsMax.betweenZones
-    link.roundTripsMs = [...link.roundTripsMs, tookMs].slice(-kept)
+    const windowSize = this.#isInOwnZone(peer) ? roundTripsMax.withinZone : roundTripsMax.betweenZones
+    link.roundTripsMs = [...link.roundTripsMs, tookMs].slice(-windowSize)
     link.distanceMs = Math.min(...link.roundTripsMs)
   }
 }

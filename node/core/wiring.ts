@@ -101,7 +101,9 @@ function wireLog(
   shop.replaced.on(() => clusterTime.onApplied())
   const readiness = new Readiness()
   readiness.add(() => raftDriver.halted)
-  readiness.add(() => (raftDriver.keepAlive.isHung ? 'an fsync of log.db does not end' : null))
+  readiness.add(() =>
+    raftDriver.keepAlive.isHung ? 'the disk hangs: an fsync of log.db has taken over 5 s' : null,
+  )
   return {
     ...base,
     applier,

@@ -275,7 +275,7 @@ export class ClusterControlService {
     const eligible = members.list().filter((member) => member.eligible)
     const absent = eligible.flatMap(({ id, node }) => (failureDetector.alive(id) ? [] : [node]))
     const awaitedBy = eligible.flatMap(({ id, node }) => (primaryTracker.voters().includes(id) ? [] : [node]))
-    const why = 'no other member has replaced it as a voter yet'
+    const why = 'the member was not removed, because no other member has taken over its vote yet'
     if (absent.length > 0) return noPrimary(`${why}; start or remove ${absent.join(' and ')} first`)
     if (awaitedBy.length === 0 || primaryTracker.primary() === null) return noPrimary(`${why}; try again`)
     // The replacement is alive and still catching up. Sending it the snapshot of a large database can take

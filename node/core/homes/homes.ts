@@ -75,7 +75,9 @@ export class Homes {
   constructor(context: HomeContext) {
     this.#context = context
     this.commit = new GroupCommit(context, context.stores.local, () => context.draining.reportDiskFull())
-    context.readiness.add(() => (this.commit.isHung ? 'an fsync of local.db does not end' : null))
+    context.readiness.add(() =>
+      this.commit.isHung ? 'the disk hangs: an fsync of local.db has taken over 5 s' : null,
+    )
     this.assignments = new AssignmentStore(context.clusterTime, context.stores.local, this.commit)
     this.lookup = new HomeLookup(context, this)
     this.service = new HomeService(context, this)

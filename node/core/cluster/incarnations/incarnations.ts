@@ -14,8 +14,8 @@ import { overloaded } from '#util/timing.ts'
 import { isRolledBack } from './rollback-detection.ts'
 
 const remedy =
-  'if the other hosts are selling, empty it and let it join the cluster again as a new member. If all ' +
-  `hosts were booted from snapshots, run souk recover on one that runs. ${seePage('troubles/lost-disk')}`
+  'if the shop is running on the other hosts, empty the data directory and let the node join again. If all ' +
+  `hosts were booted from snapshots, run souk recover on a running one. ${seePage('troubles/lost-disk')}`
 
 const diskFullRetryDelayMs = 10_000
 /**
@@ -165,9 +165,13 @@ export class IncarnationTracker {
       this.#isRolledBack = true
       this.#options.onRollback(reason)
     }
-    throw new SoukError('forbidden', `${id} knows an incarnation of this node that this directory does not`, {
-      staleMember: this.#options.selfId,
-    })
+    throw new SoukError(
+      'forbidden',
+      `this node’s data directory is an old copy: ${id} has seen a later run`,
+      {
+        staleMember: this.#options.selfId,
+      },
+    )
   }
 
   /**

@@ -136,7 +136,7 @@ export class Bootstrap {
     if ([...this.#dialResults.values()].some(({ kind }) => kind === 'silent' || kind === 'member'))
       return 'a peer has not reached all nodes yet'
     if (this.#emptyNodes().join() !== [...nodes].sort().join())
-      return 'a peer sees other nodes; use the same --join on all nodes, with all addresses'
+      return 'a peer has found a different set of nodes; give every node the same --join, with all addresses'
     if (this.#attempt !== null && self < from) return 'a peer is already bootstrapping'
     this.#attempt = null
     return null

@@ -66,7 +66,10 @@ export class PrimaryPlacement {
     if (raftDriver.raft.progress().get(best.id)?.caughtUp !== true) return
     this.#betterSinceMs = null
     if (best.preferred !== true) this.movedTerm = raftDriver.raft.term
-    logger.info({ to: best.node }, 'transferring the primary role to a better place')
+    logger.info(
+      { to: best.node },
+      'transferring the primary role to the preferred voter, or to one nearer to the users',
+    )
     raftDriver.transfer(best.id).catch(ignoreExpected)
   }
 

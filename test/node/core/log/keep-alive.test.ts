@@ -97,7 +97,7 @@ test.for(['log', 'local'] as const)('a node is not ready while an fsync of %s.db
     host.api.carts.change(cluster.guest(), { kind: 'add', sku: 'LAMP' as Sku, quantity: 1 }),
   ])
   await cluster.waitFor('it is not ready', () => !host.api.cluster.ready().ready)
-  expect(host.api.cluster.ready().reason).toBe(`an fsync of ${name}.db does not end`)
+  expect(host.api.cluster.ready().reason).toBe(`the disk hangs: an fsync of ${name}.db has taken over 5 s`)
   fsync.resolve()
   await cluster.waitFor('it is ready', () => host.api.cluster.ready().ready)
 })

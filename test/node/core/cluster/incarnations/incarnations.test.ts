@@ -57,7 +57,7 @@ test('a node restored from a disk copy that was taken while it was stopped is re
   expect(cluster.primary).toBeNull()
   // The node remembers that it is stale, even with no peer around.
   n3.kill()
-  expect(() => n2.start()).toThrow('empty it and let it join')
+  expect(() => n2.start()).toThrow('empty the data directory and let the node join')
   await wipeAndRejoin(cluster, n2, version)
   expect(getCatalogVersion(n2)).toBe(version)
 })

@@ -246,9 +246,10 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
     ...rated.shippingMethod,
     price: sumBy(shipping, ({ amount }) => amount),
   }
-  const { inheritedCode: _before, ...facts } = edited?.quote === undefined || isMoved ? rated : edited.quote
+  const { inheritedCode: _before, ...quoteFields } =
+    edited?.quote === undefined || isMoved ? rated : edited.quote
   const start: Quote = {
-    ...facts,
+    ...quoteFields,
     ...totals,
     discountCode: own === undefined ? null : rated.discountCode,
     ...(own === undefined && rated.discountCode !== null && { inheritedCode: rated.discountCode }),

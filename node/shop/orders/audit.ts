@@ -21,7 +21,7 @@ export function watchOrder(rows: OrderRows, id: OrderId, verb?: string): () => A
     const { paid, refunded, credited } = getLedger(order)
     const money = { total, paid: paid || null, refunded: refunded || null, credited: credited || null }
     const items = lines.map(({ title, quantity, unitPrice }) => ({ name: title, quantity, unitPrice }))
-    const facts = {
+    const summary = {
       status,
       ...money,
       holds,
@@ -35,7 +35,7 @@ export function watchOrder(rows: OrderRows, id: OrderId, verb?: string): () => A
     // the shopper chose, into the audit log.
     const written = Object.entries(rest).map(([field, value]) => [field, JSON.stringify(value)] as const)
     const personal = { contact, tracking, ...Object.fromEntries(written), staffMetadata: order.staffMetadata }
-    return { number, history, facts, personal }
+    return { number, history, summary, personal }
   }
   const before = read()
   return () => {
@@ -43,7 +43,7 @@ export function watchOrder(rows: OrderRows, id: OrderId, verb?: string): () => A
     if (after === null) return []
     const step = after.history[before?.history.length ?? 0]
     const changes = [
-      ...diffValues(before?.facts, after.facts).filter(({ field }) => !field.endsWith('.name')),
+      ...diffValues(before?.summary, after.summary).filter(({ field }) => !field.endsWith('.name')),
       ...(before === null ? [] : diffValues(before.personal, after.personal, 'all')),
     ]
     if (step === undefined && changes.length === 0 && verb !== 'payment-requested') return []

@@ -179,7 +179,7 @@ function applyTax(
   })
   const rule = standard?.shipping ?? 'untaxed'
   const shippingRate = rule === 'goods' ? rule : charge(rule === 'taxed' ? standard : undefined, true)
-  const facts: Pick<Quote, 'taxCountry' | 'exemption' | 'lacksTaxRate' | 'isHomeTaxDeducted'> = {
+  const taxFields: Pick<Quote, 'taxCountry' | 'exemption' | 'lacksTaxRate' | 'isHomeTaxDeducted'> = {
     ...(tax.country !== null && { taxCountry: tax.country }),
     ...(standard?.rate === '0' && { exemption: standard.exemption ?? { reason: 'other', note: '' } }),
     ...(standard === undefined && chargesTax(rules.settings) && { lacksTaxRate: true }),
@@ -187,7 +187,7 @@ function applyTax(
       isHomeTaxDeducted: true,
     }),
   }
-  return { lines: taxed, shippingRate, names, facts }
+  return { lines: taxed, shippingRate, names, taxFields }
 }
 
 /**
@@ -212,7 +212,7 @@ export function priceLines(
     shipping: shippingMethod === null ? undefined : { price: shippingMethod.price, rate: taxed.shippingRate },
     names: taxed.names,
   })
-  return { ...totals, shippingMethod, ...taxed.facts, ...(exemption && { isBuyerExempt: true }) }
+  return { ...totals, shippingMethod, ...taxed.taxFields, ...(exemption && { isBuyerExempt: true }) }
 }
 
 /**

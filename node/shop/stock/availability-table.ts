@@ -49,7 +49,7 @@ export class AvailabilityTable {
   /** Caches lookups, which a list of products makes for every variant. */
   readonly #cache = new LruMap<VariantId, Row | null>(cachedMax)
   /** Increases whenever rows may have changed. */
-  generation = 0
+  version = 0
   /** Emitted before a variant sells out or becomes available again. The transaction may still roll back. */
   readonly flipped = new Emitter<[variant: VariantId]>()
   /** How often a variant has sold out or become available again. */
@@ -61,7 +61,7 @@ export class AvailabilityTable {
     connection.onReset('availability', (keys) => {
       if (keys === null) this.#cache.clear()
       else for (const [variant] of keys) this.#cache.delete(variant as VariantId)
-      this.generation += 1
+      this.version += 1
     })
     connection.onStoring('availability', (row) =>
       this.#reportFlip(row['variant'] as VariantId, Number(row['is_sold_out'] ?? 0)),
@@ -129,7 +129,7 @@ export class AvailabilityTable {
     this.#connection.run(sql, variant, isSoldOut, soldOutIndex, backorderThreshold, row.isLow, revision)
     this.#cache.delete(variant)
     this.#newest.invalidate()
-    this.generation += 1
+    this.version += 1
   }
 
   #reportFlip(variant: VariantId, isSoldOut: number): void {

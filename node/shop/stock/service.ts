@@ -88,7 +88,7 @@ export class StockService {
    * read changes.
    */
   #trackAvailability<Key, Value>(read: (key: Key) => Value): (key: Key) => Value {
-    return trackReads({ version: () => this.#context.shop.availability.generation, read })
+    return trackReads({ version: () => this.#context.shop.availability.version, read })
   }
 
   /**

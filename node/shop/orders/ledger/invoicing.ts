@@ -125,7 +125,7 @@ function toDueDate(order: OrderRecord, seller: Seller, issuedAt: string): Pick<I
  * Returns a document's destination country, tax country and tax exemption. A credit note gets the same
  * destination as its `invoice`.
  */
-function toTaxFacts(
+function toTaxFields(
   { quote, contact }: OrderRecord,
   invoice: Invoice | null,
   home: string | null,
@@ -258,7 +258,7 @@ export function issueDocuments(
       texts,
       seller: issuer,
       sellerCountry: settings.country,
-      ...toTaxFacts(order, invoice, settings.country),
+      ...toTaxFields(order, invoice, settings.country),
       ...toBuyer(order, invoice),
       ...toOffered(order),
       currency: order.currency,

@@ -62,7 +62,7 @@ const undoneChangesMax = changesMax + 20
  * The highest limit, for changes that record something that has already happened, such as a payment, and for
  * those that end an order. Refunding a whole payment has no limit.
  */
-const factsMax = 2 * changesMax
+const unavoidableChangesMax = 2 * changesMax
 /**
  * The most that is recorded as paid for an order, in minor units. Even the largest order may be paid twice.
  */
@@ -361,9 +361,12 @@ function isWholeRefund(change: OrderChange, order: OrderRecord): boolean {
 }
 
 function isWithinLimit(change: OrderChange, order: OrderRecord): boolean {
-  const isFact = ['paid', 'charged-back', 'payment-voided', 'cancelled', 'written-off'].includes(change.to)
+  const isUnavoidable = ['paid', 'charged-back', 'payment-voided', 'cancelled', 'written-off'].includes(
+    change.to,
+  )
   const isUndo = ['reopened', 'voided', 'refund-voided', 'shipment-cancelled'].includes(change.to)
-  const max = isFact || change.hasLeft === true ? factsMax : isUndo ? undoneChangesMax : changesMax
+  const max =
+    isUnavoidable || change.hasLeft === true ? unavoidableChangesMax : isUndo ? undoneChangesMax : changesMax
   return order.history.length < max || isWholeRefund(change, order)
 }
 

@@ -28,7 +28,7 @@ async function setUp(nodes = 1) {
   return { app, apps, id, month }
 }
 
-test('every node has the same sums as JSON and CSV and on the page; an erasure changes none', async () => {
+test('a month’s sums are the same in JSON, in CSV and on the page, on every node, and erasing a customer does not change them', async () => {
   const { app, apps, id, month } = await setUp(2)
   await app.node.orders.change(id, { to: 'shipped' })
   const { json, text } = await get(apps[1]!)
@@ -48,7 +48,7 @@ test('every node has the same sums as JSON and CSV and on the page; an erasure c
   expect((await get(app)).text).toBe(text)
 })
 
-test('the page names the orders without an invoice, and links to those that are unpaid', async () => {
+test('the month-end page lists the orders that have no invoice, and links to the unpaid orders', async () => {
   const { app } = await stockedShop()
   await configure(app, { seller: null })
   const [, { id }] = [await buyLamps(app), await buyLamps(app, { isPaid: false })]
@@ -62,7 +62,7 @@ test('the page names the orders without an invoice, and links to those that are 
   expect(list.text).toContain('S-000002')
 })
 
-test('a payment in January leaves the balances of December, and of its year, as they were', async () => {
+test('a payment in January does not change the open balances reported for December, or for that year', async () => {
   await using shop = await openShopAt(Date.UTC(2026, 11, 31, 22, 57), null)
   const { app } = shop
   await app.node.catalog.change([replace('lamp', { variants: [variant('LAMP', 12_999)] })], 'test')
@@ -96,11 +96,11 @@ test.for([
   '?asOf=2026-02-30',
   '/export?month=x',
   '/documents?month=2026-02&day=30',
-])('%s is refused', async (rest) => {
+])('the invalid month-end request %s gets status 400', async (rest) => {
   expect((await get((await stockedShop()).app, rest)).status).toBe(400)
 })
 
-test('the archive has each PDF and the exports, but no document that is issued meanwhile', async () => {
+test('a month’s ZIP archive has each PDF and the CSV exports, but no invoice that is issued during the download', async () => {
   const { app, month } = await setUp()
   const csv = await fetchFrom(app, '/api/admin/invoices/export', { headers: asAdmin })
   const response = await openArchive(app)
@@ -116,7 +116,7 @@ test('the archive has each PDF and the exports, but no document that is issued m
   )
 })
 
-test('the archive of a day has the documents with that printed date', async () => {
+test('a day’s ZIP archive has the documents whose printed date is that day', async () => {
   stubPdfs()
   const { app } = await stockedShop()
   // These time zones are 26 hours apart, so they never have the same date.
@@ -131,7 +131,7 @@ test('the archive of a day has the documents with that printed date', async () =
   }
 })
 
-test('a PDF that fails, or a document that is missing, fails the download', async () => {
+test('the download of an archive fails if a PDF can’t be rendered or a document is missing', async () => {
   const { app } = await setUp()
   stubPdfs().mockRejectedValueOnce(new Error('broken'))
   await expect((await openArchive(app)).bytes()).rejects.toThrow('failed to render INV-000001')
@@ -146,14 +146,14 @@ test('a PDF that fails, or a document that is missing, fails the download', asyn
   await expect((await openArchive(app)).bytes()).rejects.toThrow('differ from their sums')
 })
 
-test('a download outlasts a failover', async () => {
+test('the download of an archive continues through a failover of the primary', async () => {
   const { app } = await setUp()
   stubPdfs()
   vi.spyOn(app.node.invoices, 'list').mockRejectedValueOnce(new SoukError('no-primary', 'election'))
   expect(Object.keys(await unzip(await openArchive(app)))).toHaveLength(6)
 })
 
-test('PDFs are rendered only as fast as they are read, for at most two downloads', async () => {
+test('an archive’s PDFs are rendered only as fast as the client reads them, and at most two downloads run at once', async () => {
   const { app } = await setUp()
   for (let count = 0; count < 3; count += 1) await buyLamps(app)
   const render = stubPdfs()
@@ -165,7 +165,7 @@ test('PDFs are rendered only as fast as they are read, for at most two downloads
   expect(Object.keys(await unzip(await openArchive(app)))).toHaveLength(9)
 })
 
-test('an archive can have more entries than a classic ZIP file counts', async () => {
+test('an archive can have more than the 65,535 entries of the classic ZIP format', async () => {
   async function* entries() {
     for (let number = 0; number < 65_540; number += 1) yield { name: `${number}`, input: `${number}` }
   }

@@ -45,7 +45,7 @@ function readExported(rows: readonly Row[], { id }: OrderRecord) {
   return { total: read('Total'), credited: read('Credited') }
 }
 
-test('the pages, e-mails and exports of orders with random histories add up, and have no gaps', async () => {
+test('after random changes to orders, the amounts on their pages, e-mails and exports add up, and none is undefined or NaN', async () => {
   const app = await mailingShop()
   const { catalog, orders, staffOrders, feed } = app.node
   const admin = await AdminClient.at(app)

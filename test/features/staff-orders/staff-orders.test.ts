@@ -16,7 +16,7 @@ function call(app: TestNode, path: string, json: object, headers = {}, more: Tes
   return fetchFrom(app, `/api/admin/orders${path}`, { json, headers: { ...asAdmin, ...headers }, ...more })
 }
 
-test('an edit finds a deleted product by its SKU among the order’s lines', async () => {
+test('an edit can refer to an order’s line by SKU even after its product was deleted', async () => {
   const app = await mailingShop()
   const body = { lines: [{ sku: 'LAMP', quantity: 2, unitPrice: usd(4_000) }], contact }
   const { json } = await call(app, '', body, { 'Idempotency-Key': 'a' })
@@ -27,7 +27,7 @@ test('an edit finds a deleted product by its SKU among the order’s lines', asy
   expect(edited.json).toMatchObject({ total: usd(4_900) })
 })
 
-test('the API creates, edits and exchanges an order, and the customer hears of each step once', async () => {
+test('the API creates, edits and exchanges an order, and the customer gets one e-mail for each step', async () => {
   const app = await mailingShop()
   await configure(app.node)
   const body = { lines: [{ sku: 'LAMP', quantity: 1, unitPrice: usd(4_000) }], contact }
@@ -102,7 +102,7 @@ test('the API creates, edits and exchanges an order, and the customer hears of e
   expect(page).toMatch(/order S-000002: 1 × .* Paid \$93.00 Used for an exchange \$44.00 Refunded \$44.00/)
 })
 
-test('the form needs an address only for a parcel, confirms the shown total, and orders once', async () => {
+test('the order form saves only with a delivery address and the current total, and a double submission saves once', async () => {
   const app = await mailingShop()
   await configure(app.node)
   const clerk = await AdminClient.at(app)
@@ -151,7 +151,7 @@ test('an erased guest’s parcel can’t be exchanged, because the new order wou
   expect(page.status).toBe(409)
 })
 
-test('the form finds a customer, and an exchange marks the only item as returned', async () => {
+test('the order form finds a customer by search, and the exchange form preselects the order’s only item for return', async () => {
   const app = await mailingShop()
   const body = { lines: [{ sku: 'LAMP', quantity: 1 }], contact }
   const id = String((await call(app, '', body, { 'Idempotency-Key': 'a' })).json['id']) as OrderId
@@ -169,7 +169,7 @@ test('the form finds a customer, and an exchange marks the only item as returned
   expect(text).toContain('class="thumb"')
 })
 
-test('the forms change a size, its text and the payment method, and undo an exchange', async () => {
+test('staff can use the admin’s forms to change an item’s size and custom text, change the payment method, and undo an exchange', async () => {
   const app = await mailingShop()
   const { orders, catalog } = app.node
   const body = { lines: [{ sku: 'SHIRT-S', quantity: 1, metadata: { Print: 'ADA 7' } }], contact }
@@ -233,7 +233,7 @@ test('the forms change a size, its text and the payment method, and undo an exch
   expect(reopening[0]).not.toContain('Please pay')
 })
 
-test('the customer learns what a credit, an exchange and its changes leave to pay, and why', async () => {
+test('the e-mails about a credit, an exchange and its later changes tell the customer what is due or refunded, and why', async () => {
   const app = await mailingShop()
   const { catalog, orders, staffOrders } = app.node
   const variant = catalog.variantsBySku('LAMP' as Sku, 1)[0]!.id

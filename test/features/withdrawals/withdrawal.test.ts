@@ -32,7 +32,7 @@ const typedNumbers = [
   ['the lamp of May 3', null],
 ] as const
 
-test('finds the order number in a typed text', async () => {
+test('the order number is extracted from the text that a consumer typed', async () => {
   const { app } = await startShop()
   for (const [typed, number] of typedNumbers) {
     const { text } = await new AdminClient(app).get(`/withdraw?order=${encodeURIComponent(typed)}`)
@@ -41,7 +41,7 @@ test('finds the order number in a typed text', async () => {
   }
 })
 
-test('without a primary, the page drafts the statement as an e-mail to the merchant', async () => {
+test('if the cluster has no primary, the withdrawal page offers a prefilled e-mail to the merchant instead', async () => {
   const { app, apps } = await startShop({ nodes: 3 })
   await app.node.settings.write(mailSetting, { senderAddress: null, merchantAddress: 'shop@example.org' }, 0)
   for (const { host } of apps.slice(1)) host.kill()
@@ -53,7 +53,7 @@ test('without a primary, the page drafts the statement as an e-mail to the merch
   ])
 })
 
-test('a withdrawal takes two steps and no login, and its receipt has its text, date and time', async () => {
+test('a visitor withdraws in two steps without logging in, and the receipt shows their text with the date and time', async () => {
   const { app } = await stockedShop()
   await configure(app)
   await setBrand(app, { locale: 'de' })
@@ -74,7 +74,7 @@ test('a withdrawal takes two steps and no login, and its receipt has its text, d
   expect(await listAll(app)).toMatchObject([{ statement, order: { number: 'S-000001' }, status: 'open' }])
 })
 
-test('the response is the same whether or not the order exists', async () => {
+test('the response to a withdrawal is the same whether or not the order exists', async () => {
   const { app } = await stockedShop()
   const visitor = new AdminClient(app)
   const observe = async (key: string) => {
@@ -96,7 +96,7 @@ test.each([
   ['conflict', 'can’t record your withdrawal'],
   ['outcome-unknown', 'may not have reached us'],
 ] as const)(
-  'after %s, the page keeps the statement and its key, and says how else to withdraw',
+  'if a withdrawal fails with %s, the page keeps the typed text and the idempotency key, and suggests an e-mail or a letter',
   async (code, text) => {
     const { app } = await startShop()
     await configure(app)
@@ -146,7 +146,7 @@ test('staff see an unmatched withdrawal, assign its order and resolve it', async
   )
 })
 
-test('the shopper’s order links to a filled-in form, and then shows the withdrawal', async () => {
+test('the shopper’s order page links to a prefilled withdrawal form, and shows the withdrawal once it is submitted', async () => {
   const { app } = await stockedShop()
   const shopper = new Shopper(app)
   await shopper.open('/products/lamp')
@@ -160,7 +160,7 @@ test('the shopper’s order links to a filled-in form, and then shows the withdr
   expect((await shopper.open(orderPath)).text).toContain('We received your withdrawal on')
 })
 
-test('deleting an account erases its unmatched statements', async () => {
+test('deleting an account erases the withdrawals that it submitted and that matched no order', async () => {
   const { app } = await startShop()
   const password = 'a long password'
   const { json } = await fetchFrom(app, '/api/accounts', { json: { email: 'erika@example.org', password } })
@@ -178,7 +178,7 @@ test.each([
   ['DE', ['CH'], 'auto', true],
   ['DE', ['DE'], 'off', false],
 ])(
-  'a shop in %s that ships to %s, set to %s, links the function: %s',
+  'whether a shop in %s that ships to %s, with withdrawalFunction set to %s, links to the withdrawal form: %s',
   async (country, countries, withdrawalFunction, isLinked) => {
     const { app } = await startShop()
     await configure(app, { country, shippingRates: [{ ...invoicingSettings.shippingRates[0]!, countries }] })
@@ -188,7 +188,7 @@ test.each([
   },
 )
 
-test('a legal page is written from its place, and linked between total and order button', async () => {
+test('staff can write a legal page from the legal settings, and the checkout links to it between the total and the order button', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
   expect((await clerk.get('/admin/pages?legal=privacy')).text).toContain('value="Privacy policy"')
@@ -222,7 +222,7 @@ test('a legal page is written from its place, and linked between total and order
   expect((await clerk.post('/admin/legal', form)).status).toBe(303)
 })
 
-test('the checkout shows the guarantee notice before the summary, if the merchant says so', async () => {
+test('the checkout shows the guarantee notice before the order summary if the merchant has enabled it', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
   await clerk.post('/admin/pages', { title: 'Rights', text: 'Two years', legal: 'guarantee', revision: '0' })

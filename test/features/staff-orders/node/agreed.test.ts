@@ -14,8 +14,8 @@ const priced = (name: string, unitPrice: number, quantity = 1) => ({
   unitPrice,
 })
 
-describe('an edit', () => {
-  test('returns only what is left of a line, at its own rate', () => {
+describe('editing an order', () => {
+  test('removing a $100 item of which $30 were already refunded credits the other $70, at the item’s own tax rate', () => {
     const shop = new LedgerShop()
     const reduction: OrderChange = { to: 'refunded', lines: [{ line: 1, quantity: 0, amount: 3_000 }] }
     const id = shop.change(shop.create({ vase: 1, book: 1 }, free), 'paid', reduction)
@@ -27,7 +27,7 @@ describe('an edit', () => {
     expect(shop.listDocuments(id).map(({ total }) => total)).toEqual([20_000, 3_000, 7_000])
   })
 
-  test('keeps a reduction when the line’s price or the code changes', () => {
+  test('a price reduction by staff stays on its line when an edit changes the line’s price or adds a discount code', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ book: 1 }, free), {
       to: 'credited',
@@ -39,7 +39,7 @@ describe('an edit', () => {
     expect(shop.balance(id)).toBe(5_000)
   })
 
-  test('and its undo cost nothing, although the line had an amount off', () => {
+  test('editing a quantity and changing it back costs nothing, even on a line with a discount or a partial refund', () => {
     const shop = new LedgerShop()
     const coded = shop.change(shop.create({ vase: 1 }, { discountCode: 'TEN' }), 'paid')
     const reduction: OrderChange = { to: 'refunded', lines: [{ line: 0, quantity: 0, amount: 3_000 }] }
@@ -52,7 +52,7 @@ describe('an edit', () => {
     expect(shop.stock('vase')).toBe(9)
   })
 
-  test('leaves the price of what has shipped, and says so', () => {
+  test('an edit can’t change the price of a shipped item, but a discount code that it adds covers that item too', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ vase: 1, S: 1 }), 'paid', {
       to: 'shipped',
@@ -65,7 +65,7 @@ describe('an edit', () => {
     expect(shop.balance(id)).toBe(-3_500)
   })
 
-  test('needs neither today’s catalog nor today’s rates for what stays', () => {
+  test('existing lines keep their price and tax rate in an edit, even if their product was deleted or the tax rate has changed', () => {
     const shop = new LedgerShop()
     const id = shop.create({}, { lines: [...toLines({ mug: 1 }), priced('vase', 2_000)] })
     shop.run({ kind: 'catalog.write', changes: [remove('vase')], by: 'test' })
@@ -79,7 +79,7 @@ describe('an edit', () => {
   })
 
   test.for([undefined, 'QUARTER', 'TEN'])(
-    'changes a size after the first parcel for nothing, with the code %s',
+    'changing the size of an unshipped item costs nothing after another item has shipped (discount code: %s)',
     (discountCode) => {
       const shop = new LedgerShop()
       const id = shop.create({ mug: 1, S: 1 }, { discountCode })
@@ -95,7 +95,7 @@ describe('an edit', () => {
     },
   )
 
-  test('gives new items what the others leave of a code’s value', () => {
+  test('a fixed-amount discount code still takes off its amount exactly once after an edit adds or replaces items', () => {
     const shop = new LedgerShop()
     const id = shop.create({ vase: 1 }, { ...free, discountCode: 'TEN' })
     shop.edit(id, { vase: 1, mug: 1 })
@@ -104,7 +104,7 @@ describe('an edit', () => {
     expect(shop.get(id).total).toBe(10_190)
   })
 
-  test('of an order that is being packed needs a confirmation', () => {
+  test('editing an order that is being packed is refused unless staff confirm it with ignorePacking', () => {
     const shop = new LedgerShop()
     const id = shop.create({ S: 1 })
     shop.run({ kind: 'order.pack', orders: [id] })
@@ -114,9 +114,9 @@ describe('an edit', () => {
   })
 })
 
-describe('an exchange', () => {
+describe('exchanging items', () => {
   test.for([true, false])(
-    'is even after a refund that named nothing, with gross prices: %s',
+    'exchanging an item for another size costs nothing after a goodwill refund (prices include tax: %s)',
     (pricesIncludeTax) => {
       const shop = new LedgerShop({ pricesIncludeTax })
       for (let amount = 1_000; amount < 1_005; amount += 1) {
@@ -127,7 +127,7 @@ describe('an exchange', () => {
     },
   )
 
-  test('is even for a size that was deleted', () => {
+  test('exchanging an item for another size costs nothing, even if the returned size was deleted from the catalog', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ S: 1 }, { discountCode: 'QUARTER' }), 'paid', 'shipped')
     const changes = [replace('shirt', { variants: [variant('M', 4_000)] })]
@@ -140,33 +140,36 @@ describe('an exchange', () => {
     ['M', [0, 0], 'paid'],
     ['XL', [0, 500], 'placed'],
     ['mug', [-2_810, 0], 'paid'],
-  ] as const)('for %s ends the same whether it or the payment comes first', ([item, balances, status]) => {
-    for (const isPaidFirst of [true, false]) {
-      const shop = new LedgerShop()
-      const first = shop.change(shop.create({ S: 1 }), 'shipped')
-      const pay = () => shop.change(first, { to: 'paid', amount: 4_490 })
-      if (isPaidFirst) pay()
-      const second = shop.exchange(first, { [item]: 1 })
-      if (!isPaidFirst) pay()
-      expect([first, second].map((id) => shop.balance(id))).toEqual(balances)
-      expect(shop.get(second).status).toEqual(status)
-    }
-  })
+  ] as const)(
+    'exchanging a shirt for %s gives the same balances whether the original payment arrives before or after the exchange',
+    ([item, balances, status]) => {
+      for (const isPaidFirst of [true, false]) {
+        const shop = new LedgerShop()
+        const first = shop.change(shop.create({ S: 1 }), 'shipped')
+        const pay = () => shop.change(first, { to: 'paid', amount: 4_490 })
+        if (isPaidFirst) pay()
+        const second = shop.exchange(first, { [item]: 1 })
+        if (!isPaidFirst) pay()
+        expect([first, second].map((id) => shop.balance(id))).toEqual(balances)
+        expect(shop.get(second).status).toEqual(status)
+      }
+    },
+  )
 
-  test('shares its balance: a payment for the wrong one of the two settles the other', () => {
+  test('a payment that is recorded on the exchange also settles what is due on the original order', () => {
     const shop = new LedgerShop()
     const first = shop.change(shop.create({ S: 1 }), 'shipped')
     const second = shop.change(shop.exchange(first, { XL: 1 }), { to: 'paid', amount: 4_990 })
     expect([first, second].map((id) => shop.balance(id))).toEqual([0, 0])
   })
 
-  test('can’t refund what nobody has paid', () => {
+  test('an exchange can’t be refunded if the original order was never paid', () => {
     const shop = new LedgerShop()
     const second = shop.exchange(shop.change(shop.create({ S: 1 }), 'shipped'), { M: 1 })
     expect(() => shop.change(second, 'refunded')).toThrow('at most 0')
   })
 
-  test('of another size costs what was paid, after a code and a reduction', () => {
+  test('a replacement in another size costs what was paid for the returned item, after its discount code and price reduction', () => {
     const shop = new LedgerShop()
     const first = shop.change(shop.create({ S: 3 }, { discountCode: 'QUARTER' }), 'paid', 'shipped')
     shop.change(first, { to: 'refunded', lines: [{ line: 0, quantity: 0, amount: 100 }] })
@@ -177,7 +180,7 @@ describe('an exchange', () => {
   })
 
   test.for(['DE', 'CA'])(
-    'leaves no cent with net prices in %s, also when all is returned in the end',
+    'with net prices in %s, an even exchange leaves no rounding cent, even if the replacement is returned too',
     (country) => {
       const shop = new LedgerShop({ pricesIncludeTax: false })
       shop.run({
@@ -198,7 +201,7 @@ describe('an exchange', () => {
     },
   )
 
-  test('is held by a withdrawal from the first order, whichever comes first', () => {
+  test('a withdrawal from the original order puts its exchanges on hold, whether they were created before or after it', () => {
     const shop = new LedgerShop()
     const first = shop.change(shop.create({ S: 2 }), 'paid', 'shipped')
     const earlier = shop.exchange(first, { M: 1 })

@@ -73,7 +73,7 @@ function pickPast({
   return { ...order, lines: lines.map(({ backordered: _backordered, ...line }) => line) }
 }
 
-test('random histories keep the books, past revisions and the running sums exact', () => {
+test('after random edits and exchanges, the accounts, the past revisions of orders and the running sums are all exact', () => {
   const missed = new Set([
     'edited orders',
     'edits after a credit or a shipment',

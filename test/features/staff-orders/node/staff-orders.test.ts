@@ -59,8 +59,8 @@ async function startShop(settings: Partial<CheckoutSettings> = {}) {
   }
 }
 
-describe('a new order', () => {
-  test('has its own prices, takes its stock and its code, and is made once per key', async () => {
+describe('creating an order', () => {
+  test('an order with custom prices is created once per idempotency key, and takes its stock and discount code once', async () => {
     const { create, count } = await startShop()
     const draft = { lines: [lamps(2, 800), shades(1)], shippingPrice: 100, discountCode: 'TEN' }
     const [first, second] = await Promise.all([create(draft, 'k'), create(draft, 'k')])
@@ -76,14 +76,17 @@ describe('a new order', () => {
     [{ lines: [lamps(1)], discountCode: 'NINE' }, 'no such discount code'],
     [{ lines: [lamps(1)], contact: { country: 'FR' } }, 'no shipping rate'],
     [{ lines: [lamps(1)], total: 1_000 }, 'the total has changed'],
-  ])('is refused, changes nothing, and leaves its key free: %j', async (draft, message) => {
-    const { create, count } = await startShop()
-    await expect(create(draft, 'k')).rejects.toThrow(message)
-    expect(count()).toEqual([5, 5, 0])
-    expect((await create({ lines: [lamps(1)] }, 'k')).number).toBe('S-000001')
-  })
+  ])(
+    'the invalid draft %j is refused, changes nothing, and leaves its idempotency key unused',
+    async (draft, message) => {
+      const { create, count } = await startShop()
+      await expect(create(draft, 'k')).rejects.toThrow(message)
+      expect(count()).toEqual([5, 5, 0])
+      expect((await create({ lines: [lamps(1)] }, 'k')).number).toBe('S-000001')
+    },
+  )
 
-  test('goes anywhere with its own shipping price, with as long to pay online as by transfer', async () => {
+  test('with a custom shipping price, an order can go to a country without rates, and its payment link lasts as long as a bank transfer’s deadline', async () => {
     const { create } = await startShop({ payWithinHours: 48, payOnlineWithinMinutes: 30 })
     const own = { shippingMethod: 'Courier', shippingPrice: 2_000, paymentMethod: 'online' } as const
     const order = await create({ lines: [lamps(1)], contact: { country: 'FR' }, ...own })
@@ -92,8 +95,8 @@ describe('a new order', () => {
   })
 })
 
-describe('an edit', () => {
-  test('keeps the agreed prices, moves the stock, replaces the invoice, and is made once', async () => {
+describe('editing an order', () => {
+  test('an edit that is sent twice keeps the agreed prices, and adjusts the stock and replaces the invoice only once', async () => {
     const { create, edit, change, count, documents, get, ledger } = await startShop()
     const { id } = await create({ lines: [lamps(2, 800)] })
     await change(id, { to: 'paid' })
@@ -112,7 +115,7 @@ describe('an edit', () => {
     expect(ledger(id).balance).toBe(-2_090)
   })
 
-  test('is remembered only if it changes something', async () => {
+  test('a retried edit returns its first result, but an edit that changed nothing is not stored and so is checked again', async () => {
     const { create, edit, change, get } = await startShop()
     const { id } = await create({ lines: [lamps(2)] })
     const same = { lines: [lamps(2)] }
@@ -125,7 +128,7 @@ describe('an edit', () => {
     await expect(edit(id, same, 2)).rejects.toMatchObject({ code: 'precondition-failed' })
   })
 
-  test('applies the code as it was, and gives it back when it is removed', async () => {
+  test('an edit applies the order’s discount code with its original value, and removing the code releases its use', async () => {
     const { cluster, api, create, edit, count } = await startShop()
     const { id } = await create({ lines: [lamps(1)], discountCode: 'TEN' })
     await cluster.run(putCode(api, 'TEN', { value: { type: 'percent', percent: '50' }, isEnabled: false }))
@@ -135,7 +138,7 @@ describe('an edit', () => {
     expect(count()).toEqual([3, 5, 0])
   })
 
-  test('keeps goodwill and credited shipping, and does not restock credited units again', async () => {
+  test('an edit preserves earlier refunds of goodwill and shipping, and does not restock refunded units again', async () => {
     const { create, edit, change, count, ledger, documents } = await startShop()
     const { id } = await create({ lines: [lamps(3)] })
     await change(id, { to: 'paid' })
@@ -146,7 +149,7 @@ describe('an edit', () => {
     expect(await documents()).toEqual([3_490, -1_490, -300, -1_700, 1_700])
   })
 
-  test('keeps each line’s metadata with it', async () => {
+  test('a line keeps its own metadata when an edit removes another line of the same variant', async () => {
     const { create, edit, get } = await startShop()
     const engraved = (name: string) => ({ ...lamps(1), metadata: { engraving: name } })
     const { id } = await create({ lines: [engraved('Ada'), engraved('Bob')] })
@@ -157,7 +160,7 @@ describe('an edit', () => {
     ])
   })
 
-  test('takes the home tax off an export only once', async () => {
+  test('editing an export order does not deduct the shop’s own tax from its prices a second time', async () => {
     const taxRates = exportingSettings.taxRates.map((rate) =>
       rate.country === 'CH' ? { ...rate, deductsHomeTax: true as const } : rate,
     )
@@ -169,7 +172,7 @@ describe('an edit', () => {
     ])
   })
 
-  test('is refused for an old revision, lack of stock or a zero total, and after shipping', async () => {
+  test('an edit is refused if its revision is outdated, stock is short, a paid order would become free, or the order has shipped', async () => {
     const { create, edit, change, count } = await startShop()
     const { id } = await create({ lines: [lamps(2)] })
     await change(id, { to: 'paid' })
@@ -183,7 +186,7 @@ describe('an edit', () => {
   })
 })
 
-describe('an exchange', () => {
+describe('exchanging items', () => {
   const returning = (order: OrderId) => ({ order, lines: [{ line: 0, quantity: 1 }], restock: true })
 
   test.each([
@@ -191,7 +194,7 @@ describe('an exchange', () => {
     [5, 'placed', 0, 250],
     [1, 'paid', -750, 0],
   ])(
-    'of a lamp for %i shades is paid by the return, as far as that goes',
+    'when a lamp is exchanged for %i shades, the returned lamp pays for the shades up to its value',
     async (units, status, first, second) => {
       const { create, sell, ledger, count, documents } = await startShop()
       const sold = await sell({ lines: [lamps(2)] })
@@ -203,7 +206,7 @@ describe('an exchange', () => {
     },
   )
 
-  test('of a partly shipped order takes back only what has shipped, and the rest still ships', async () => {
+  test('an exchange on a partly shipped order can return only shipped units, and the other units still ship', async () => {
     const { create, change, get } = await startShop()
     const { id } = await create({ lines: [lamps(2)] })
     await change(id, { to: 'paid' })
@@ -214,7 +217,7 @@ describe('an exchange', () => {
     expect(countUnshipped(get(id))).toEqual([1])
   })
 
-  test('gives its money back to the first order, even through another exchange', async () => {
+  test('canceling the exchange of an exchange moves its money back to the original order, where a refund is then due', async () => {
     const { create, sell, change, ledger } = await startShop()
     const sold = await sell({ lines: [lamps(1)] })
     const second = (await create({ lines: [lamps(1)], exchange: returning(sold) })).id
@@ -224,7 +227,7 @@ describe('an exchange', () => {
     expect([sold, second, third].map((id) => ledger(id).balance)).toEqual([-1_000, 0, 0])
   })
 
-  test('leaves what was not paid due for the first order, and takes no unit back twice', async () => {
+  test('exchanging an item of an unpaid order leaves the debt on the original order, and the item can’t be returned twice', async () => {
     const { create, change, ledger } = await startShop()
     const { id: sold } = await create({ lines: [lamps(1)] })
     const draft = { lines: [shades(1)], exchange: returning(sold) }

@@ -16,7 +16,7 @@ function listPrints(shop: LedgerShop, id: OrderId): string[] {
 }
 
 test.for<Items>([{ mug: 1 }, { S: 1, mug: 1 }, { M: 1 }, { vase: 1 }])(
-  'a reduction is back after an edit to %j and its undo',
+  'a price reduction by staff is restored when an order is edited to %j and then edited back',
   (items) => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ S: 2, mug: 1 }), 'paid', reduction)
@@ -26,16 +26,19 @@ test.for<Items>([{ mug: 1 }, { S: 1, mug: 1 }, { M: 1 }, { vase: 1 }])(
   },
 )
 
-test.for(['M', 'vase'])('a reduction that has moved to %s is not given again', (name) => {
-  const shop = new LedgerShop()
-  const id = shop.change(shop.create({ S: 1 }), 'paid', reduction)
-  shop.edit(id, {}, { lines: [{ variant: variantId(name), quantity: 1, line: 0 }] })
-  const before = shop.balance(id)
-  shop.edit(id, { [name]: 1, S: 1 })
-  expect(shop.balance(id) - before).toBe(4_000)
-})
+test.for(['M', 'vase'])(
+  'if an edit has moved a price reduction to %s, adding the original item again does not repeat the reduction',
+  (name) => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ S: 1 }), 'paid', reduction)
+    shop.edit(id, {}, { lines: [{ variant: variantId(name), quantity: 1, line: 0 }] })
+    const before = shop.balance(id)
+    shop.edit(id, { [name]: 1, S: 1 })
+    expect(shop.balance(id) - before).toBe(4_000)
+  },
+)
 
-test('a removed line comes back with its text, and a further one has none', () => {
+test('a removed line gets its custom text back when the next edit adds it again, but a later new line gets no text', () => {
   const shop = new LedgerShop()
   const id = shop.create({}, { lines: [printed('ADA'), printed('BOB')] })
   shop.edit(id, {}, { lines: [{ variant: variantId('M'), quantity: 1, line: 1 }] })
@@ -46,7 +49,7 @@ test('a removed line comes back with its text, and a further one has none', () =
   expect(listPrints(shop, id)).toEqual(['M BOB', 'S -', 'XL ADA'])
 })
 
-test('a code that was removed leaves no cent on the units that stay', () => {
+test('after a discount code is removed, the remaining units cost exactly their full price, without a rounding cent', () => {
   for (const quantity of [3, 4, 5, 6, 7]) {
     const shop = new LedgerShop()
     const id = shop.create({ S: quantity }, { discountCode: 'TEN' })
@@ -68,23 +71,29 @@ test.for([
   'refund exchange refund-there',
   'exchange refund-there exchange refund',
   'exchange refund exchange refund-there',
-])('an undone exchange does not bring back the share of a code that a refund has taken: %s', (steps) => {
-  const shop = new LedgerShop()
-  const id = shop.change(shop.create({ S: 5 }, { discountCode: 'TEN' }), 'paid', 'shipped')
-  const ids = [id]
-  for (const step of steps.split(' ')) {
-    if (step === 'exchange') ids.push(shop.exchange(id, { mug: 3 }))
-    else if (step === 'cancel') shop.change(ids.at(-1)!, 'cancelled')
-    else
-      shop.change(step === 'refund' ? id : ids.at(-1)!, { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
-  }
-  const sumBalances = () => sum(ids.map((one) => shop.balance(one)))
-  const before = sumBalances()
-  shop.change(shop.exchange(id, { XL: 1 }), { to: 'cancelled', voidsReturn: true })
-  expect(sumBalances()).toBe(before)
-})
+])(
+  'creating and undoing an exchange does not restore the discount that was forfeited with refunded items (earlier steps: %s)',
+  (steps) => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ S: 5 }, { discountCode: 'TEN' }), 'paid', 'shipped')
+    const ids = [id]
+    for (const step of steps.split(' ')) {
+      if (step === 'exchange') ids.push(shop.exchange(id, { mug: 3 }))
+      else if (step === 'cancel') shop.change(ids.at(-1)!, 'cancelled')
+      else
+        shop.change(step === 'refund' ? id : ids.at(-1)!, {
+          to: 'credited',
+          lines: [{ line: 0, quantity: 1 }],
+        })
+    }
+    const sumBalances = () => sum(ids.map((one) => shop.balance(one)))
+    const before = sumBalances()
+    shop.change(shop.exchange(id, { XL: 1 }), { to: 'cancelled', voidsReturn: true })
+    expect(sumBalances()).toBe(before)
+  },
+)
 
-test('an offset that an edit draws does not invoice the items from before the edit', () => {
+test('if editing an exchange makes the original order’s credit pay for it, only the edited items are invoiced', () => {
   const shop = new LedgerShop()
   const id = shop.change(shop.create({ S: 1 }), 'paid', 'shipped')
   shop.change(id, { to: 'credited', amount: shop.get(id).total })

@@ -148,7 +148,7 @@ const mixedRates = {
   rest: ['vase'],
 }
 
-test('one edit, two edits and exchanges cost the same, before and after the pick list', () => {
+test('the same final items cost the same whether they are reached by one edit, two edits or exchanges, and before or after packing', () => {
   const check = fc.property(change, ({ isGross, hasGateway, discountCode, old, first, second, rest }) => {
     const shop = new Shop(isGross, hasGateway)
     const sell = (): OrderId => shop.sell(count(['S', old, ...rest]), discountCode)
@@ -189,7 +189,7 @@ test('one edit, two edits and exchanges cost the same, before and after the pick
   fc.assert(check, { numRuns: cases(150, 6), examples: [[mixedRates]] })
 })
 
-test('after an action and its inverse, items, balance, documents, stock and uses are as before', () => {
+test('undoing an edit, cancellation, credit or exchange restores the order’s items, balance, billed amount, stock and code uses', () => {
   const other = fc.constantFrom(null, 'QUARTER', 'TEN', 'FREE')
   const check = fc.property(
     change,
@@ -236,15 +236,15 @@ test('after an action and its inverse, items, balance, documents, stock and uses
   fc.assert(check, { numRuns: cases(100, 5), examples: [[mixedRates, null]] })
 })
 
-describe('documents', () => {
-  test('of each edit are a reversal and an invoice of what the order has now', () => {
+describe('invoices', () => {
+  test('each edit of an invoiced order issues one credit note for the old invoice and one new invoice', () => {
     const shop = new Shop()
     const id = shop.pack(shop.sell({ S: 1 }))
     for (const size of ['M', 'S', 'M']) shop.edit(id, { [size]: 1 })
     expect(shop.listDocuments(id).map(({ total }) => total)).toEqual(Array(7).fill(4_490))
   })
 
-  test('begin with what was left when the order shipped', () => {
+  test('an order that is edited and credited before it ships gets a single invoice, for the remaining items', () => {
     const shop = new Shop()
     const id = shop.pack(shop.place({ S: 1, mug: 1 }))
     shop.edit(id, { M: 1, mug: 1 })
@@ -253,8 +253,8 @@ describe('documents', () => {
   })
 })
 
-describe('a code', () => {
-  test('gives its amount once over an order and its exchange', () => {
+describe('discount codes', () => {
+  test('a fixed-amount code takes off its amount only once across an order and its exchange', () => {
     const shop = new Shop()
     const id = shop.change(shop.sell({ S: 1, mug: 1 }, 'SHIRTS'), {
       to: 'shipped',
@@ -270,7 +270,7 @@ describe('a code', () => {
   })
 
   test.for<OrderChange>([{ to: 'reopened' }, { to: 'shipped', hasLeft: true }])(
-    'counts once if a canceled exchange is $to after its share has gone to another item',
+    'a code’s amount counts only once if a canceled exchange is $to after its share of the discount has moved to another item',
     (revival) => {
       const shop = new Shop()
       const id = shop.change(shop.sell({ S: 1, mug: 1 }, 'SHIRTS'), 'shipped')
@@ -281,17 +281,20 @@ describe('a code', () => {
     },
   )
 
-  test.for(['the return never arrives', 'an undone exchange has left'])('counts once if %s', (event) => {
-    const shop = new Shop()
-    const id = shop.change(shop.sell({ S: 1 }, 'SHIRTS'), 'shipped')
-    const exchange = shop.swap(id, 'S', 'M')
-    if (event.endsWith('left')) shop.change(exchange, undo, { to: 'shipped', hasLeft: true })
-    else shop.change(id, { to: 'voided', entry: listExchanges(shop.get(id))[0]!.entry })
-    expect(shop.describe(id)).toMatchObject({ discount: 3_000, open: 4_000, billed: 5_490 })
-    expect(shop.listDocuments(exchange)).toMatchObject([{}, {}, { total: 4_000, amountDue: 4_000 }])
-  })
+  test.for(['the return never arrives', 'an undone exchange has left'])(
+    'a code’s amount counts only once if the customer ends up with both items of an exchange, because %s',
+    (event) => {
+      const shop = new Shop()
+      const id = shop.change(shop.sell({ S: 1 }, 'SHIRTS'), 'shipped')
+      const exchange = shop.swap(id, 'S', 'M')
+      if (event.endsWith('left')) shop.change(exchange, undo, { to: 'shipped', hasLeft: true })
+      else shop.change(id, { to: 'voided', entry: listExchanges(shop.get(id))[0]!.entry })
+      expect(shop.describe(id)).toMatchObject({ discount: 3_000, open: 4_000, billed: 5_490 })
+      expect(shop.listDocuments(exchange)).toMatchObject([{}, {}, { total: 4_000, amountDue: 4_000 }])
+    },
+  )
 
-  test('can make what is left of an exchange free, which stays the customer’s', () => {
+  test('an exchange whose remaining item a code has made free does not end, and the customer keeps that item', () => {
     const shop = new Shop()
     const value = { type: 'amount', amount: 3_000 } as const
     shop.run({ kind: 'discount.put', fields: { ...shop.voter.shop.discounts.get('TEN')!, value } })
@@ -303,7 +306,7 @@ describe('a code', () => {
     expect(shop.describe(id)).toMatchObject({ items: ['S', 'mug'], discount: 3_000 })
   })
 
-  test('gives the share of a refunded item only to one that takes its place', () => {
+  test('the share of a code that was forfeited with a refunded item returns only if an edit adds another covered item', () => {
     const shop = new Shop()
     const id = shop.change(shop.sell({ S: 2 }, 'SHIRTS'), {
       to: 'refunded',
@@ -317,16 +320,19 @@ describe('a code', () => {
     expect(balances).toEqual([500, 0, 2_500, 0, 7_500, 0])
   })
 
-  test.for(['cancelled', 'refunded'] as const)('keeps its rest after an exchange was %s', (to) => {
-    const shop = new Shop()
-    const id = shop.change(shop.sell({ S: 2 }, 'SHIRTS'), 'shipped')
-    shop.change(shop.swap(id, 'S', 'M'), to)
-    const { balance } = shop.describe(id)
-    shop.swap(id, 'S', 'XL')
-    expect(shop.describe(id)).toMatchObject({ balance: balance + 500, discount: 1_500 })
-  })
+  test.for(['cancelled', 'refunded'] as const)(
+    'after an exchange was %s, the code keeps only the share of the remaining item in a later exchange',
+    (to) => {
+      const shop = new Shop()
+      const id = shop.change(shop.sell({ S: 2 }, 'SHIRTS'), 'shipped')
+      shop.change(shop.swap(id, 'S', 'M'), to)
+      const { balance } = shop.describe(id)
+      shop.swap(id, 'S', 'XL')
+      expect(shop.describe(id)).toMatchObject({ balance: balance + 500, discount: 1_500 })
+    },
+  )
 
-  test('that an edit has removed comes back as it was agreed, also after its end', () => {
+  test('a code that an edit removed can be added back on its original terms, even after it was disabled', () => {
     const shop = new Shop()
     const id = shop.sell({ S: 1 }, 'TEN')
     shop.edit(id, { S: 1 }, { discountCode: null })
@@ -335,7 +341,7 @@ describe('a code', () => {
     expect(shop.balance(id)).toBe(0)
   })
 
-  test('moves to another exchange, and back when that is undone', () => {
+  test('a code’s share moves to another exchange when its item is exchanged for an uncovered one, and moves back when that is undone', () => {
     const shop = new Shop()
     const id = shop.change(shop.sell({ S: 2 }, 'SHIRTS'), 'shipped')
     shop.swap(id, 'S', 'M')
@@ -349,16 +355,19 @@ describe('a code', () => {
   test.for([
     ['QUARTER', -1_000],
     ['FREE', -490],
-  ] as const)('that was forgotten counts in an edit of the size: %s', ([discountCode, balance]) => {
-    const shop = new Shop()
-    for (const id of [shop.sell({ S: 1 }), shop.pack(shop.sell({ S: 1 }))]) {
-      shop.edit(id, { M: 1 }, { discountCode })
-      expect(shop.balance(id)).toBe(balance)
-    }
-  })
+  ] as const)(
+    'an edit that changes a size can also add a code that the customer forgot: %s',
+    ([discountCode, balance]) => {
+      const shop = new Shop()
+      for (const id of [shop.sell({ S: 1 }), shop.pack(shop.sell({ S: 1 }))]) {
+        shop.edit(id, { M: 1 }, { discountCode })
+        expect(shop.balance(id)).toBe(balance)
+      }
+    },
+  )
 })
 
-test.for(['edit', 'packed', 'exchange'])('another size keeps the text of each line: %s', (way) => {
+test.for(['edit', 'packed', 'exchange'])('changing a size keeps each line’s custom text (by: %s)', (way) => {
   const shop = new Shop()
   const printed = (Print: string) => ({ variant: variantId('S'), quantity: 1, metadata: { Print } })
   const changeTo = (lines: ReturnType<typeof toLines>) => {
@@ -383,7 +392,7 @@ test.for(['edit', 'packed', 'exchange'])('another size keeps the text of each li
   expect(changeTo(toLines({ mug: 1 }))).toEqual(['mug -'])
 })
 
-test('a return that never arrives is voided, and the replacement is then due', () => {
+test('if a returned item never arrives and its credit is voided, the customer owes the price of the replacement', () => {
   const shop = new Shop()
   const id = shop.change(shop.sell({ S: 1 }), 'shipped')
   const exchange = shop.change(shop.swap(id, 'S', 'M'), 'shipped')
@@ -394,7 +403,7 @@ test('a return that never arrives is voided, and the replacement is then due', (
   expect(shop.stock('S')).toBe(98)
 })
 
-test('after a voided return, the last exchange of a chain is due', () => {
+test('if the first return in a chain of exchanges is voided, the money is due on the last exchange', () => {
   const shop = new Shop()
   const id = shop.change(shop.sell({ S: 1 }), 'shipped')
   const second = shop.change(shop.swap(id, 'S', 'M'), 'shipped')
@@ -404,14 +413,14 @@ test('after a voided return, the last exchange of a chain is due', () => {
   expect(shop.listDocuments(third).at(-1)).toMatchObject({ amountDue: 4_000 })
 })
 
-test('the invoice of an edited exchange does not ask for what its return pays', () => {
+test('the new invoice of an edited exchange asks only for the amount that the returned item does not cover', () => {
   const shop = new Shop()
   const exchange = shop.swap(shop.change(shop.sell({ S: 1 }), 'shipped'), 'S', 'mug')
   shop.edit(exchange, { XL: 1 })
   expect(shop.listDocuments(exchange)).toMatchObject([{}, {}, { total: 4_500, amountDue: 500 }])
 })
 
-test('the exchange of all of an order, and that of an exchange, can be undone', () => {
+test('an exchange of an order’s only item can be undone, and so can an exchange of that exchange', () => {
   const shop = new Shop()
   const first = shop.change(shop.sell({ S: 1 }, 'FREE'), 'shipped')
   let id = first
@@ -423,7 +432,7 @@ test('the exchange of all of an order, and that of an exchange, can be undone', 
   }
 })
 
-test('another payment method has its own deadline and invoice, while money is due', () => {
+test('changing an unpaid order’s payment method updates its deadline and its invoice, and is refused once the order is paid', () => {
   const shop = new Shop()
   const order = shop.place({ S: 1 })
   const payBy = (paymentMethod: 'bank-transfer' | 'on-delivery') => {
@@ -440,14 +449,14 @@ test('another payment method has its own deadline and invoice, while money is du
   expect(() => payBy('on-delivery')).toThrow('nothing is due')
 })
 
-test('a late payment without an amount is for what the order cost after its edit', () => {
+test('a payment without an amount for an edited and then canceled order defaults to the total after the edit', () => {
   const shop = new Shop()
   const id = shop.pack(shop.create({ S: 1 }))
   shop.edit(id, { M: 1 })
   expect(shop.balance(shop.change(id, 'cancelled', 'paid'))).toBe(-4_490)
 })
 
-test('the last edit that an order allows can be undone', () => {
+test('the edit that reaches an order’s limit of 100 changes can still be undone', () => {
   const shop = new Shop()
   const id = shop.sell({ S: 1 })
   while (shop.get(id).history.length < changesMax) shop.edit(id, { S: 1 + (shop.get(id).history.length % 2) })
@@ -457,7 +466,7 @@ test('the last edit that an order allows can be undone', () => {
   expect(() => shop.edit(id, { S: 2 })).toThrow('at most 100 changes')
 })
 
-test('an item that an edit has removed comes back at its price', () => {
+test('an item that an edit removed gets its old custom price if the next edit adds it again', () => {
   const shop = new Shop()
   const lines = [{ variant: variantId('S'), quantity: 1, unitPrice: 2_500 }]
   const id = shop.change(shop.create({}, { lines }), 'paid')
@@ -465,7 +474,7 @@ test('an item that an edit has removed comes back at its price', () => {
   expect(shop.balance(id)).toBe(0)
 })
 
-test('an exchange can be undone after another one has moved a goodwill refund to its tax rate', () => {
+test('an exchange can be undone after a second exchange has moved a goodwill refund to another tax rate', () => {
   const shop = new Shop()
   const id = shop.change(shop.sell({ S: 1, book: 1, mug: 1 }), 'shipped', { to: 'refunded', amount: 300 })
   const mistake = shop.swap(id, 'S', 'XL')

@@ -41,7 +41,7 @@ async function isInFilesAfterPurge(cluster: SimulatedCluster, text: string): Pro
     .some((bytes) => bytes.includes(text))
 }
 
-test('a withdrawal is recorded once, with its first time of receipt, across a failover', async () => {
+test('a withdrawal that is submitted again after a failover is recorded once, with its original time of receipt', async () => {
   const cluster = await stockedCluster(3)
   const order = await place(cluster)
   const first = await withdraw(cluster, 1, { email: 'ERIKA@example.org' })
@@ -65,7 +65,7 @@ test('an order is on hold until all its withdrawals are resolved', async () => {
   expect(stores.shop.orders.get(order)).not.toHaveProperty('holds')
 })
 
-test('a withdrawal is late only after the delivery time and the period', async () => {
+test('a withdrawal is marked as late only once both the delivery time and the withdrawal period have passed', async () => {
   const cluster = await stockedCluster(1)
   const rate = { ...invoicingSettings.shippingRates[0]!, deliveryDays: { min: 1, max: 3 } }
   await setInvoicing(cluster, { shippingRates: [rate] })
@@ -92,7 +92,7 @@ test('a withdrawal is late only after the delivery time and the period', async (
   expect(isLate(3, unshipped, 400)).toBe(false)
 })
 
-test('receipts are limited, and statements that match no paid order do not use up those of one', async () => {
+test('e-mailed receipts are rate-limited, and withdrawals that match no paid order don’t use up a paying customer’s limit', async () => {
   const cluster = await stockedCluster(1)
   const receipts: string[] = []
   const send = async (email: string) =>
@@ -110,7 +110,7 @@ test('receipts are limited, and statements that match no paid order do not use u
   expect(await cluster.run(cluster.primary!.api.withdrawals.countOpen())).toBe(29)
 })
 
-test('a statement stays while its order is open, and is erased when the order closes', async () => {
+test('an erased customer’s withdrawal text is kept while its order is open, and erased when the order closes', async () => {
   const cluster = await stockedCluster(1)
   const { erasures, orders, withdrawals } = cluster.primary!.api
   const order = await place(cluster)
@@ -124,7 +124,7 @@ test('a statement stays while its order is open, and is erased when the order cl
   expect(await isInFilesAfterPurge(cluster, 'Walter Widerruf')).toBe(false)
 })
 
-test('an unmatched statement is erased by its address, also from a restored backup', async () => {
+test('a withdrawal that matches no order is erased by its e-mail address, and stays erased after a restore from an older backup', async () => {
   const cluster = await stockedCluster(1)
   await withdraw(cluster, 1, { email: 'walter@example.org' })
   await withdraw(cluster, 2, { email: 'other@example.org' })

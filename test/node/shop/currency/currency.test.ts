@@ -25,7 +25,7 @@ test.each([
   expect(findIsoCurrency(code)?.digits).toBe(digits)
 })
 
-test('--currency must name the shop’s currency, or a current one if there is no shop yet', () => {
+test('--currency must match an existing shop’s currency, and must be a current ISO 4217 code for a new shop', () => {
   expect(checkCurrencyFlag('EUO', null)).toContain('EUO is not a current ISO 4217 currency')
   expect(checkCurrencyFlag('EUR', 'USD')).toContain("the shop's currency is USD")
   const accepted = [
@@ -45,7 +45,7 @@ test('voters, non-voters and a restored cluster use the digits that the shop was
   expect(listCurrencies(restored)).toEqual(rupees(2, 3))
 })
 
-test('a shop keeps its stored digits after ISO changes them, also restored with the same flag', async () => {
+test('a shop keeps its currency’s stored decimal places after ISO 4217 changes them, even when restored from a backup', async () => {
   const nodeConfig = { currency: 'PKR' }
   const cluster = await startCluster({ nodes: 1, nodeConfig })
   const [host] = cluster.hosts as [Host]

@@ -63,8 +63,8 @@ function describeOutcome({ status, discountRefusal }: OrderRecord): string {
   return discountRefusal?.reason ?? status
 }
 
-describe('the total limit', () => {
-  test('holds for concurrent orders, and after a failover', async () => {
+describe('a code’s limit on total uses', () => {
+  test('concurrent orders can’t exceed a code’s limit on uses, and neither can orders after a failover', async () => {
     const shop = await startShop({ usesMax: 3 }, 3)
     const { cluster } = shop
     const users = Array.from({ length: 8 }, () => cluster.guest())
@@ -80,7 +80,7 @@ describe('the total limit', () => {
     expect(await shop.uses()).toBe(3)
   })
 
-  test('gets a use back from a canceled order, and keeps its uses through an edit', async () => {
+  test('canceling an order releases its use of a code, and editing the code keeps its count of uses', async () => {
     const shop = await startShop({ usesMax: 1 })
     await shop.cancel(await shop.order())
     expect(await shop.outcome()).toBe('placed')
@@ -90,7 +90,7 @@ describe('the total limit', () => {
     expect(await shop.outcome()).toBe('used-up')
   })
 
-  test('gets no use back from an order that used a deleted discount with the same code', async () => {
+  test('canceling an order that used a deleted discount does not release a use of a new discount with the same code', async () => {
     const shop = await startShop({})
     const old = await shop.order()
     await shop.cluster.run(shop.at().api.discounts.delete(code))
@@ -102,7 +102,7 @@ describe('the total limit', () => {
   })
 })
 
-test('the log refuses a code that is not yet valid, expired, disabled, or below its minimum', async () => {
+test('an order is refused if its code is not yet valid, expired or disabled, or if the subtotal is below the code’s minimum', async () => {
   const shop = await startShop({})
   const nowMs = shop.at().running.clock.wallMs()
   const [earlier, later] = [-3_600_000, 3_600_000].map((ms) => new Date(nowMs + ms).toISOString()) as [
@@ -123,10 +123,10 @@ test('the log refuses a code that is not yet valid, expired, disabled, or below 
   }
 })
 
-describe('once per customer', () => {
+describe('a once-per-customer code', () => {
   const once = { isOncePerCustomer: true }
 
-  test('holds by guest session and by e-mail address in any case, until the order is canceled', async () => {
+  test('the same guest session or e-mail address, in any capitalization, can’t use the code again until the first order is canceled', async () => {
     const shop = await startShop(once)
     expect(await shop.outcome()).toBe('email-required')
     const first = await shop.order(undefined, 'ada@example.org')
@@ -138,7 +138,7 @@ describe('once per customer', () => {
     expect(await shop.outcome(undefined, 'ada@example.org')).toBe('placed')
   })
 
-  test('holds when a guest registers, with another address or in another session', async () => {
+  test('a guest who has used the code can’t use it again by registering, whether with a new address or from a new session', async () => {
     const shop = await startShop(once)
     const { user: guest } = await shop.pay(await shop.order(undefined, 'ada@example.org'))
     expect(await shop.outcome(await shop.register('new@example.org', guest))).toBe('already-used')
@@ -147,7 +147,7 @@ describe('once per customer', () => {
     )
   })
 
-  test('holds when an account orders again, or logs out and gives its address', async () => {
+  test('an account that has used the code can’t use it again, even by logging out and ordering with its e-mail address', async () => {
     const shop = await startShop(once)
     const account = await shop.register('ada@example.org')
     await shop.pay(await shop.order(account))
@@ -155,7 +155,7 @@ describe('once per customer', () => {
     expect(await shop.outcome(undefined, 'Ada@example.org')).toBe('already-used')
   })
 
-  test('is not used up by another guest’s or account’s unpaid order under the same address', async () => {
+  test('somebody else’s unpaid order with a customer’s e-mail address does not use up that customer’s code', async () => {
     const shop = await startShop(once)
     const { user: guest } = await shop.order(undefined, 'ada@example.org')
     expect(await shop.outcome(guest, 'other@example.org')).toBe('already-used')
@@ -163,7 +163,7 @@ describe('once per customer', () => {
     expect(await shop.outcome(undefined, 'ada@example.org')).toBe('placed')
   })
 
-  test('forgets an erased customer, whose use still counts', async () => {
+  test('an erased customer can use the code again, but their earlier use still counts toward its total', async () => {
     const shop = await startShop(once)
     const { cluster } = shop
     const { api } = shop.at()
@@ -175,7 +175,7 @@ describe('once per customer', () => {
   })
 })
 
-test('a write with a stale revision, or that creates an existing code, changes nothing', async () => {
+test('saving a discount changes nothing if the revision is stale, or if a new code already exists', async () => {
   const shop = await startShop({})
   const { discounts } = shop.at().api
   const { revision } = await shop.put({ usesMax: 5 })
@@ -190,7 +190,7 @@ test('a write with a stale revision, or that creates an existing code, changes n
   expect(await shop.cluster.run(discounts.get(code))).toEqual(edited)
 })
 
-test('a non-voter serves codes and settings, and a restored backup has them with their uses', async () => {
+test('a non-voter serves discount codes and checkout settings, and a restored backup has the codes with their counts of uses', async () => {
   const shop = await startShop({ usesMax: 2, isOncePerCustomer: true }, 4, 3)
   const { cluster } = shop
   const settings = { ...initialCheckoutSettings, country: 'DE', timeZone: 'Europe/Berlin' }
@@ -228,7 +228,7 @@ test('concurrent updates of the settings at two nodes both take effect', async (
   })
 })
 
-test('an empty e-mail address does not identify a guest', async () => {
+test('an empty e-mail address does not identify a guest for a once-per-customer code', async () => {
   const shop = await startShop({ isOncePerCustomer: true })
   const outcomes = [await shop.outcome(undefined, ''), await shop.outcome(undefined, '')]
   expect(outcomes).toEqual(['email-required', 'email-required'])

@@ -77,10 +77,10 @@ class PromotingShop extends LedgerShop {
   }
 }
 
-describe('a limited code', () => {
+describe('a code that covers only some items', () => {
   const discountCode = 'X'
 
-  test('falls only on its lines, and its minimum counts all', () => {
+  test('the code discounts only the lines that it covers, but all lines count toward its minimum subtotal', () => {
     const shop = new PromotingShop()
     shop.put('X', { collections: ['home'], value: off(5_000), subtotalMin: 11_000 })
     const { id, discounts } = shop.buy(['book', 'mug'], { discountCode })
@@ -92,7 +92,7 @@ describe('a limited code', () => {
     expect(shop.uses('X')).toBe(1)
   })
 
-  test('follows a filter as the catalog is when the order is placed', () => {
+  test('a code for a filtered collection covers the products that match the filter when the order is placed', () => {
     const shop = new PromotingShop()
     shop.collect('fruit', { filter: { ...anyProduct, tags: ['ÄPFEL'] } })
     shop.put('X', { collections: ['fruit'] })
@@ -102,7 +102,7 @@ describe('a limited code', () => {
     expect(shop.buy(['book', 'vase'], { discountCode, total: 10_490 }).refusal).toBe('total-changed')
   })
 
-  test('follows a renamed collection, also in an edit, and covers nothing of a deleted one', () => {
+  test('a code keeps covering a collection that is renamed, also in an edit, and covers nothing once the collection is deleted', () => {
     const shop = new PromotingShop()
     shop.put('X', { collections: ['home'] })
     shop.put('AUTO', { collections: ['home'], isAutomatic: true, value: off(1) })
@@ -116,7 +116,7 @@ describe('a limited code', () => {
     expect(shop.buy(['mug'], { discountCode }).refusal).toBe('no-eligible-items')
   })
 
-  test('covers only the variants in a collection’s price range, also in an edit', () => {
+  test('a code for a collection with a price filter covers only the variants in that price range, also in an edit', () => {
     const shop = new PromotingShop()
     shop.collect('cheap', { filter: { ...anyProduct, maxPrice: 4_000 } })
     shop.put('X', { collections: ['cheap'] })
@@ -127,7 +127,7 @@ describe('a limited code', () => {
     expect(shop.get(id).quote!.discount).toBe(0)
   })
 
-  test('is not used if it would cost the free shipping', () => {
+  test('a code is not applied if it would drop the order below the threshold for free shipping, and so raise the total', () => {
     const shop = new PromotingShop({
       shippingRates: [shippingRate('Post', 490, { countries: ['DE'], freeFrom: 4_000 })],
     })
@@ -137,7 +137,7 @@ describe('a limited code', () => {
     expect(shop.buy(['XL'], { discountCode }).code).toBe('X')
   })
 
-  test('is one of a bounded number', () => {
+  test('a shop can have only a limited number of codes for collections', () => {
     const shop = new PromotingShop()
     const { discounts } = shop.voter.shop
     const collections = ['home']
@@ -148,7 +148,7 @@ describe('a limited code', () => {
     shop.put('C0', { collections })
   })
 
-  test('leaves out reduced items, and an edit keeps what was agreed', () => {
+  test('a code that excludes sale items skips them, and an edit keeps each line’s coverage from when it was ordered', () => {
     const shop = new PromotingShop()
     shop.put('X', { excludesReduced: true })
     const regular = shop.buy(['mug', 'vase'], { discountCode })
@@ -162,7 +162,7 @@ describe('a limited code', () => {
     expect(shop.get(reduced.id).quote!.discount).toBe(5_000)
   })
 
-  test('treats an item that was credited as new when an edit adds it again', () => {
+  test('if an edit adds a credited item again, the current catalog decides whether the code covers it', () => {
     const shop = new PromotingShop()
     shop.put('X', { excludesReduced: true })
     const paid = shop.buy(['mug', 'vase'], { discountCode }).id
@@ -173,7 +173,7 @@ describe('a limited code', () => {
     expect(sum(getRemainder(shop.get(paid)).values)).toBe(6_000)
   })
 
-  test('never reaches another line, through any edits, and its documents sum to the order', () => {
+  test('after any edits, the code discounts only covered lines, and the invoices and credit notes sum to the order’s total', () => {
     const names = fc.constantFrom('vase', 'mug', 'book', 'S', 'M')
     const items = fc.dictionary(names, fc.integer({ min: 1, max: 3 }), { minKeys: 1 })
     const value = fc.constantFrom<DiscountFields['value']>(
@@ -220,7 +220,7 @@ describe('an automatic discount', () => {
     return shop
   }
 
-  test('is the best that applies, and replaces only a worse code, which keeps its use', () => {
+  test('the best automatic discount applies, and replaces an entered code only if that is worse, which leaves the code unused', () => {
     const shop = setUp()
     shop.put('LATER', { isAutomatic: true, value: off(9_000), startsAt: '2999-01-01T00:00:00.000Z' })
     expect([['vase'], ['mug'], ['book']].map((names) => shop.buy(names).code)).toEqual(['HOME', 'ALL', 'ALL'])
@@ -233,7 +233,7 @@ describe('an automatic discount', () => {
     expect(shop.get(shop.create({ vase: 1 })).quote!.discountCode).toBeNull()
   })
 
-  test('refuses no order by starting, and charges no unseen total by ending', () => {
+  test('an order keeps the total that the shopper saw if an automatic discount starts, and is refused if the discount has ended', () => {
     const shop = setUp()
     expect(shop.buy(['vase'], { total: 10_490 })).toMatchObject({ code: undefined, refusal: undefined })
     expect(shop.buy(['vase'], { total: 5_490 }).code).toBe('HOME')
@@ -244,12 +244,15 @@ describe('an automatic discount', () => {
   test.for([
     ['free shipping', [shippingRate('Post', 900, { countries: ['DE'], freeFrom: 10_000 })]],
     ['every rate', [shippingRate('Post', 0, { countries: ['DE'], subtotalMin: 10_000 })]],
-  ] as const)('is left out if it would cost %s', ([, rates]) => {
-    const order = setUp({ shippingRates: [...rates] }).buy(['book'])
-    expect(order).toMatchObject({ code: undefined, refusal: undefined })
-  })
+  ] as const)(
+    'an automatic discount is skipped if it would drop the subtotal below the minimum for %s',
+    ([, rates]) => {
+      const order = setUp({ shippingRates: [...rates] }).buy(['book'])
+      expect(order).toMatchObject({ code: undefined, refusal: undefined })
+    },
+  )
 
-  test('has no limit on uses, and their number is bounded', () => {
+  test('an automatic discount can’t limit its uses, and a shop can have at most 25 of them', () => {
     const shop = setUp()
     for (const limit of [{ usesMax: 5 }, { isOncePerCustomer: true }])
       expect(() => shop.put('X', { isAutomatic: true, ...limit })).toThrow('can’t limit its uses')

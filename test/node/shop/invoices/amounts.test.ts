@@ -38,7 +38,7 @@ const step = fc.record(
 )
 
 test.each([true, false])(
-  'an invoice less its credit notes is what is owed at each rate: gross prices %s',
+  'an invoice minus its credit notes equals what is owed at each tax rate (prices include tax: %s)',
   (pricesIncludeTax) => {
     const voter = createStateMachine()
     const [standard] = invoicingSettings.taxRates

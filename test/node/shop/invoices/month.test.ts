@@ -162,7 +162,7 @@ const sale = fc.record({
 })
 
 test.each([true, false])(
-  'the sums of a month are those of its documents, and the balances those of the orders: gross prices %s',
+  'a month’s sums match its invoices and credit notes, and the open balances match the orders (prices include tax: %s)',
   (pricesIncludeTax) => {
     const seen = new Set<string>()
     const check = fc.property(fc.array(sale, { minLength: 4, maxLength: 8 }), fc.nat(30), (sales, hours) => {
@@ -213,7 +213,7 @@ test.each([true, false])(
   },
 )
 
-test('an invoice that is issued anew in the next month changes no sum, and is no refund', () => {
+test('reissuing an invoice in the next month changes neither month’s sums, and does not count as a refund', () => {
   const voter = createShop()
   const order = place(voter, 'DE')
   voter.run({ kind: 'order.transition', order, to: 'shipped' })
@@ -229,7 +229,7 @@ test('an invoice that is issued anew in the next month changes no sum, and is no
   expect(runReport(voter.shop, monthReport, { month: '2026-01' })).toEqual(january)
 })
 
-test('a reissue stays in one month, also if the time zone has changed since the invoice', () => {
+test('the credit note and the new invoice of a reissue fall into the same month, even if the shop’s time zone has changed', () => {
   const voter = createShop()
   const order = place(voter, 'DE', { timeZone: 'America/New_York' })
   voter.run({ kind: 'order.transition', order, to: 'shipped' })
@@ -241,7 +241,7 @@ test('a reissue stays in one month, also if the time zone has changed since the 
   expect(total.gross).toBe(0)
 })
 
-test('paid and shipped orders without an invoice are found, as are held and withheld documents', () => {
+test('the balance report lists shipped orders without an invoice, and counts the orders whose documents are held back', () => {
   const voter = createShop()
   const invoiced = place(voter, 'DE')
   const unpaid = place(voter, 'DE')
@@ -260,7 +260,7 @@ test('paid and shipped orders without an invoice are found, as are held and with
   expect(runReport(voter.shop, balanceReport, { ...always, from: '2026-02' }).uninvoiced.orders).toBe(0)
 })
 
-test('an indexed order lacks an invoice from its shipment until it gets one', () => {
+test('an order in the search index is reported as uninvoiced from its shipment until it gets an invoice', () => {
   const voter = createShop()
   const ship = (order: OrderId) => voter.run({ kind: 'order.transition', order, to: 'shipped' })
   const listUninvoiced = () =>
@@ -278,7 +278,7 @@ test('an indexed order lacks an invoice from its shipment until it gets one', ()
   expect(voter.shop['connection'].all('SELECT 1 FROM uninvoiced_orders')).toHaveLength(1)
 })
 
-test('many open orders are each counted and listed once, and a canceled one that owes is a claim', () => {
+test('thousands of open orders are each counted and listed once, and canceled orders that still owe money are summed separately', () => {
   const voter = createShop()
   place(voter, 'DE')
   const connection = voter.shop['connection']
@@ -297,7 +297,7 @@ test('many open orders are each counted and listed once, and a canceled one that
   expect(rest.next).toBeNull()
 })
 
-test('a free order that completes itself has no invoice, and lacks none', () => {
+test('a free order without a parcel gets no invoice, and is not reported as missing one', () => {
   const voter = createStateMachine()
   voter.change(replace('guide', { variants: [{ ...variant('guide', 0), requiresShipping: false }] }))
   voter.shop.transaction(({ pricing }) => pricing.putSettings(exportingSettings, voter.index))
@@ -307,7 +307,7 @@ test('a free order that completes itself has no invoice, and lacks none', () => 
   expect(runReport(voter.shop, balanceReport, always).uninvoiced.orders).toBe(0)
 })
 
-test('a period is in the month of each of its instants, in every time zone', () => {
+test('toPeriod maps an instant to a period in the same month, in every time zone', () => {
   const nearEnd = fc.tuple(fc.nat(47), fc.integer({ min: -1_000, max: 1_000 }), fc.constantFrom(-1, 0, 1))
   const check = fc.property(
     nearEnd,

@@ -12,7 +12,7 @@ async function listNumbers(cluster: SimulatedCluster): Promise<string[]> {
   return (await listInvoices(cluster)).map(({ number }) => number)
 }
 
-test('an invoice is issued anew once, although the requests race and lose their primary', async () => {
+test('an invoice is reissued only once, even if two requests race and the primary dies', async () => {
   const cluster = await stockedCluster(3)
   await setInvoicing(cluster)
   const id = await sell(cluster)
@@ -30,7 +30,7 @@ test('an invoice is issued anew once, although the requests race and lose their 
   expect(await listNumbers(cluster)).toEqual(['INV-000001', 'CN-000001', 'INV-000002'])
 })
 
-test('requests that race, repeat and lose their primary leave no gap and no twin', async () => {
+test('invoice numbers have no gaps or duplicates, even if requests race and repeat while the primary dies', async () => {
   const cluster = await stockedCluster(3)
   await setInvoicing(cluster)
   const ids: OrderId[] = []
@@ -61,7 +61,7 @@ test('requests that race, repeat and lose their primary leave no gap and no twin
   await cluster.waitFor('all have the same documents', () => new Set(read.map((one) => one())).size === 1)
 })
 
-test('each restore keeps the documents of its backup, and begins a series of its own', async () => {
+test('each restore keeps the backup’s invoices, and starts its own series of numbers', async () => {
   const original = await stockedCluster(1)
   await setInvoicing(original)
   await sell(original)
@@ -96,7 +96,7 @@ test('each restore keeps the documents of its backup, and begins a series of its
   expect(new Set(later).size).toBe(7)
 })
 
-test('a survivor that lacks the newest invoice does not reuse its number', async () => {
+test('a recovered node that lacks the newest invoice does not reuse that invoice’s number', async () => {
   const cluster = await stockedCluster(3)
   await setInvoicing(cluster)
   await sell(cluster)
@@ -115,7 +115,7 @@ test('a survivor that lacks the newest invoice does not reuse its number', async
   ])
 })
 
-test('a series begins at its first number, and only continues, whatever is set or restored', async () => {
+test('the first number applies only to a new series, so no change of the numbering and no restore causes a gap or a duplicate', async () => {
   let cluster = await stockedCluster(1)
   await setInvoicing(cluster)
   const set = (prefix: string, firstNumber: number, creditNotes = { prefix: 'CN', firstNumber: 1 }) =>

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { buyerContact, invoicingSettings } from '#test/fixtures/invoices.ts'
 import { createStateMachine, orderId, replace } from '#test/fixtures/stores.ts'
 
-test('an order needs an invoice to get a new one, and gets only so many', () => {
+test('an invoice can be reissued only if it exists, and only until its order has 250 documents', () => {
   const voter = createStateMachine()
   const order = orderId(1)
   voter.change(replace('lamp'))

@@ -23,7 +23,7 @@ async function waitForExpiry(cluster: SimulatedCluster): Promise<void> {
   )
 }
 
-test('the period runs from the end of the year of issue in the shop’s time zone', () => {
+test('an invoice’s retention period runs from the end of its year of issue, in the shop’s time zone', () => {
   const settings = { invoiceRetentionYears: 10, timeZone: 'Europe/Berlin' }
   expect(getRetainedUntil('2026-12-31T22:59:59.999Z', settings)).toBe('2036-12-31')
   expect(getRetainedUntil('2026-12-31T23:00:00.000Z', settings)).toBe('2037-12-31')
@@ -35,7 +35,7 @@ test('the period runs from the end of the year of issue in the shop’s time zon
   )
 })
 
-test('only name and address outlast an erasure, and they leave every file when the period ends', async () => {
+test('an erased customer’s name and address stay on their invoice, and are purged from every file when the retention period ends', async () => {
   const cluster = await stockedCluster(3)
   await setInvoicing(cluster)
   await sell(cluster)
@@ -49,7 +49,7 @@ test('only name and address outlast an erasure, and they leave every file when t
   expect(await listInvoices(cluster)).toEqual([{ ...issued, buyer: null }])
 })
 
-test('without a retention period, the invoice of an open order loses its buyer when it closes', async () => {
+test('without a retention period, an erased customer’s invoice loses its buyer as soon as the open order closes', async () => {
   const cluster = await stockedCluster(1)
   await setInvoicing(cluster, { invoiceRetentionYears: 0 })
   const { orders, erasures } = cluster.primary!.api
@@ -63,7 +63,7 @@ test('without a retention period, the invoice of an open order loses its buyer w
   expect(await findAfterPurge(cluster)).toEqual([])
 })
 
-test('a restore erases buyers of erased orders, and deletes only those whose period is over', async () => {
+test('a restore erases the buyers of erased orders again, and deletes their names only once the retention period is over', async () => {
   const cluster = await stockedCluster(1)
   await setInvoicing(cluster, { timeZone: 'America/New_York' })
   // The simulation begins on January 1, 2026 in UTC, which is still 2025 in New York.

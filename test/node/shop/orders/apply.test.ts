@@ -51,7 +51,7 @@ function transition(to: 'shipped' | 'cancelled', by?: UserId): CommandBody {
 }
 
 describe('placing', () => {
-  test('makes an order with number, titles, total and history, and sells the tags', () => {
+  test('placing creates an order with a number, titles, a total and a history, and marks its cart entries as sold', () => {
     const shop = lampShop()
     const lines = [
       intentLine('lamp-sku', 2, 1_000),
@@ -95,7 +95,7 @@ describe('placing', () => {
     expect(toOrder(shop.place({ id: orderId(2), tags: [tag('c')] })).number).toBe('S-000002')
   })
 
-  test('is final: a later intent with the same id gets the first result', () => {
+  test('a second attempt to place an order with the same id gets the first result', () => {
     const shop = lampShop()
     const first = toOrder(shop.place())
     const again = shop.place({ bodyHash: 'other', lines: [], tags: [tag('z')] })
@@ -146,7 +146,7 @@ describe('placing', () => {
       { reason: 'already-sold', soldTo: orderId(9) },
     ],
   ]
-  test.each(refusals)('refuses %s', (_name, more, expected) => {
+  test.each(refusals)('the state machine refuses an order with %s', (_name, more, expected) => {
     const shop = lampShop()
     shop.place({ id: orderId(9), tags: [tag('sold')] })
     const order = toOrder(shop.place(more))
@@ -160,7 +160,7 @@ describe('placing', () => {
     })
   })
 
-  test('refuses a total that is not a safe integer', () => {
+  test('an order whose total is not a safe integer is refused', () => {
     const shop = createStateMachine()
     shop.change(replace('gold', { variants: [variant('gold', 1_000_000_000)] }))
     const line = intentLine('gold', 1_000_000, 1_000_000_000)
@@ -172,7 +172,7 @@ describe('placing', () => {
     expect(toOrder(shop.place({ id: orderId(2), lines: [line] })).total).toBe(1e15)
   })
 
-  test('stores no personal data for deduplication', () => {
+  test('the result that is stored to deduplicate retries contains no personal data', () => {
     const shop = lampShop()
     const body: CommandBody = {
       kind: 'order.place',
@@ -198,7 +198,7 @@ describe('status', () => {
     expect(shop.shop.orders.updatesSince(0, 9)).toMatchObject([{ status: 'shipped', tags: ['w.1'] }])
   })
 
-  test('only the owner can cancel as a shopper, and cancelling is idempotent', () => {
+  test('a shopper can cancel only their own order, and canceling it twice has no further effect', () => {
     const shop = lampShop()
     shop.place()
     expect(shop.run(transition('cancelled', otherUser)).result).toMatchObject({
@@ -242,7 +242,7 @@ describe('shipping', () => {
     revision,
   })
 
-  test('stores the tracking number apart from the order, and allows corrections', () => {
+  test('shipping stores the tracking number separately from the order, and the number can be corrected', () => {
     const shop = lampShop()
     shop.place()
     const shipped = shop.run(ship({ carrier: 'DHL', tracking: '0034' }))
@@ -260,7 +260,7 @@ describe('shipping', () => {
     expect(shop.shop.orders.state()).toEqual(computeOrdersDigest(shop.shop.orders.page({ limit: 9 }).items))
   })
 
-  test('is idempotent, and reports an unknown order as not found', () => {
+  test('shipping an order is idempotent, and an unknown order is reported as not found', () => {
     const shop = lampShop()
     expect(shop.run(ship({})).result).toMatchObject({ code: 'not-found' })
     shop.place({ contact: { name: 'Ada' } })
@@ -312,7 +312,7 @@ test('orders can be paged oldest first', () => {
   }
 })
 
-test('the running digest always matches the rows', () => {
+test('the incrementally updated digest of all orders always matches the stored rows', () => {
   const shop = lampShop()
   shop.place()
   shop.place({ id: orderId(2), lines: [] })
@@ -325,7 +325,7 @@ test('the running digest always matches the rows', () => {
 describe('accounts', () => {
   const account = { id: user, email: 'Ada@Example.com', passwordHash: 'h1', createdAt: 'now' }
 
-  test('an e-mail is unique whatever its case', () => {
+  test('two accounts can’t have the same e-mail address, even in different capitalization', () => {
     const shop = createStateMachine()
     expect(shop.run({ kind: 'account.create', account }).result).toEqual({ ok: true, value: { user } })
     const other = { ...account, id: otherUser, email: 'ADA@example.COM' }
@@ -344,7 +344,7 @@ describe('accounts', () => {
     expect(shop.shop.accounts.get(user)?.passwordHash).toBe('h2')
   })
 
-  test('erasure deletes closed orders’ contacts, keeps orders and their digest, frees the e-mail', () => {
+  test('erasing an account deletes the contacts of its closed orders, but keeps the orders, and frees its e-mail address', () => {
     const shop = lampShop()
     shop.run({ kind: 'account.create', account })
     shop.place({ contact: { name: 'Ada' }, note: 'n' })

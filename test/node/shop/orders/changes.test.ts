@@ -60,29 +60,32 @@ describe.each([2_000, 0])('an order with a total of %i', (total) => {
     ['paid paid cancelled refunded', 'cancelled', 'refund-due'],
     ['paid refunded paid', 'refunded', 'refund-due'],
   ]
-  test.each(ways)('%s: it is %s, and its payment %s', (path, status, payment) => {
-    const shop = placed(total / 2)
-    const outcome = walk(shop, path)
-    expect(outcome?.result.ok).toBe(true)
-    expect(orderIn(shop).status).toEqual(status)
-    expect(orderIn(shop).payment).toEqual(payment)
-    expect(outcome?.order).toEqual(orderIn(shop))
-    expect(
-      orderIn(shop)
-        .history.map((entry) => entry.status)
-        .join(' '),
-    ).toBe(`pending placed ${path}`)
-    expect(shop.shop.orders.state()).toEqual(computeOrdersDigest([orderIn(shop)]))
-    const counts = ['placed', 'paid', 'shipped'].includes(status)
-    const [hour] = summarize(shop.shop, '2026').hours
-    expect([hour?.placed, hour?.total]).toEqual(counts ? [1, total] : [0, 0])
-    const listed = payment === undefined ? [] : shop.shop.orders.page({ limit: 9, payment }).items
-    expect(listed).toHaveLength(payment === undefined ? 0 : 1)
-    const open = (['any', 'unpaid', 'paid'] as const).map((which) =>
-      shop.shop.orders.page({ limit: 9, open: which }),
-    )
-    expect(open.map(({ items }) => items.length)).toEqual(status === 'paid' ? [1, 0, 1] : [0, 0, 0])
-  })
+  test.each(ways)(
+    'after the steps “%s”, the order’s status is %s, and its payment state is %s',
+    (path, status, payment) => {
+      const shop = placed(total / 2)
+      const outcome = walk(shop, path)
+      expect(outcome?.result.ok).toBe(true)
+      expect(orderIn(shop).status).toEqual(status)
+      expect(orderIn(shop).payment).toEqual(payment)
+      expect(outcome?.order).toEqual(orderIn(shop))
+      expect(
+        orderIn(shop)
+          .history.map((entry) => entry.status)
+          .join(' '),
+      ).toBe(`pending placed ${path}`)
+      expect(shop.shop.orders.state()).toEqual(computeOrdersDigest([orderIn(shop)]))
+      const counts = ['placed', 'paid', 'shipped'].includes(status)
+      const [hour] = summarize(shop.shop, '2026').hours
+      expect([hour?.placed, hour?.total]).toEqual(counts ? [1, total] : [0, 0])
+      const listed = payment === undefined ? [] : shop.shop.orders.page({ limit: 9, payment }).items
+      expect(listed).toHaveLength(payment === undefined ? 0 : 1)
+      const open = (['any', 'unpaid', 'paid'] as const).map((which) =>
+        shop.shop.orders.page({ limit: 9, open: which }),
+      )
+      expect(open.map(({ items }) => items.length)).toEqual(status === 'paid' ? [1, 0, 1] : [0, 0, 0])
+    },
+  )
 
   const dead: [string, OrderStep[]][] = [
     ['', ['refunded']],
@@ -90,7 +93,7 @@ describe.each([2_000, 0])('an order with a total of %i', (total) => {
     ['cancelled', ['shipped', 'cancelled', 'refunded']],
     ['paid refunded', ['shipped', 'cancelled', 'refunded']],
   ]
-  test.each(dead)('after “%s” can’t become %j', (path, steps) => {
+  test.each(dead)('after the steps “%s”, the order can’t become any of %j', (path, steps) => {
     const shop = placed(total / 2)
     if (path !== '') walk(shop, path)
     const before = orderIn(shop)
@@ -126,7 +129,7 @@ test('a change with a stale revision is rejected', () => {
   expect(orderIn(shop).history.length).toBe(5)
 })
 
-test('the history records actor and reference; shoppers can only cancel, and only their own orders', () => {
+test('an order’s history records who made each change, and a shopper can do nothing but cancel their own order', () => {
   const shop = placed()
   change(shop, 'paid', { reference: 'pi_1' })
   expect(orderIn(shop).history.at(-1)).toMatchObject({ by: 'admin', name: 'Ada', reference: 'pi_1' })
@@ -150,7 +153,7 @@ test('an order that was never placed accepts no payment', () => {
   expect(shop.run({ ...paid, order: orderId(3) }).result).toMatchObject({ code: 'conflict' })
 })
 
-test('the history of a looping integration is bounded, and all payments can still be refunded', () => {
+test('an API client that records payments in a loop is stopped at 200 history entries, and all those payments can still be refunded', () => {
   const shop = placed()
   for (let count = 2; count < 200; count += 1) change(shop, 'paid', { reference: `pi_${count}` })
   expect(orderIn(shop).history).toHaveLength(200)

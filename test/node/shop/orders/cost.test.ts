@@ -29,7 +29,7 @@ function recordStatements(nodes: readonly OpenedStores[]): () => string[] {
   return () => spies.flatMap(({ mock }) => mock.calls.map(([sql]) => sql))
 }
 
-test('an order takes sixteen statements at the primary', () => {
+test('placing an order takes sixteen SQL statements at the primary', () => {
   const stores = memoryStores()
   const { shop } = stores
   const stateMachine = new TestStateMachine(shop).begin()
@@ -69,7 +69,7 @@ test('storing a batch of orders writes their counters once', () => {
   )
 })
 
-test('stock, shipping, tax and a code add five statements to an order', () => {
+test('stock, shipping, tax and a discount code add five SQL statements to placing an order', () => {
   const stores = memoryStores()
   const { shop } = stores
   const stateMachine = new TestStateMachine(shop).begin()
@@ -120,7 +120,7 @@ test('stock, shipping, tax and a code add five statements to an order', () => {
   expect(shop.discounts.get('FLASH')?.uses).toBe(11)
 })
 
-test('an order makes no voter look for new settings, revocations or erasures', async () => {
+test('placing an order does not make any voter query for new settings, revocations or erasures', async () => {
   const customer = new Customer(await stockedCluster(3), 3)
   await customer.add()
   const statements = recordStatements(customer.homes.map(({ stores }) => stores))
@@ -133,7 +133,7 @@ test('an order makes no voter look for new settings, revocations or erasures', a
   ])
 })
 
-test('orders are not announced one by one, and non-voters pull them in pages from the followers', async () => {
+test('the primary does not announce each order, and non-voters pull order outcomes in pages from the followers', async () => {
   const cluster = await stockedCluster(3, { hasOwnVoters: true })
   const customers = Array.from({ length: 50 }, () => new Customer(cluster, 3))
   for (const customer of customers) await customer.add()
@@ -155,17 +155,20 @@ test('orders are not announced one by one, and non-voters pull them in pages fro
 test.for([
   { nodes: 3, announcements: 0 },
   { nodes: 4, announcements: 1 },
-])('a setting is announced at once only to non-voters: $nodes nodes', async ({ nodes, announcements }) => {
-  const cluster = await stockedCluster(nodes)
-  await cluster.runFor(100)
-  const spies = cluster.hosts.map(({ parts }) => vi.spyOn(parts.announcer, 'announceSoon'))
-  const setting = { name: 'test', schema: z.string(), initial: '' }
-  await cluster.run(cluster.host('n1').api.settings.update(setting, () => 'changed'))
-  await cluster.runFor(100)
-  expect(spies.flatMap(({ mock }) => mock.calls)).toHaveLength(announcements)
-})
+])(
+  'a changed setting is announced immediately only if the cluster has non-voters ($nodes nodes)',
+  async ({ nodes, announcements }) => {
+    const cluster = await stockedCluster(nodes)
+    await cluster.runFor(100)
+    const spies = cluster.hosts.map(({ parts }) => vi.spyOn(parts.announcer, 'announceSoon'))
+    const setting = { name: 'test', schema: z.string(), initial: '' }
+    await cluster.run(cluster.host('n1').api.settings.update(setting, () => 'changed'))
+    await cluster.runFor(100)
+    expect(spies.flatMap(({ mock }) => mock.calls)).toHaveLength(announcements)
+  },
+)
 
-test('an order costs a non-voter without the cart one lookup', async () => {
+test('an order causes just one database lookup on a non-voter that does not store its cart', async () => {
   const cluster = await stockedCluster(4, { hasOwnVoters: true })
   const customer = new Customer(cluster, 4)
   const set = cluster.serverSet(customer.user)

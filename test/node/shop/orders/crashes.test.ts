@@ -28,27 +28,30 @@ async function expectOneOrder(customer: Customer): Promise<void> {
   expect(customer.home.parts.carts.peek(customer.user)?.pendingIntents()).toEqual([])
 }
 
-describe('a crash', () => {
-  test.each([false, true])('at the write that records the intent (after the write: %s)', async (after) => {
-    const customer = await newCustomer()
-    await customer.add()
-    const { home, user, cluster } = customer
-    customer.loseVoters()
-    // Let all other writes finish first.
-    await cluster.runFor(5_000)
-    home.running.disk.failAtWrite(1, { kind: 'kill', after })
-    void customer.order('key-1').catch(() => undefined)
-    expect(await cluster.until(() => !home.isUp)).toBe(true)
-    home.start()
-    // The outbox and the cart agree in both cases.
-    expect(customer.outbox()).toHaveLength(after ? 1 : 0)
-    expect(home.parts.carts.peek(user)?.pendingIntents()).toHaveLength(after ? 1 : 0)
-    customer.regainVoters()
-    await customer.place('key-1')
-    await expectOneOrder(customer)
-  })
+describe('a crash of the home server', () => {
+  test.each([false, true])(
+    'after a crash while a pending order is being stored, the outbox and the cart agree, and a retry places one order (write completed: %s)',
+    async (after) => {
+      const customer = await newCustomer()
+      await customer.add()
+      const { home, user, cluster } = customer
+      customer.loseVoters()
+      // Let all other writes finish first.
+      await cluster.runFor(5_000)
+      home.running.disk.failAtWrite(1, { kind: 'kill', after })
+      void customer.order('key-1').catch(() => undefined)
+      expect(await cluster.until(() => !home.isUp)).toBe(true)
+      home.start()
+      // The outbox and the cart agree in both cases.
+      expect(customer.outbox()).toHaveLength(after ? 1 : 0)
+      expect(home.parts.carts.peek(user)?.pendingIntents()).toHaveLength(after ? 1 : 0)
+      customer.regainVoters()
+      await customer.place('key-1')
+      await expectOneOrder(customer)
+    },
+  )
 
-  test('after the intent is recorded, before it is proposed', async () => {
+  test('after a crash between storing a pending order and proposing it, the order is placed once', async () => {
     const customer = await pending()
     customer.home.kill()
     customer.regainVoters()
@@ -56,7 +59,7 @@ describe('a crash', () => {
     await expectOneOrder(customer)
   })
 
-  test('before the result arrives: the order is placed once', async () => {
+  test('after a crash before the order’s result arrives, the order is placed once', async () => {
     const customer = await newCustomer()
     await customer.add()
     customer.dropResponses()
@@ -70,7 +73,7 @@ describe('a crash', () => {
     await expectOneOrder(customer)
   })
 
-  test('after the commit, before the cart is written: the outcome puller empties the cart', async () => {
+  test('after a crash between the commit and the update of the cart, pulling the order’s outcome empties the cart', async () => {
     const customer = await newCustomer()
     await customer.add()
     const { home, cluster } = customer
@@ -85,7 +88,7 @@ describe('a crash', () => {
     await expectOneOrder(customer)
   })
 
-  test('right after the response: the cart stays empty even without a voter', async () => {
+  test('after a crash right after the response, the cart stays empty, even if no voter is reachable', async () => {
     const customer = await newCustomer()
     await customer.add()
     const { home, cluster, user } = customer
@@ -96,7 +99,7 @@ describe('a crash', () => {
     expect((await cluster.run(home.api.carts.view(user))).items).toEqual([])
   })
 
-  test('after the result of a pending order arrives, before the cart is updated', async () => {
+  test('after a crash between a pending order’s result and the update of the cart, the order is placed once', async () => {
     const customer = await pending()
     const { home } = customer
     home.parts.carts.applyOrderOutcome = () => new Promise(() => undefined)
@@ -108,7 +111,7 @@ describe('a crash', () => {
     await expectOneOrder(customer)
   })
 
-  test('of a home server: its successor completes the order from the replicated intent', async () => {
+  test('the next home server completes a pending order from its replica of the cart', async () => {
     const customer = await pending(2)
     const serving = await customer.cluster.findHome(customer.user, customer.home)
     const other = customer.homes.find((home) => home !== serving) as Host
@@ -125,7 +128,7 @@ describe('a crash', () => {
 })
 
 describe('the outbox', () => {
-  test('retries through many failures, and promptly once there is a primary', async () => {
+  test('the outbox retries an order through many failures, and promptly once there is a primary', async () => {
     const customer = await pending()
     const { cluster } = customer
     const { log } = customer.home.parts
@@ -147,7 +150,7 @@ describe('the outbox', () => {
     await expectOneOrder(customer)
   })
 
-  test('stops retrying when this node applies the order itself', async () => {
+  test('the outbox stops retrying an order once this node has applied it from the log', async () => {
     const cluster = await stockedCluster(3)
     const home = cluster.hosts.find((host) => host !== cluster.primary) as Host
     let customer = new Customer(cluster, 3)
@@ -166,7 +169,7 @@ describe('the outbox', () => {
     expect(customer.items(home)).toEqual({})
   })
 
-  test('proposes an intent again if a merge reintroduces it', async () => {
+  test('if merging a stale cart brings back a finished pending order, the outbox resolves it again without a second order', async () => {
     const customer = await pending()
     const { home, user, cluster } = customer
     const stale = home.parts.carts.peek(user)?.encode() ?? new Uint8Array()
@@ -177,7 +180,7 @@ describe('the outbox', () => {
     await expectOneOrder(customer)
   })
 
-  test('retries a failed cart update, while the shopper already has the result', async () => {
+  test('the outbox retries a failed update of the cart, while the shopper already has the order’s result', async () => {
     const customer = await newCustomer()
     await customer.add()
     const { carts } = customer.home.parts

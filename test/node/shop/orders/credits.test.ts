@@ -35,20 +35,20 @@ function walk(input: Omit<TotalsInput, 'pricesIncludeTax'>, ...changes: OrderCha
   return { order, amount, taxes, balance: getLedger(order.record).balance }
 }
 
-describe('an amount that names nothing', () => {
+describe('a refund of a plain amount, such as goodwill', () => {
   const goodwill = { to: 'refunded', amount: 3_000 } as const
 
-  test('does not shorten a later return, and moves to the rate that is left', () => {
+  test('a goodwill refund does not reduce the refund for a later return, and moves to the tax rate of the items that remain', () => {
     const returned = walk({ lines: [lamp, book] }, goodwill, { to: 'refunded', lines: unit(1) })
     expect(returned).toMatchObject({ amount: 1_070, taxes: '208+39 at 19, 769+54 at 7' })
   })
 
-  test('shortens a return only by what is no longer owed', () => {
+  test('a goodwill refund reduces the refund for a later return only if the order has too little value left', () => {
     const changes = [goodwill, { to: 'refunded', lines: unit(0) }] as const
     expect(walk({ lines: [lamp, book] }, ...changes).amount).toBe(9_970)
   })
 
-  test('can be assigned to a line later, which moves its tax and no money', () => {
+  test('a goodwill refund can later be assigned to a line, which moves it to that line’s tax rate and moves no money', () => {
     const scratch: OrderChange = {
       to: 'credited',
       lines: [{ line: 0, quantity: 0, amount: 3_000 }],
@@ -64,21 +64,24 @@ describe('an amount that names nothing', () => {
     [1_190, 1, 0],
     [1_190, 2, -1_190],
     [2_380, 2, 0],
-  ] as const)('of %i can be assigned to %i returned mugs, which leaves %i', ([amount, quantity, balance]) => {
-    const assignment = {
-      to: 'credited',
-      lines: unit(0, quantity),
-      restock: true,
-      alreadyCredited: true,
-    } as const
-    const result = walk({ lines: [mugs] }, { to: 'refunded', amount }, assignment)
-    expect(result.balance).toEqual(balance)
-    expect(result.order.restocked).toEqual([quantity])
-    expect(result.order.change(assignment).result).toMatchObject({ ok: false })
-  })
+  ] as const)(
+    'a plain refund of %i can later be assigned to %i returned mugs, which leaves a balance of %i',
+    ([amount, quantity, balance]) => {
+      const assignment = {
+        to: 'credited',
+        lines: unit(0, quantity),
+        restock: true,
+        alreadyCredited: true,
+      } as const
+      const result = walk({ lines: [mugs] }, { to: 'refunded', amount }, assignment)
+      expect(result.balance).toEqual(balance)
+      expect(result.order.restocked).toEqual([quantity])
+      expect(result.order.change(assignment).result).toMatchObject({ ok: false })
+    },
+  )
 })
 
-test('an amount on a line has its rate, and lowers what its return is worth', () => {
+test('a partial refund on a line uses the line’s tax rate, and lowers the refund if the item is later returned', () => {
   const scratch: OrderChange = { to: 'refunded', lines: [{ line: 0, quantity: 0, amount: 3_000 }] }
   expect(walk({ lines: [lamp, book] }, scratch)).toMatchObject({
     amount: 3_000,
@@ -91,7 +94,7 @@ test('an amount on a line has its rate, and lowers what its return is worth', ()
   })
 })
 
-test('an amount on the shipping has its rate, and leaves the rest', () => {
+test('a partial refund of the shipping uses the shipping’s tax rate, and the rest can still be refunded', () => {
   const input = { lines: [book], shipping: { price: 1_490, rate: '19' } }
   const late = { to: 'refunded', shippingAmount: 1_000 } as const
   const { order, taxes } = walk(input, late)
@@ -102,7 +105,7 @@ test('an amount on the shipping has its rate, and leaves the rest', () => {
   expect(walk(input, late, { to: 'refunded', shipping: true }).amount).toBe(490)
 })
 
-test('credits stay within each tax of the order, give a return its full value, and sum to the order', () => {
+test('random credits never exceed any tax of the order, give a returned item its full value, and finally sum to the order’s total', () => {
   const names = new Map([
     ['7', [{ name: 'RST', rate: '7' }]],
     [

@@ -25,7 +25,7 @@ function placeOrder(terms?: OrderIntent['terms']) {
   }
 }
 
-test('an order expires once, not before its deadline, and a late payment is due for a refund', () => {
+test('an unpaid order expires once and not before its deadline, and a payment after that is due for a refund', () => {
   const { voter, expire, pay } = placeOrder()
   expect(expire().result).toMatchObject({ value: false })
   voter.extraTimeMs = hourMs
@@ -35,7 +35,7 @@ test('an order expires once, not before its deadline, and a late payment is due 
 })
 
 test.for([1, 2_000])(
-  'a payment of %i that is logged before the expiry wins, even after the deadline',
+  'a payment of %i prevents the expiry if it reaches the log first, even after the deadline',
   (amount) => {
     const { voter, expire, pay } = placeOrder()
     voter.extraTimeMs = hourMs
@@ -45,7 +45,7 @@ test.for([1, 2_000])(
   },
 )
 
-test('the deadline does not return when a short payment is refunded', () => {
+test('an order does not get its payment deadline back when a partial payment is refunded', () => {
   const { voter, expire, pay } = placeOrder()
   expect(getDeadline(voter.shop.orders.get(orderId(1))!)).not.toBeNull()
   pay(1)
@@ -87,7 +87,7 @@ test.for([
   expect(voter.run({ kind: 'order.expire', order: id }).order?.status).toBe('cancelled')
 })
 
-test('an order that waits for a primary keeps its payment method, in the cart and in the log', async () => {
+test('a pending order keeps its payment method while it waits for a primary, and once it is placed', async () => {
   const customer = await newCustomer()
   const { cluster, home, user } = customer
   await cluster.run(home.api.quotes.configure(settings))
@@ -105,7 +105,7 @@ test('an order that waits for a primary keeps its payment method, in the cart an
   expect(customer.decided()[0]).not.toHaveProperty('payBy')
 })
 
-test('expiry completes a pending erasure', () => {
+test('when an erased customer’s order expires, its personal data is deleted', () => {
   const { voter, expire } = placeOrder()
   voter.run({ kind: 'orders.erase', orders: [orderId(1)] })
   expect(voter.shop.orders.get(orderId(1))?.erasure).toBe('pending')
@@ -114,7 +114,7 @@ test('expiry completes a pending erasure', () => {
   expect(voter.shop.orders.get(orderId(1))).not.toHaveProperty('contact')
 })
 
-test('the next primary expires an order, and a duplicate proposal restocks nothing', async () => {
+test('after a failover, the new primary expires an order, and a duplicate proposal does not restock it twice', async () => {
   const customer = await newCustomer()
   const { cluster, home } = customer
   const lamp = variantId('LAMP')

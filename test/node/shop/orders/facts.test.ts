@@ -24,8 +24,8 @@ function expireAfter(shop: LedgerShop, order: OrderId, days: number): string {
   return shop.get(order).status
 }
 
-describe('a parcel', () => {
-  test('that is being packed keeps its stock when the shopper cancels, until staff decide', () => {
+describe('parcels', () => {
+  test('if a shopper cancels an order that is being packed, the order is put on hold and keeps its stock until staff decide', () => {
     const shop = new LedgerShop()
     const [declined, shipped, cancelled] = [1, 2, 3].map(() => shop.place({ mug: 1 })) as [
       OrderId,
@@ -48,7 +48,7 @@ describe('a parcel', () => {
     ])
   })
 
-  test('that has left reopens its canceled order, although it was refunded and sold again', () => {
+  test('recording a parcel that has already left reopens a canceled order, even if it was refunded and its stock was sold again', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ mug: 1 }), 'paid', 'cancelled', 'refunded')
     shop.create({ mug: 10 })
@@ -60,7 +60,7 @@ describe('a parcel', () => {
     expect(shop.sumDocuments(id)).toEqual({ 19: 1_680 })
   })
 
-  test('that has left with credited units is overshipped, until they come back or staff give them up', () => {
+  test('a parcel that left with credited units is flagged as overshipped, until the units come back or staff release the hold', () => {
     const shop = new LedgerShop()
     const ended = shop.change(shop.create({ mug: 1 }), 'paid', 'refunded', hasLeft)
     const open = shop.change(shop.create({ vase: 2 }), { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
@@ -77,7 +77,7 @@ describe('a parcel', () => {
     expect(shop.stock('mug')).toBe(10)
   })
 
-  test('whose overshipped units come back keeps its others shipped', () => {
+  test('if only the overshipped units of a parcel come back, its other units stay shipped', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ vase: 1, mug: 1 }), 'paid', { to: 'refunded', lines: [unit(1)] })
     shop.change(id, { ...hasLeft, lines: [unit(0), unit(1)] })
@@ -91,7 +91,7 @@ describe('a parcel', () => {
     expect(shop.stock('mug')).toBe(10)
   })
 
-  test('that has left is overshipped if only shipping is charged, or an edit took its units off', () => {
+  test('a parcel that has left is flagged as overshipped if its units were refunded, or removed by an edit', () => {
     const shop = new LedgerShop()
     const refunded = shop.change(
       shop.create({ book: 1 }),
@@ -108,7 +108,7 @@ describe('a parcel', () => {
     expect(shop.stock('mug')).toBe(9)
   })
 
-  test('that has left does not reopen an order whose customer was erased', () => {
+  test('recording a parcel that has already left does not reopen an order whose customer was erased', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ mug: 2 }), 'cancelled')
     shop.run({ kind: 'orders.erase', orders: [id] })
@@ -121,8 +121,8 @@ describe('a parcel', () => {
   })
 })
 
-describe('money', () => {
-  test('that never arrived is voided once, with its invoice, and the order can expire again', () => {
+describe('payments', () => {
+  test('voiding a payment that never arrived reissues the invoice as unpaid, and lets the order expire again', () => {
     const shop = new LedgerShop()
     const payment = { to: 'paid', reference: 'a' } as const
     const id = shop.change(shop.create({ mug: 1 }), payment)
@@ -138,7 +138,7 @@ describe('money', () => {
     expect(shop.balance(id)).toBe(-1_680)
   })
 
-  test('that was refunded is voided only after its refund', () => {
+  test('a refunded payment can be voided only after its refund is voided', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ mug: 1 }), { to: 'paid', reference: 'a' }, 'shipped')
     shop.change(id, { to: 'refunded', amount: 100, reference: 'b' })
@@ -148,7 +148,7 @@ describe('money', () => {
     expect(shop.balance(id)).toBe(1_580)
   })
 
-  test('that leaves twice is booked twice, and a write-off yields to what comes back', () => {
+  test('a refund plus a chargeback leaves a debt, and writing it off has no effect once the chargeback is voided', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ mug: 1 }), 'paid', 'refunded', {
       to: 'charged-back',
@@ -168,10 +168,10 @@ describe('money', () => {
   })
 })
 
-describe('a credit', () => {
+describe('voiding a credit', () => {
   const voidRefund = { to: 'refund-voided', reference: 'b' } as const
 
-  test('goes with its mistaken refund, and the invoice is issued anew', () => {
+  test('voiding a mistaken refund also voids its credit, and the invoice is reissued', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ vase: 1 }), 'paid', 'shipped')
     shop.change(id, { to: 'refunded', amount: 9_000, reference: 'b' }, voidRefund, {
@@ -182,7 +182,7 @@ describe('a credit', () => {
     expect(shop.sumDocuments(id)).toEqual({ 19: 9_590 })
   })
 
-  test('that ended the wrong order gives it its stock, its code and an invoice again', () => {
+  test('voiding a full refund of the wrong order restores that order with its stock, its discount code and an invoice', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ vase: 1 }, { discountCode: 'TEN' }), 'paid')
     shop.change(id, { to: 'refunded', reference: 'b' }, voidRefund)
@@ -192,28 +192,31 @@ describe('a credit', () => {
     expect(shop.voter.shop.discounts.get('TEN')!.uses).toBe(1)
   })
 
-  test.for([3_000, 10_490])('counts once if staff void their copy of a refund of %i at Stripe', (amount) => {
-    const shop = new LedgerShop()
-    const order = shop.create({ vase: 1 })
-    const session = {
-      gateway: 'stripe',
-      provider: 'Stripe',
-      id: 'cs_1',
-      amount: 10_490,
-      isLive: false,
-      status: 'paid',
-      payment: 'pi_1',
-    } as const
-    shop.run({ kind: 'payment.session', order, session })
-    shop.change(order, 'shipped', { to: 'refunded', amount, reference: 'b' })
-    const refund = { id: 're_1', token: null, amount, status: 'succeeded', failure: null } as const
-    shop.run({ kind: 'payment.refunds', order, payment: 'pi_1', refunds: [refund] })
-    shop.change(order, voidRefund)
-    expect(shop.balance(order)).toBe(0)
-    expect(shop.sumDocuments(order)).toEqual({ 19: 10_490 - amount })
-  })
+  test.for([3_000, 10_490])(
+    'if staff and Stripe both record a refund of %i, voiding the staff’s entry leaves it counted once',
+    (amount) => {
+      const shop = new LedgerShop()
+      const order = shop.create({ vase: 1 })
+      const session = {
+        gateway: 'stripe',
+        provider: 'Stripe',
+        id: 'cs_1',
+        amount: 10_490,
+        isLive: false,
+        status: 'paid',
+        payment: 'pi_1',
+      } as const
+      shop.run({ kind: 'payment.session', order, session })
+      shop.change(order, 'shipped', { to: 'refunded', amount, reference: 'b' })
+      const refund = { id: 're_1', token: null, amount, status: 'succeeded', failure: null } as const
+      shop.run({ kind: 'payment.refunds', order, payment: 'pi_1', refunds: [refund] })
+      shop.change(order, voidRefund)
+      expect(shop.balance(order)).toBe(0)
+      expect(shop.sumDocuments(order)).toEqual({ 19: 10_490 - amount })
+    },
+  )
 
-  test('of what was left to ship makes it to ship again, if its stock is still there', () => {
+  test('voiding the refund of an unshipped item makes it due to ship again, which needs its stock unless staff override that', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ mug: 1, vase: 1 }), 'paid', { to: 'shipped', lines: [unit(0)] })
     shop.change(id, { to: 'refunded', lines: [unit(1)], reference: 'b' })
@@ -227,7 +230,7 @@ describe('a credit', () => {
     expect(shop.balance(id)).toBe(0)
   })
 
-  test('does not make units to ship that have left', () => {
+  test('a refund can’t be voided while its units are overshipped, because they would ship twice', () => {
     const shop = new LedgerShop()
     const refund = { to: 'refunded', amount: 10_490, reference: 'b' } as const
     const id = shop.change(shop.create({ vase: 1 }), 'paid', refund, hasLeft)
@@ -238,14 +241,14 @@ describe('a credit', () => {
     expect(shop.stock('vase')).toBe(9)
   })
 
-  test('goes with its refund also after a chargeback', () => {
+  test('voiding a refund also voids its credit if the order has had a chargeback since', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ vase: 1 }), 'paid', 'shipped')
     shop.change(id, { to: 'refunded', amount: 3_000, reference: 'b' }, 'charged-back', voidRefund)
     expect(shop.balance(id)).toBe(10_490)
   })
 
-  test('is voided once, unless a later change builds on it', () => {
+  test('voiding a credit twice has no further effect, and a credit can’t be voided if a later change depends on it', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ vase: 1 }), 'shipped', { to: 'credited', amount: 10_490 })
     for (const _ of [1, 2]) shop.change(id, { to: 'voided', entry: 3 })
@@ -257,7 +260,7 @@ describe('a credit', () => {
   })
 })
 
-test('a write-off can be voided, pays nothing out, and does not cover a later debt', () => {
+test('a write-off can be voided, never makes a refund due, and does not cover a later debt', () => {
   const shop = new LedgerShop()
   const id = shop.change(shop.create({ vase: 2 }), { to: 'paid', amount: 10_000 }, 'shipped', 'written-off')
   expect(() => shop.change(id, { to: 'refunded', lines: [unit(0)] })).toThrow('no refund is due')
@@ -267,7 +270,7 @@ test('a write-off can be voided, pays nothing out, and does not cover a later de
   expect(shop.balance(id)).toBe(10_490)
 })
 
-test('an order that is canceled and reopened in review keeps its one invoice', () => {
+test('an order that is canceled and reopened during the review after a restore keeps its original invoice', () => {
   const shop = new LedgerShop()
   const order = shop.change(shop.create({ vase: 1 }), 'paid')
   shop.voter.shop.orders.rewrite(putInReview(shop.get(order)), null)
@@ -276,7 +279,7 @@ test('an order that is canceled and reopened in review keeps its one invoice', (
   expect(shop.listDocuments(order).map(({ total }) => total)).toEqual([10_490])
 })
 
-test('a dispute keeps the customer’s data, until staff end its hold', () => {
+test('an erased customer’s contact stays on a disputed order until staff end the dispute’s hold', () => {
   const shop = new LedgerShop()
   const order = shop.change(shop.create({ mug: 1 }), 'paid', 'shipped')
   const dispute = { id: 'dp_1', payment: 'pi_1', amount: 1_680, reason: '' }
@@ -290,7 +293,7 @@ test('a dispute keeps the customer’s data, until staff end its hold', () => {
   expect(listUnresolved(shop)).toEqual([])
 })
 
-test('a credit note names the buyer of its invoice, although the order was corrected', () => {
+test('a credit note has the same buyer as its invoice, even if the order’s contact was corrected since', () => {
   const shop = new LedgerShop()
   const order = shop.change(shop.create({ mug: 1 }), 'paid')
   shop.run({ kind: 'order.correct', order, contact: { ...buyerContact, name: 'Erika Gabler' } })
@@ -298,7 +301,7 @@ test('a credit note names the buyer of its invoice, although the order was corre
   expect(shop.listDocuments(order)).toMatchObject([{ buyer }, { buyer }])
 })
 
-test('an order that is paid on delivery expires, unless it is confirmed, edited or shipped', () => {
+test('an order that is paid on delivery expires, unless staff confirm, edit or ship it', () => {
   const shop = new LedgerShop()
   const [left, packed, confirmed, edited, shipped] = [1, 2, 3, 4, 5].map(() => shop.place({ mug: 1 }))
   shop.run({ kind: 'order.confirm', order: confirmed! })

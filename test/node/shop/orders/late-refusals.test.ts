@@ -25,7 +25,7 @@ async function readChanges({ cluster, voters }: Customer): Promise<ShopEvent[]> 
 
 const lateRefusal = { order: { status: 'refused', isRefusedLate: true, contact } }
 
-test('a refusal that the response reports is not late, even if it took the outbox', async () => {
+test('a refusal that the shopper gets in the response is not marked as late, even if the order went through the outbox', async () => {
   const customer = await newCustomerWithCart()
   const { cluster } = customer
   expect((await customer.place('fast', unknownCode)).order.status).toBe('refused')
@@ -40,7 +40,7 @@ test('a refusal that the response reports is not late, even if it took the outbo
   expect(await readChanges(customer)).toEqual([])
 })
 
-test('a refusal after an outage is marked once, although every replica proposes the order', async () => {
+test('an order that is refused after an outage is marked as refused late once, although every replica of the cart proposes it', async () => {
   const customer = await newCustomerWithCart(3)
   customer.loseVoters()
   expect((await customer.place('key', unknownCode)).order.status).toBe('pending')
@@ -50,7 +50,7 @@ test('a refusal after an outage is marked once, although every replica proposes 
   expect(await readChanges(customer)).toMatchObject([lateRefusal])
 })
 
-test('a refusal without lines gets its contact if only the response was lost, even on a crash', async () => {
+test('if the response with a refusal is lost and the home server crashes, the refusal is still marked as late, with the shopper’s contact', async () => {
   const customer = await newCustomerWithCart()
   const { cluster, home } = customer
   const hash = await customer.hash()
@@ -65,7 +65,7 @@ test('a refusal without lines gets its contact if only the response was lost, ev
   expect(await readChanges(customer)).toMatchObject([lateRefusal])
 })
 
-test('a replica marks the refusal if the home server never returns', async () => {
+test('if the home server never returns, a replica of the cart marks its pending order’s refusal as late', async () => {
   const customer = await newCustomerWithCart(2)
   const { cluster, homes, user, voters } = customer
   const home = await cluster.findHome(user, customer.home)

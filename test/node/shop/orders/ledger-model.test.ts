@@ -93,7 +93,7 @@ function expectNoRefundForGoods({ shop, models }: Story): void {
   }
 }
 
-test('money, goods and documents follow the model, and what has happened is never refused', () => {
+test('in random order histories, money, goods and documents match a reference model, and no payment or departed parcel is refused', () => {
   const missed = new Set([...moneyEvents, ...goodsEvents, ...otherEvents])
   for (let run = seed; run < seed + cases(300, 12); run += 1) {
     const story = new Story(run)
@@ -120,7 +120,7 @@ test('money, goods and documents follow the model, and what has happened is neve
   expect([...missed].slice(cases(0, 3))).toEqual([])
 })
 
-test('an event of money and one of goods give the same balances in either sequence', () => {
+test('a payment event and a goods event, such as a chargeback and a shipment, give the same balances in either sequence', () => {
   let compared = 0
   for (let run = seed; run < seed + cases(400, 12); run += 1) {
     const [one, other] = [false, true].map((isSwapped) => {

@@ -192,7 +192,7 @@ const file = new URL('../../../cases/totals.json', import.meta.url)
 const { cases: totalsCases } = JSON.parse(readFileSync(file, 'utf8')) as { cases: Case[] }
 
 test.for(totalsCases.filter(({ refunds }) => refunds !== undefined))(
-  'refunds $name',
+  'the refunds match the expected amounts for: $name',
   ({ prices, refunds = [], expected, ...input }) => {
     const order = new PricedOrder(createStateMachine(), { ...input, pricesIncludeTax: prices === 'gross' })
     order.change({ to: 'paid' })
@@ -218,7 +218,7 @@ test('a refund without an amount returns one payment at a time', () => {
   expect(order.restocked).toEqual([3])
 })
 
-test('units restocked by canceling can’t be returned again, even if goodwill credited their value', () => {
+test('units that a cancellation restocked can’t be returned again, even if a goodwill credit had covered their value', () => {
   const order = walk({ to: 'paid' }, { to: 'credited', amount: 3_490 }, { to: 'cancelled' })
   expect(order.change({ to: 'refunded', lines: units(3), restock: true }).result).toMatchObject({
     data: { max: 0 },
@@ -226,7 +226,7 @@ test('units restocked by canceling can’t be returned again, even if goodwill c
   expect(order.restocked).toEqual([3])
 })
 
-test('a credit that cancels or settles an order also publishes that status', () => {
+test('a credit that cancels an order or makes it fully paid also publishes an event for that status', () => {
   expect(walk({ to: 'credited', lines: units(3), shipping: true }).listEvents()).toEqual([
     'credited',
     'cancelled',
@@ -240,12 +240,12 @@ test('a credit that cancels or settles an order also publishes that status', () 
   expect(settled.record).toMatchObject({ status: 'paid', payment: 'paid' })
 })
 
-test('returning a short payment forgives nothing', () => {
+test('refunding a partial payment leaves the order’s full total due', () => {
   const { record } = walk({ to: 'paid', amount: 500 }, { to: 'refunded', amount: 500 })
   expect(getLedger(record)).toMatchObject({ status: 'placed', credited: 0, balance: 3_490 })
 })
 
-test('a reference that is repeated with other items or another amount is a conflict', () => {
+test('reusing a reference for other items or another amount is a conflict', () => {
   const refund = { to: 'refunded', reference: 're', lines: units(1) } as const
   const credit = { to: 'credited', reference: 'cr', amount: 5 } as const
   const order = walk({ to: 'paid' }, refund, credit, refund, credit, {
@@ -262,13 +262,13 @@ test('a reference that is repeated with other items or another amount is a confl
   expect(order.record.history).toHaveLength(5)
 })
 
-test('all that was paid can still be refunded when the history is full', () => {
+test('an order whose history has reached its limit can still be refunded in full', () => {
   const order = walk({ to: 'paid' }, ...Array<OrderChange>(97).fill({ to: 'refunded', amount: 1 }))
   expect(order.change({ to: 'refunded', amount: 1 }).result.ok).toBe(false)
   expect(order.change({ to: 'refunded', amount: 3_393 }).order).toMatchObject({ status: 'refunded' })
 })
 
-test('the parcel lacks the units that were credited before shipping, but not later returns', () => {
+test('an order’s shipped lines exclude units that were credited before shipping, but include units that were returned later', () => {
   const { record } = walk(
     { to: 'credited', lines: units(1) },
     { to: 'shipped' },
@@ -278,7 +278,7 @@ test('the parcel lacks the units that were credited before shipping, but not lat
   expect(countReturned(record)).toEqual([2])
 })
 
-test('best sellers count neither discounts nor returned units', () => {
+test('the list of best sellers subtracts discounts and returned units', () => {
   const voter = createStateMachine()
   const lines = [...vases.lines, { unitPrice: 5_000, quantity: 1, rate: '7' }]
   const order = new PricedOrder(voter, { ...vases, lines, discount: { percent: '10' } })
@@ -286,7 +286,7 @@ test('best sellers count neither discounts nor returned units', () => {
   expect(summarize(voter.shop, '2026').best).toMatchObject([{ title: 'Item 0', quantity: 2, total: 1_800 }])
 })
 
-test('a corrected contact is erased too, once a refund closes the order', () => {
+test('if an erased customer’s contact is corrected, it is still erased once a refund closes the order', () => {
   const voter = createStateMachine()
   const order = new PricedOrder(voter, vases)
   const correct = (country: string) =>

@@ -109,7 +109,7 @@ const combinations = choices.reduce<Filter[]>(
   [{}],
 )
 
-test('every combination of filters is complete, and sorts only a bounded list of orders', () => {
+test('every combination of filters lists all matching orders, and no query scans or sorts an unbounded number of rows', () => {
   const { shop } = memoryStores()
   const all = insertOrders(shop, 60, (number) => ({
     ...createOrder(number),
@@ -128,7 +128,7 @@ test('every combination of filters is complete, and sorts only a bounded list of
   expect(statements.filter((sql) => findUnboundedSteps(database, sql).length > 0)).toEqual([])
 })
 
-test('a read examines a bounded number of orders, however few of them match', () => {
+test('one read of a list examines a bounded number of orders, however few of them match', () => {
   const { shop } = memoryStores()
   const all = insertOrders(shop, ordersExaminedMax * 2 + 100)
   const connection = shop['connection']
@@ -263,7 +263,7 @@ test('searches, counts and erasure reach the oldest of many orders', () => {
   })
 })
 
-test('the first page of a search has the oldest customer, and then the oldest product', () => {
+test('the first page of a search lists matches in the contact first, then matches in the items, even among the oldest orders', () => {
   const { shop } = memoryStores()
   const count = 2 * scanLengths.indexed + 10
   const all = insertOrders(shop, count, (number) => ({
@@ -277,7 +277,7 @@ test('the first page of a search has the oldest customer, and then the oldest pr
   expect(next).toBeNull()
 })
 
-test('the primary sends a search to another voter, and answers it itself if that is cut off', async () => {
+test('the primary delegates a search to another voter, and runs it itself if that voter is unreachable', async () => {
   const cluster = await stockedCluster(3)
   await cluster.waitForVoters()
   const primary = cluster.primary!

@@ -7,7 +7,7 @@ import type { Sku, VariantId } from '#util/ids.ts'
 import { newCustomer } from './customer.ts'
 
 describe('placing', () => {
-  test('the cart that was agreed to becomes an order, and is empty afterwards', async () => {
+  test('the cart that the shopper confirmed becomes an order, and is empty afterward', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP', 2)
     await customer.add('SHADE')
@@ -26,7 +26,7 @@ describe('placing', () => {
     expect(customer.outbox()).toEqual([])
   })
 
-  test('emits one event, with the contact', async () => {
+  test('placing an order emits one event, which includes the contact', async () => {
     const customer = await newCustomer()
     const received = customer.listen()
     await customer.add('LAMP')
@@ -35,7 +35,7 @@ describe('placing', () => {
     expect(received).toEqual([order])
   })
 
-  test('costs the home server one write-behind, and succeeds on a full disk', async () => {
+  test('an order succeeds even if the home server’s disk is full, and its items stay out of the cart after a restart', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
     customer.home.running.disk.fill(['local'])
@@ -67,7 +67,7 @@ describe('placing', () => {
     expect(customer.items()).toEqual({ SHADE: 1 })
   })
 
-  test('the lock is released soon if the order does not commit', async () => {
+  test('the cart’s lock is released soon if the order does not commit', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
     customer.loseVoters()
@@ -93,7 +93,7 @@ describe('placing', () => {
 })
 
 describe('refusals are committed to the log', () => {
-  test('empty cart', async () => {
+  test('an order for an empty cart is refused', async () => {
     const customer = await newCustomer()
     const { order } = await customer.place('key-1')
     expect(order).toMatchObject({ status: 'refused', reason: 'empty-cart' })
@@ -102,7 +102,7 @@ describe('refusals are committed to the log', () => {
     expect(customer.decided()).toHaveLength(1)
   })
 
-  test('cart changed: the response includes the cart, which is unchanged', async () => {
+  test('an order for a cart that has changed is refused, and the response includes the untouched cart', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
     const hash = await customer.hash()
@@ -113,7 +113,7 @@ describe('refusals are committed to the log', () => {
     expect(customer.items()).toEqual({ LAMP: 1, SHADE: 1 })
   })
 
-  test('price changed: the entries are back in the cart', async () => {
+  test('an order whose price has changed is refused, and its items are back in the cart', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
     const hash = await customer.hash()
@@ -128,7 +128,7 @@ describe('refusals are committed to the log', () => {
     await customer.cluster.waitFor('the outbox is empty', () => customer.outbox().length === 0)
   })
 
-  test('price changed on the home server too: the shown hash still carries the old prices', async () => {
+  test('an order is refused with the old and new prices even if the home server has only the new price, because the cart token has the old one', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
     const hash = encodeCartToken([{ variant: 'LAMP', quantity: 1, unitPrice: 900 }], 'USD')
@@ -143,7 +143,7 @@ describe('refusals are committed to the log', () => {
     expect((await customer.place('key-3', { hash: await customer.hash() })).order.status).toBe('placed')
   })
 
-  test('an incomplete cart that differs is neither placed nor refused', async () => {
+  test('if the home server’s copy of the cart may be incomplete and differs from what the shopper saw, the order is neither placed nor refused', async () => {
     const customer = await newCustomer(3)
     for (const home of customer.homes) home.kill()
     customer.home.start()
@@ -154,7 +154,7 @@ describe('refusals are committed to the log', () => {
     expect((await customer.place('key-1', { hash: await customer.hash() })).order.status).toBe('placed')
   })
 
-  test('without a primary, a cart that differs is neither placed nor refused', async () => {
+  test('without a primary, an order whose cart differs from what the shopper saw is neither placed nor refused', async () => {
     const customer = await newCustomer()
     customer.loseVoters()
     await expect(customer.place('key-1')).rejects.toMatchObject({ code: 'no-primary' })
@@ -165,7 +165,7 @@ describe('refusals are committed to the log', () => {
   })
 })
 
-describe('one key, one order', () => {
+describe('one idempotency key makes one order', () => {
   test('a retry gets the first result, even if the cart has changed', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
@@ -180,7 +180,7 @@ describe('one key, one order', () => {
     expect(customer.decided()).toHaveLength(1)
   })
 
-  test('a retry without a primary does not hide what was added since the order', async () => {
+  test('retrying a placed order without a primary does not hide the items that were added to the cart since', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
     await customer.place('key-1', { hash: '*' })
@@ -213,7 +213,7 @@ describe('one key, one order', () => {
     expect(customer.decided()).toHaveLength(1)
   })
 
-  test('two keys at once: one order has the entries, the other finds an empty cart', async () => {
+  test('of two concurrent orders with different keys, one gets the cart’s items, and the other finds the cart empty', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
     const both = Promise.all([customer.order('one'), customer.order('two')])
@@ -222,7 +222,7 @@ describe('one key, one order', () => {
   })
 
   test.each(['while it is decided', 'afterwards', 'while it is pending'])(
-    'another body under the key is refused: %s',
+    'reusing an order’s idempotency key for another request is refused (%s)',
     async (when) => {
       const customer = await newCustomer()
       await customer.add('LAMP', 2)
@@ -239,7 +239,7 @@ describe('one key, one order', () => {
     },
   )
 
-  test('two home servers, one key, two carts: one order, and only sold entries are removed', async () => {
+  test('if two home servers check out different carts under one key, one order is placed, and only its items leave the cart', async () => {
     const customer = await newCustomer(2)
     await customer.add('LAMP')
     const [one, two] = await customer.separateHomes()
@@ -254,7 +254,7 @@ describe('one key, one order', () => {
     expect(customer.decided()).toHaveLength(1)
   })
 
-  test('two home servers, one key, two bodies: first commit wins, the other gets key-reused', async () => {
+  test('if two home servers get different requests with one key, the first to commit wins, and the other gets key-reused', async () => {
     const customer = await newCustomer(2)
     const [one, two] = await customer.separateHomes()
     for (const home of [one, two]) await customer.add('LAMP', 1, home)
@@ -268,7 +268,7 @@ describe('one key, one order', () => {
 })
 
 describe('errors mean that nothing was ordered', () => {
-  test('without a primary, a failure to record the intent leaves no trace', async () => {
+  test('without a primary, an order that can’t be stored as pending leaves no trace', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
     customer.loseVoters()
@@ -284,7 +284,7 @@ describe('errors mean that nothing was ordered', () => {
     expect((await customer.place('key-1')).order.status).toBe('placed')
   })
 
-  test('a proposed order may still commit if recording its intent fails', async () => {
+  test('an order that was proposed may still commit even if storing it as pending fails', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
     customer.dropResponses()
@@ -297,7 +297,7 @@ describe('errors mean that nothing was ordered', () => {
     expect(customer.decided()).toHaveLength(1)
   })
 
-  test('an overloaded log rejects the order, and no entries are reserved', async () => {
+  test('an overloaded log rejects the order, and no cart entries stay reserved', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
     const { log } = customer.home.parts

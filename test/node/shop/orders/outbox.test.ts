@@ -12,7 +12,7 @@ function entry(number: number, stage: OutboxEntry['stage'], more: Partial<Outbox
 }
 
 describe('planOutbox', () => {
-  test('nothing to do', () => {
+  test('an empty outbox has nothing to do', () => {
     expect(planOutbox([], nowMs)).toEqual({ send: [], complete: [], wakeAtMs: null })
   })
 
@@ -30,7 +30,7 @@ describe('planOutbox', () => {
     expect(plan).toEqual({ send: [orderId(2), orderId(6)], complete: [orderId(4)], wakeAtMs: null })
   })
 
-  test('wakes at the earliest due time', () => {
+  test('the outbox wakes up when the earliest retry is due', () => {
     const waiting = [
       entry(1, 'open', { dueAtMs: nowMs + 500 }),
       entry(2, 'committed', { dueAtMs: nowMs + 200 }),
@@ -39,12 +39,12 @@ describe('planOutbox', () => {
     expect(planOutbox(waiting, nowMs)).toEqual({ send: [], complete: [], wakeAtMs: nowMs + 200 })
   })
 
-  test('urgent orders go before older ones', () => {
+  test('orders for which a request is waiting are proposed before older orders', () => {
     const plan = planOutbox([entry(1, 'open'), entry(2, 'open', { urgent: true }), entry(3, 'open')], nowMs)
     expect(plan.send).toEqual([orderId(2), orderId(1), orderId(3)])
   })
 
-  test('limits the proposals in flight', () => {
+  test('the number of proposals in flight is limited', () => {
     const underWay = Array.from({ length: sendsInFlightMax - 2 }, (_, index) => entry(index, 'proposing'))
     const open = Array.from({ length: 5 }, (_, index) => entry(1_000 + index, 'open'))
     expect(planOutbox([...underWay, ...open], nowMs).send).toHaveLength(2)

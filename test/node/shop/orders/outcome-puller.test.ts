@@ -27,7 +27,7 @@ async function withLamp(cluster: SimulatedCluster): Promise<Customer> {
 const isEmpty = (customer: Customer, at: Host): boolean => Object.keys(customer.items(at)).length === 0
 
 test.each(['voters', 'non-voters'])(
-  'an order writes no cart on %s, and the next edit is sent only once',
+  'placing an order does not write or replicate the cart on %s, and the next edit of the cart is pushed only once',
   async (role) => {
     const cluster = await stockedCluster(3, { hasOwnVoters: role === 'non-voters' })
     const customer = await withLamp(cluster)
@@ -53,7 +53,7 @@ test.each(['voters', 'non-voters'])(
 )
 
 test.each([false, true])(
-  'a non-voter that crashes writing a sale has the sale and the watermark, or neither (after the write: %s)',
+  'after a non-voter crashes while storing a sale, it has both the sale and its position in the outcomes, or neither (write completed: %s)',
   async (after) => {
     const cluster = await stockedCluster(3, { hasOwnVoters: true })
     const customer = await withLamp(cluster)
@@ -78,7 +78,7 @@ test.each([false, true])(
   },
 )
 
-test('a replica that missed an outcome learns of the sale with the next edit', async () => {
+test('a cart’s replica that missed an order’s outcome learns of the sale with the cart’s next edit', async () => {
   const cluster = await stockedCluster(3, { hasOwnVoters: true })
   const customer = await withLamp(cluster)
   const serving = await cluster.findHome(customer.user, customer.home)
@@ -90,7 +90,7 @@ test('a replica that missed an outcome learns of the sale with the next edit', a
   expect(customer.items(other)).toEqual({ SHADE: 1 })
 })
 
-test('a home server behind the log hides what it has sold, even after it reloads the cart', async () => {
+test('a home server that has not applied an order yet hides the sold items, even after it reloads the cart', async () => {
   const cluster = await stockedCluster(3)
   const customer = await withLamp(cluster)
   const home = await cluster.findHome(customer.user, customer.home)
@@ -102,7 +102,7 @@ test('a home server behind the log hides what it has sold, even after it reloads
   expect(await cluster.run(home.api.carts.view(customer.user))).toMatchObject({ items: [], complete: true })
 })
 
-test('a new home server reports a cart as incomplete until the voters tell it what is sold', async () => {
+test('a new home server reports a cart as incomplete until the voters have confirmed which of its items are sold', async () => {
   const cluster = await stockedCluster(3, { hasOwnVoters: true })
   const customer = await withLamp(cluster)
   await cluster.waitFor('earlier server sets are forgotten', () =>
@@ -123,7 +123,7 @@ test('a new home server reports a cart as incomplete until the voters tell it wh
   expect(await view()).toMatchObject({ total: 0, complete: true })
 })
 
-test('the outcomes of many large orders are split into messages that fit a frame', async () => {
+test('the outcomes of many large orders are split into messages that each fit a network frame', async () => {
   const cluster = await stockedCluster(1)
   const node = cluster.host('n1')
   const customer = await withLamp(cluster)
@@ -159,7 +159,7 @@ test('a corrupt cart does not block the outcomes of other orders', async () => {
 })
 
 test.each(['voter', 'non-voter'])(
-  'a %s that takes a cart over shows no sold entries, even before it pulls the outcome',
+  'a %s that becomes a cart’s home server shows no sold items, even before it has pulled the order’s outcome',
   async (role) => {
     const cluster = await stockedCluster(3, { hasOwnVoters: role === 'non-voter' })
     const customer = await withLamp(cluster)
@@ -182,7 +182,7 @@ test.each(['voter', 'non-voter'])(
 )
 
 test.each(['voter', 'non-voter'])(
-  'a %s that takes over a merged guest cart hides what the account bought',
+  'a %s that becomes the home server of a guest’s merged cart hides the items that the account has bought',
   async (role) => {
     const cluster = await stockedCluster(3, { hasOwnVoters: role === 'non-voter' })
     const guest = await withLamp(cluster)
@@ -199,7 +199,7 @@ test.each(['voter', 'non-voter'])(
   },
 )
 
-test('a non-voter hides sold entries that reach it only after it has taken the cart over', async () => {
+test('a non-voter hides sold items that are replicated to it only after it has become the cart’s home server', async () => {
   const cluster = await stockedCluster(3, { hasOwnVoters: true })
   await cluster.waitFor('earlier server sets are forgotten', () =>
     cluster.hosts.every(({ stores }) => stores.shop.members.placements().length === 1),
@@ -220,7 +220,7 @@ test('a non-voter hides sold entries that reach it only after it has taken the c
   expect(await view()).toMatchObject({ items: [], complete: true })
 })
 
-test('a voter that becomes a non-voter pulls the sales that it used to look up', async () => {
+test('a voter that becomes a non-voter pulls the sales that it used to look up in its own order table', async () => {
   const cluster = await stockedCluster(3)
   const customer = await withLamp(cluster)
   const { order } = await customer.place('key-1')

@@ -90,37 +90,40 @@ test.each([
   [{ q: 'ada', status: 'placed', from: createdAt(0) }, adas],
   [{ q: 'nowhere', oldest: true }, []],
   [{ open: 'paid', status: 'placed', user, to: createdAt(count), q: 'p1@' }, [orderId(1)]],
-] as const)('orders with %j', (filter, ids) => {
-  const { pages, testedRowsMax } = readOverdue(pageReport, (cursor) => ({
-    ...filter,
-    limit: 50,
-    cursor,
-    timeline: null,
-  }))
-  expect(pages.flatMap(({ items }) => items.map(({ id }) => id))).toEqual(ids)
-  // A step may end one pass and begin the next.
-  expect(testedRowsMax).toBeLessThan(2 * sliceLengths.first)
-})
+] as const)(
+  'a search of orders with %j that runs out of time continues from its cursor, and finds each match once',
+  (filter, ids) => {
+    const { pages, testedRowsMax } = readOverdue(pageReport, (cursor) => ({
+      ...filter,
+      limit: 50,
+      cursor,
+      timeline: null,
+    }))
+    expect(pages.flatMap(({ items }) => items.map(({ id }) => id))).toEqual(ids)
+    // A step may end one pass and begin the next.
+    expect(testedRowsMax).toBeLessThan(2 * sliceLengths.first)
+  },
+)
 
-test('orders with filters and no search', () => {
+test('a filtered list of orders that runs out of time continues from its cursor, and lists each match once', () => {
   const query = { open: 'unpaid', from: createdAt(0), limit: 200, timeline: null } as const
   const { pages } = readOverdue(pageReport, (cursor) => ({ ...query, cursor }))
   expect(pages[0]?.items).toHaveLength(sliceLengths.first / 10)
   expect(pages.flatMap(({ items }) => items)).toHaveLength(count / 10)
 })
 
-test('customers', () => {
+test('a search of customers that runs out of time continues from its cursor, and finds each match once', () => {
   const { pages, testedRowsMax } = readOverdue(customerReport, (cursor) => ({ q: 'ada', limit: 50, cursor }))
   expect(pages.flatMap(({ items }) => items.map(({ id }) => id))).toEqual([orderId(count), orderId(1)])
   expect(testedRowsMax).toBe(1)
 })
 
-test('a step of a search examines a bounded number of orders, also if SQLite can rule none out', () => {
+test('one step of a search examines a bounded number of orders, even if SQLite’s prefilter rules none out', () => {
   const query = { q: 'x.test test zz', limit: 50, timeline: null }
   expect(readOverdue(pageReport, (cursor) => ({ ...query, cursor })).testedRowsMax).toBe(scanLengths.indexed)
 })
 
-test('the orders of a person to erase', () => {
+test('the search for the orders of a person to erase examines a bounded number of contacts per step, and finds their order', () => {
   const request = { email: `p${count}@x.test`, account: null, limit: 9 }
   const { pages, testedRowsMax } = readOverdue(personOrdersReport, (afterIndex = 0) => ({
     ...request,
@@ -130,7 +133,7 @@ test('the orders of a person to erase', () => {
   expect(testedRowsMax).toBe(contactsPerStep)
 })
 
-test('open balances', () => {
+test('a list of open balances that runs out of time continues from its cursor, and lists the same orders', () => {
   const before = createdAt(count + 1)
   const { pages } = readOverdue(balancePageReport, (after = 0) => ({ before, after }))
   const { items } = runReport(getShop(), balancePageReport, { before, after: 0 })

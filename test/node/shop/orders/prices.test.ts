@@ -29,7 +29,7 @@ const cart = fc.uniqueArray(
 )
 
 describe('the cart token', () => {
-  test('carries the prices, independent of line order', () => {
+  test('the cart token contains the prices, and does not depend on the order of the lines', () => {
     fc.assert(
       fc.property(cart, fc.integer({ min: 0, max: 29 }), price, (lines, at, other) => {
         const shown = encodeCartToken(lines, 'USD')
@@ -46,7 +46,7 @@ describe('the cart token', () => {
     )
   })
 
-  test('is bounded, and omits the prices of a cart that is too large to order', () => {
+  test('the cart token has a bounded size, and omits the prices of a cart that is too large to order', () => {
     const lines = (count: number) =>
       Array.from({ length: count }, (_, index) => ({
         variant: `s${index}`,
@@ -79,7 +79,7 @@ async function nextHome(customer: Customer): Promise<Host> {
 }
 
 describe('a changed price', () => {
-  test('is reported with old and new price on any home server; ordering again accepts it', async () => {
+  test('any home server reports a changed price with its old and new value, and ordering again accepts the new price', async () => {
     const customer = await newCustomer(2)
     await customer.add('LAMP', 2)
     await customer.add('SHADE')
@@ -96,7 +96,7 @@ describe('a changed price', () => {
     expect(again.order).toMatchObject({ status: 'placed', total: 2_450 })
   })
 
-  test('leaves no entries reserved if the home server crashes right after the refusal', async () => {
+  test('a refusal for a changed price leaves no cart entries reserved, even if the home server crashes right after it', async () => {
     const customer = await newCustomer(2)
     const { cluster, user, home, homes } = customer
     await customer.add('LAMP', 2)
@@ -131,7 +131,7 @@ describe('a changed price', () => {
 })
 
 describe('entries that were sold', () => {
-  test('a second key for the same cart is refused with its order, even after a takeover', async () => {
+  test('ordering the same cart again with a new key is refused and names the first order, even at another home server', async () => {
     const customer = await newCustomer(2)
     await customer.add('LAMP')
     const hash = await customer.hash()
@@ -145,7 +145,7 @@ describe('entries that were sold', () => {
     expect(customer.decided().filter(({ status }) => status === 'placed')).toHaveLength(1)
   })
 
-  test('two home servers check out one cart: one order, and one refusal that names it', async () => {
+  test('if two home servers check out the same cart, one order is placed, and the other is refused and names it', async () => {
     const customer = await newCustomer(2)
     await customer.add('LAMP')
     const [one, two] = await customer.separateHomes()
@@ -183,7 +183,7 @@ describe('money is exact', () => {
     expect((await customer.place('key-1')).order).toMatchObject({ status: 'placed', total: 0 })
   })
 
-  test('a total beyond the safe integers is too-large, and reserves nothing', async () => {
+  test('an order whose total exceeds the safe integers fails with too-large, and reserves no cart entries', async () => {
     const customer = await filled(priceAmountMax, 10)
     // Only a merge of many carts could reach this total, so fake impossible prices instead.
     const { variants } = customer.home.parts.stores.shop

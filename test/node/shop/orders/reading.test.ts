@@ -32,7 +32,7 @@ async function findNodes({ cluster, homes, user }: Customer): Promise<[Host, Hos
 }
 
 describe('reading', () => {
-  test('returns a committed order, with its contact, on any node', async () => {
+  test('any node returns a committed order, with its contact', async () => {
     const customer = await newCustomer(2)
     const { cluster, user } = customer
     await customer.add()
@@ -46,7 +46,7 @@ describe('reading', () => {
     expect(none).toEqual({ items: [], next: null, stale: false })
   })
 
-  test('a page fits into a message, however large its orders are', () => {
+  test('a page of orders fits into one message, however large its orders are', () => {
     const { shop } = createStateMachine()
     const line = { ...intentLine('lamp-sku', 1, 1_000), title: 'ランプ'.repeat(50) }
     shop.transaction(({ orders }) => {
@@ -64,7 +64,7 @@ describe('reading', () => {
     expect(new Set(found).size).toBe(60)
   })
 
-  test('fetches a pending order from its home server', async () => {
+  test('a pending order is fetched from its home server', async () => {
     const customer = await newCustomer(2)
     const { cluster, user, voters } = customer
     await customer.add()
@@ -118,7 +118,7 @@ describe('reading', () => {
     expect(list).toEqual({ items: [], next: null, stale: false })
   })
 
-  test('without a quorum, known orders are marked stale, and unknown ones not reported missing', async () => {
+  test('without a quorum, known orders are marked as stale, and unknown orders are not reported as missing', async () => {
     const customer = await newCustomer(2)
     const { cluster, user, voters } = customer
     await customer.add()
@@ -139,7 +139,7 @@ describe('reading', () => {
 })
 
 describe('cancelling', () => {
-  test('a placed order stays sold in the cart', async () => {
+  test('canceling a placed order does not put its items back into the cart', async () => {
     const customer = await newCustomer(2)
     const { cluster, user } = customer
     await customer.add()
@@ -154,7 +154,7 @@ describe('cancelling', () => {
     expect(customer.items(home)).toEqual({})
   })
 
-  test('a pending order: the entries return to the cart, and it is never placed', async () => {
+  test('canceling a pending order returns its items to the cart, and the order is never placed', async () => {
     const customer = await newCustomer()
     const { cluster, home, user } = customer
     await customer.add()
@@ -182,7 +182,7 @@ describe('cancelling', () => {
     expect((await customer.place('key-2')).order.status).toBe('placed')
   })
 
-  test('fails for another user’s order, and for a missing, refused or shipped one', async () => {
+  test('canceling fails for another user’s order, and for a missing, refused or shipped order', async () => {
     const customer = await newCustomer()
     const { cluster, user } = customer
     const { orders } = customer.home.api
@@ -198,7 +198,7 @@ describe('cancelling', () => {
     expect(customer.decided()).toHaveLength(2)
   })
 
-  test('shipping returns the contact, and fails for a shipped or unknown order', async () => {
+  test('shipping an order returns it with its contact, and changing a shipped or unknown order fails', async () => {
     const customer = await newCustomer()
     const { cluster } = customer
     const { orders } = customer.home.api

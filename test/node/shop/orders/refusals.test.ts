@@ -48,7 +48,7 @@ const causes: { readonly [reason: string]: (customer: Customer) => Promise<Order
 }
 
 test.each(Object.entries(causes))(
-  '%s is small in the log, in shop.db and in the cart',
+  'an order that is refused as %s takes little space in the log, in shop.db and in the cart',
   async (reason, cause) => {
     const customer = await newCustomerWithLargeCart()
     const request = { ...personal, hash: await cause(customer) }
@@ -79,7 +79,7 @@ test.each(Object.entries(causes))(
   },
 )
 
-test('one line that is not for sale is named, though more prices changed than a refusal names', async () => {
+test('a refusal lists an item that is no longer for sale first, even if more prices have changed than it can list', async () => {
   const customer = await newCustomerWithLargeCart()
   await customer.add('SHADE')
   const hash = await customer.hash()

@@ -56,7 +56,7 @@ async function startShop(quantity: number, limits: Partial<DiscountFields> = {})
   }
 }
 
-test('a reopened order takes its stock and its code once, and can expire again', async () => {
+test('a reopened order takes its stock and its discount code once, and can expire again', async () => {
   const { change, count, expire } = await startShop(3)
   await expire()
   for (const _ of [1, 2]) expect(await change({ to: 'reopened' })).toMatchObject({ status: 'placed' })
@@ -72,7 +72,7 @@ test('the order of an erased guest is not reopened', async () => {
   await expect(change({ to: 'reopened' })).rejects.toThrow(/erased/)
 })
 
-test('a late transfer pays the reopened order, which gets a new invoice for the voided one', async () => {
+test('a transfer that arrives after the expiry pays for the reopened order, which gets a new invoice', async () => {
   const { cluster, api, id, place, change, count, expire } = await startShop(2, { isOncePerCustomer: true })
   await cluster.run(api.orders.issueInvoice(id, 'Souk'))
   await expire()
@@ -88,7 +88,7 @@ test.for([
   [2, { usesMax: 1 }, 'used up'],
   [2, { isOncePerCustomer: true }, 'used up'],
 ] as const)(
-  'with %i in stock and a code with %j, a later order prevents it, unless staff ignore that',
+  'with %i in stock and a code with %j, an order can’t be reopened after another order took what it needs, unless staff override that',
   async ([quantity, limits, why]) => {
     const { place, change, count, expire } = await startShop(quantity, limits)
     await expire()
@@ -100,7 +100,7 @@ test.for([
   },
 )
 
-test('a cancellation can be undone, even after its refund, which is then due again', async () => {
+test('a canceled order can be reopened even after its refund, and the customer then owes the money again', async () => {
   const { change, count } = await startShop(1)
   await change({ to: 'paid', reference: 'payment' })
   await change({ to: 'cancelled' })

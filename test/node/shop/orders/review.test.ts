@@ -41,7 +41,7 @@ async function restoreShop() {
   return { ...createStaff(await restoredCluster(file, { nodes: 1 })), unpaid, shipped }
 }
 
-test('an old order does not expire before its release, and then has the whole time to pay', async () => {
+test('after a restore, an unpaid order does not expire until staff release it, and then gets a full new deadline', async () => {
   const { cluster, api, get, listReview, unpaid } = await restoreShop()
   const fresh = await place(cluster)
   expect(await listReview()).toEqual([unpaid])
@@ -56,7 +56,7 @@ test('an old order does not expire before its release, and then has the whole ti
   await cluster.waitFor('the old order expires', () => get(unpaid).status === 'cancelled')
 })
 
-test('what staff record again causes no event and no invoice, not even after the release', async () => {
+test('a payment that staff re-enter during the review after a restore causes no event and no invoice, even after the release', async () => {
   const { cluster, api, change, listEvents, unpaid } = await restoreShop()
   await change(unpaid, { to: 'paid', reference: 'transfer' })
   expect((await cluster.run(api.orders.list({ open: 'to-ship', limit: 10 }))).items).toEqual([])
@@ -67,7 +67,7 @@ test('what staff record again causes no event and no invoice, not even after the
   expect(await listInvoices(cluster)).toHaveLength(1)
 })
 
-test('a release can catch up on the events and documents, once', async () => {
+test('releasing an order from the review can publish its withheld events and issue its documents, and does so only once', async () => {
   const { cluster, api, change, listEvents, unpaid } = await restoreShop()
   await change(unpaid, { to: 'paid', reference: 'transfer' })
   await change(unpaid, { to: 'shipped' })
@@ -78,7 +78,7 @@ test('a release can catch up on the events and documents, once', async () => {
 })
 
 test.for([true, false])(
-  'an erasure waits until staff have decided on the invoice: %s',
+  'erasing the customer of an order in review waits until staff decide whether to issue its invoice (issued: %s)',
   async (issueDocuments) => {
     const { cluster, api, get, change, unpaid } = await restoreShop()
     const { name, email } = get(unpaid).contact!
@@ -92,7 +92,7 @@ test.for([true, false])(
   },
 )
 
-test('a finished order joins the review on a change, and only later credits get credit notes', async () => {
+test('a finished order is added to the review when it changes, and only credits after its release get credit notes', async () => {
   const { cluster, api, change, listReview, listEvents, unpaid, shipped } = await restoreShop()
   await change(shipped, { to: 'credited', reference: 'lost', amount: 1 })
   expect(await listReview()).toEqual([unpaid, shipped])
@@ -102,13 +102,13 @@ test('a finished order joins the review on a change, and only later credits get 
   expect(await listInvoices(cluster)).toMatchObject([{ kind: 'invoice' }, { kind: 'credit-note', total: 2 }])
 })
 
-test('an order that is deleted as spam leaves the review', async () => {
+test('an order that is deleted as spam is removed from the review after a restore', async () => {
   const { cluster, api, unpaid } = await restoreShop()
   await cluster.run(api.orders.delete(unpaid, 'Zoë'))
   expect(await cluster.run(api.review.get())).toEqual({ isOpen: true, orders: 0 })
 })
 
-test('a recovery puts the open orders in review, and those that were still pending in a cart', async () => {
+test('a recovery puts the open orders in review, and also the orders that were still pending in a cart', async () => {
   const cluster = await stockedCluster(3, { nodeConfig: { orderWaitMs: 1_000 } })
   const placed = await place(cluster)
   const guest = cluster.guest()

@@ -118,7 +118,7 @@ test.for<[string, Partial<OrderRecord>]>([
   ['S-000001', { staffMetadata: { case: 'RMA-S-000001' } }],
   ['S000001', { lines: [intentLine('S000001', 1, 1)] }],
   ['1Z9990001', { tracking: { 1: { tracking: '1Z9990001, 1Z9990002' } } }],
-])('the order with the key %s does not hide one with %j', ([q, fields]) => {
+])('a search for the key %s of one order also finds another order that mentions it in %j', ([q, fields]) => {
   expect(search(createShop([samples[0]!, fields]), { q })).toEqual(expect.arrayContaining([1, 2]))
 })
 
@@ -134,7 +134,7 @@ test.each(['joann@x.test', 'zoë@möbel.test', 'own@bücher.test', 'S-000002', '
   },
 )
 
-test('each change of an indexed order reaches the tables, and an erasure leaves nothing personal', () => {
+test('each change of an indexed order updates the search tables, and an erasure leaves no personal data in them', () => {
   const shop = createShop(samples.slice(0, 1))
   const { orders } = shop
   const tables = ['order_texts', 'order_keys', 'uninvoiced_orders']
@@ -161,7 +161,7 @@ test('each change of an indexed order reaches the tables, and an erasure leaves 
   expect(readTables()).not.toMatch(/secret|ann/)
 })
 
-test('a search says when its index is being built, and misses nothing meanwhile', () => {
+test('a search reports that its index is being built, and still finds every match meanwhile', () => {
   const length = tailLengthMax + 300
   const shop = createShop(
     Array.from({ length }, () => ({ contact: { name: 'Ada' } })),
@@ -179,7 +179,7 @@ test('a search says when its index is being built, and misses nothing meanwhile'
   expect(readFlags()).toEqual({})
 })
 
-test('each primary indexes the orders for all voters, which is no change for a backup', async () => {
+test('orders are indexed on all voters, also after a failover, and indexing does not count as a change that a backup must have', async () => {
   const cluster = await stockedCluster(3)
   await cluster.waitForVoters()
   const customer = new Customer(cluster, 3)

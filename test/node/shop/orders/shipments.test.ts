@@ -25,7 +25,7 @@ function walk(...changes: OrderChange[]) {
   return { order, voter }
 }
 
-test('an order is shipped when nothing is left, and open again when a shipment is canceled', () => {
+test('an order becomes shipped when nothing is left to ship, and is open again when a shipment is canceled', () => {
   const { order } = walk({ to: 'paid' }, ship(2))
   expect(order.record.status).toBe('paid')
   expect(findShippedAt(order.record)).toBeNull()
@@ -43,7 +43,7 @@ test('an order is shipped when nothing is left, and open again when a shipment i
   expect(order.restocked).toEqual([0])
 })
 
-test('a reference makes one shipment, and can’t name another', () => {
+test('repeating a shipment’s reference records one shipment, and reusing it for other units is rejected', () => {
   const first = { ...ship(2), reference: 'box' }
   const { order } = walk(first, first)
   expect(countShipped(order.record)).toEqual([2])
@@ -53,13 +53,25 @@ test('a reference makes one shipment, and can’t name another', () => {
 })
 
 test.for([
-  ['takes unshipped units first, and restocks them', { lines: units(1) }, 'paid', 2, 1],
-  ['of the rest completes the order', { lines: units(3) }, 'shipped', 0, 3],
-  ['restocks no unit that has left', { lines: units(4) }, 'shipped', 0, 3],
-  ['of everything restocks what never left', {}, 'refunded', 0, 3],
-  ['of the whole amount does too', { amount: 5_000, restock: true }, 'refunded', 0, 3],
-  ['of a return leaves the rest to ship', { lines: units(2), isReturn: true }, 'paid', 3, 0],
-] as const)('a refund on a partially shipped order %s', ([, refund, status, unshipped, restocked]) => {
+  ['refunding one unit takes an unshipped unit first, and restocks it', { lines: units(1) }, 'paid', 2, 1],
+  ['refunding all unshipped units completes the order', { lines: units(3) }, 'shipped', 0, 3],
+  ['refunding a shipped unit does not restock it', { lines: units(4) }, 'shipped', 0, 3],
+  ['refunding everything restocks only the unshipped units', {}, 'refunded', 0, 3],
+  [
+    'refunding the whole amount restocks only the unshipped units',
+    { amount: 5_000, restock: true },
+    'refunded',
+    0,
+    3,
+  ],
+  [
+    'refunding returned units leaves the other units to ship',
+    { lines: units(2), isReturn: true },
+    'paid',
+    3,
+    0,
+  ],
+] as const)('on a partially shipped order, %s', ([, refund, status, unshipped, restocked]) => {
   const { order } = walk({ to: 'paid' }, ship(2), { to: 'refunded', ...refund })
   expect([order.record.status, ...countUnshipped(order.record), ...order.restocked]).toEqual([
     status,
@@ -68,7 +80,7 @@ test.for([
   ])
 })
 
-test('only shipped units come back, and their shipment can’t be canceled then', () => {
+test('only shipped units can be returned, and a shipment can’t be canceled once some of its units are returned', () => {
   const { order } = walk(ship(2))
   expect(order.change({ to: 'credited', lines: units(3), isReturn: true }).result).toMatchObject({
     data: { max: 2 },
@@ -87,7 +99,7 @@ test('an order with a shipment can’t be canceled, and never expires again', ()
   expect(order.restocked).toEqual([5])
 })
 
-test('each shipment has its own tracking, which is searched, corrected once, and erased', () => {
+test('each shipment has its own tracking number, which can be searched, corrected and erased', () => {
   const correction: OrderChange = {
     to: 'shipped',
     shipmentNumber: 1,

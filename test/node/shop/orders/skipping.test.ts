@@ -51,7 +51,7 @@ function blockPulls({ parts: { rpc } }: Host): () => void {
   return () => void (rpc.request = request)
 }
 
-test('a new node pulls one page, and hides the sold entries of the carts that it gets later', async () => {
+test('a new node skips old order outcomes after one page, and still hides the sold items of the carts that it gets later', async () => {
   const cluster = await withSmallPages(3, false)
   const customer = new Customer(cluster, 3)
   await placeOrders(cluster, customer.home)
@@ -71,7 +71,7 @@ test('a new node pulls one page, and hides the sold entries of the carts that it
 })
 
 test.each([false, true])(
-  'a voter that becomes a non-voter skips its history (listener: %s)',
+  'a voter that becomes a non-voter skips the old order outcomes (a shopper is listening: %s)',
   async (listens) => {
     const cluster = await withSmallPages(3, false)
     const voter = cluster.hosts.find((host) => host !== cluster.primary) as Host
@@ -86,7 +86,7 @@ test.each([false, true])(
   },
 )
 
-test('a home server that skips the sale of a cart it serves hides the entries all the same', async () => {
+test('a home server that skips the outcome of an order for one of its carts still hides the sold items', async () => {
   const cluster = await withSmallPages(3, true)
   const customer = new Customer(cluster, 3)
   await customer.add()
@@ -104,7 +104,7 @@ test('a home server that skips the sale of a cart it serves hides the entries al
   expect(await view()).toMatchObject({ items: [], complete: true })
 })
 
-test('no outcome is skipped while a shopper listens', async () => {
+test('a node skips no order outcome while a shopper is listening for order events there', async () => {
   const cluster = await withSmallPages(3, true)
   const customer = new Customer(cluster, 3)
   await customer.add()

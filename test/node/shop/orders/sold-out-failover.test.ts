@@ -16,7 +16,7 @@ async function createLateCustomer(): Promise<Customer> {
   return customer
 }
 
-test('the home server dies with the request', async () => {
+test('an order for a sold-out variant gets out-of-stock, even if the home server dies during the request', async () => {
   const customer = await createLateCustomer()
   const { cluster, user } = customer
   const home = await cluster.findHome(user, customer.home)
@@ -27,7 +27,7 @@ test('the home server dies with the request', async () => {
   await expect(cluster.run(ordering)).rejects.toMatchObject({ code: 'out-of-stock' })
 })
 
-test('there is no primary for most of the time that an order waits', async () => {
+test('an order for a sold-out variant gets out-of-stock, even if there is no primary for the first seconds of the request', async () => {
   const customer = await createLateCustomer()
   const { cluster, voters } = customer
   for (const voter of voters) cluster.isolate(voter)

@@ -29,7 +29,7 @@ describe('order events', () => {
     expect(statuses(received)).toEqual(['placed', 'shipped'])
   })
 
-  test('reach a listener on a node without the cart, even after the home server crashes', async () => {
+  test('order events reach a listener on a node without the cart, even after the home server crashes', async () => {
     const customer = await newCustomer(5)
     const { cluster, user, homes } = customer
     const app = homes.find((host) => !cluster.serverSet(user).includes(host)) as Host
@@ -50,7 +50,7 @@ describe('order events', () => {
     expect(received.at(-1)).toMatchObject({ note: 'again' })
   })
 
-  test('reach a listener on a non-voter without waiting for the announcement', async () => {
+  test('order events reach a listener on a non-voter without waiting for the primary’s periodic announcement', async () => {
     const { customer, received } = await orderedElsewhere()
     const { cluster, home } = customer
     await cluster.waitFor('the subscriber is notified', () => received.length > 0)
@@ -72,7 +72,7 @@ describe('order events', () => {
     expect(customer.cluster.sent.filter(({ request }) => request.kind === 'voter-query')).toEqual([])
   })
 
-  test('reads are retried without a quorum, and never emit an outdated status', async () => {
+  test('a changed order is read again while there is no quorum, and an outdated status is never emitted', async () => {
     const { customer, other, received } = await orderedElsewhere()
     const { cluster, home, user } = customer
     await cluster.waitFor('the subscriber is notified', () => received.length > 0)

@@ -37,7 +37,7 @@ async function awaitOutcome(customer: Customer) {
   return customer.decided()[0]
 }
 
-test('an order keeps its quote; a retry gets it after settings change and the code is used up', async () => {
+test('a retry returns the order with its original quote, even after the settings have changed and its code is used up', async () => {
   const { customer, request } = await quoted()
   const { order } = await customer.place('key', request)
   expect(order).toMatchObject({
@@ -65,13 +65,16 @@ test.for([
     { shippingRates: [shippingRate('Express', 1_500)] },
     { status: 'placed', total },
   ],
-])('after %s since the quote, the log decides by the total', async ([, changes, expected]) => {
-  const { customer, request } = await quoted()
-  await customer.cluster.run(configure(customer.home.api, changes as object))
-  expect((await customer.place('key', request)).order).toMatchObject(expected as object)
-})
+])(
+  'after %s since the quote, the order is placed only if its shipping method and its total are still valid',
+  async ([, changes, expected]) => {
+    const { customer, request } = await quoted()
+    await customer.cluster.run(configure(customer.home.api, changes as object))
+    expect((await customer.place('key', request)).order).toMatchObject(expected as object)
+  },
+)
 
-test('a hash from before the first rates orders nothing, and `*` accepts any total', async () => {
+test('an order with a cart hash from before the shop had rates is refused, and the hash `*` accepts any total', async () => {
   const customer = await newCustomer()
   await customer.add('LAMP')
   const hash = await customer.hash()
@@ -83,7 +86,7 @@ test('a hash from before the first rates orders nothing, and `*` accepts any tot
   expect((await customer.place('any')).order).toMatchObject({ status: 'placed', total: 1_600 })
 })
 
-test('another home server finishes a pending order from the cart, with its terms', async () => {
+test('another home server finishes a pending order from its replica of the cart, with the same total, shipping method and code', async () => {
   const { customer, request } = await quoted(2)
   const { cluster, user, homes } = customer
   const serving = await cluster.findHome(user, customer.home)
@@ -106,21 +109,24 @@ test.for([
   ['total-changed', ({ api }: Host) => configure(api, { taxRates: [] })],
   ['discount-invalid', ({ api }: Host) => api.discounts.delete('TEN')],
   ['out-of-stock', ({ api }: Host) => setStock(api, 'LAMP', 1)],
-] as const)('a pending order that is refused as %s gives its items back', async ([reason, change]) => {
-  const { customer, request, voter } = await quoted()
-  await placePending(customer, request)
-  await customer.cluster.run(change(voter))
-  expect(await awaitOutcome(customer)).toMatchObject({
-    status: 'refused',
-    reason,
-    contact,
-    lines: [{ quantity: 2 }],
-  })
-  await customer.cluster.waitFor('the items are back', () => customer.items()['LAMP'] === 2)
-  expect((await customer.place('key', request)).order.reason).toBe(reason)
-})
+] as const)(
+  'a pending order that is refused as %s returns its items to the cart',
+  async ([reason, change]) => {
+    const { customer, request, voter } = await quoted()
+    await placePending(customer, request)
+    await customer.cluster.run(change(voter))
+    expect(await awaitOutcome(customer)).toMatchObject({
+      status: 'refused',
+      reason,
+      contact,
+      lines: [{ quantity: 2 }],
+    })
+    await customer.cluster.waitFor('the items are back', () => customer.items()['LAMP'] === 2)
+    expect((await customer.place('key', request)).order.reason).toBe(reason)
+  },
+)
 
-test('a pending order is refused if its variant sold out, with no shortage once untracked', async () => {
+test('a pending order is refused if its variant sold out meanwhile, even if the variant’s stock is no longer tracked', async () => {
   const { customer, request, voter } = await quoted()
   const { cluster } = customer
   await placePending(customer, request)
@@ -129,7 +135,7 @@ test('a pending order is refused if its variant sold out, with no shortage once 
   expect(await awaitOutcome(customer)).toMatchObject({ shortages: [{ requested: 2, available: 2 }] })
 })
 
-test('a one-use code refuses the second customer, and a non-voter knows if the shop has a code', async () => {
+test('a single-use code is refused for a second customer, and a non-voter knows whether the shop has any code', async () => {
   const { customer, request } = await quoted()
   const { cluster, home } = customer
   const other = new Customer(cluster, 1)

@@ -58,9 +58,12 @@ test.for([
   { rate: { weightGramsMax: weightGrams - 1 }, outcome: 'not-shippable' },
   { rate: { weightGramsOver: weightGrams - 1 }, outcome: price + shipping },
   { rate: { weightGramsOver: weightGrams }, outcome: 'not-shippable' },
-])('a shipping rate with $rate gives $outcome', ({ rate, outcome }) => {
-  expect(place(rate).outcome).toBe(outcome)
-})
+])(
+  'at the exact boundary of a shipping rate with $rate, the order’s total or refusal is $outcome',
+  ({ rate, outcome }) => {
+    expect(place(rate).outcome).toBe(outcome)
+  },
+)
 
 const at = (offsetMs: number): string => new Date(placedAtMs + offsetMs).toISOString()
 
@@ -71,13 +74,16 @@ test.for([
   { discount: { startsAt: at(1) }, isValid: false },
   { discount: { endsAt: at(1) }, isValid: true },
   { discount: { endsAt: at(0) }, isValid: false },
-])('whether a code with $discount is valid: $isValid', ({ discount, isValid }) => {
-  expect(place({}, discount).outcome).toBe(isValid ? price + shipping - 1 : 'discount-invalid')
-})
+])(
+  'at the exact boundary, whether a discount code with $discount is valid: $isValid',
+  ({ discount, isValid }) => {
+    expect(place({}, discount).outcome).toBe(isValid ? price + shipping - 1 : 'discount-invalid')
+  },
+)
 
 // Quotes go by the calendar, which may differ from the wall clocks for minutes after a restart.
 test.for([-30_000, 30_000])(
-  'a discount is valid by the calendar, with a wall clock %i ms ahead',
+  'a discount’s dates are checked against the shop’s calendar, even if the wall clock is %i ms ahead',
   (leadMs) => {
     const { voter, order, outcome } = place({}, { startsAt: at(0), endsAt: at(10_000) }, leadMs)
     expect(outcome).toBe(price + shipping - 1)
@@ -93,7 +99,7 @@ test.for([
   { unitPrice: price, result: { ok: true } },
   { unitPrice: price - 1, result: { message: expect.stringContaining('below the minimum') } },
 ])(
-  'an edit to $unitPrice keeps or restores its code, but adds another only if it reaches the minimum',
+  'an edit to the price $unitPrice keeps or restores the order’s code, but can add another code only if its minimum is reached',
   ({ unitPrice, result }) => {
     const { voter, fields, order } = place({}, { subtotalMin: price })
     const lines = [{ variant: order.lines[0]!.variant, quantity: 1, unitPrice }]
@@ -153,29 +159,32 @@ test.for([
   { to: { ...illinois, city: 'Chicago', postalCode: '60601' }, rates: '10.25 10.25', shipped: '0' },
   { to: { ...illinois, postalCode: '62701-1234' }, rates: '8 8', shipped: '0' },
   { to: { country: 'JP' }, rates: '0 0', shipped: '0' },
-] as const)('a lamp and a book to $to have the tax rates $rates', ({ to, rates, shipped, ...more }) => {
-  const voter = createStateMachine()
-  voter.change(
-    replace('lamp', {
-      variants: [variant('lamp', 1_199), { ...variant('book', 1_071), taxClass: 'Reduced' }],
-    }),
-  )
-  voter.run({
-    kind: 'checkout.configure',
-    settings: {
-      ...initialCheckoutSettings,
-      country: 'DE',
-      pricesIncludeTax: true,
-      euVat: 'destination',
-      shippingRates: [shippingRate('Post', 495, { countries: ['*'] })],
-      taxRates,
-      postalRates: { count: imported.length, countries: ['US'], hash: 'hash' },
-      ...more,
-    },
-    postalRates: imported.map(toPostalLine).join('\n'),
-  })
-  const lines = [intentLine('lamp', 3, 1_199), intentLine('book', 1, 1_071)]
-  const { quote } = voter.place({ lines, contact: { name: 'Ada', ...to } }).order!
-  const list = (parts: readonly { rate: string }[]): string => parts.map(({ rate }) => rate).join(' ')
-  expect({ rates: list(quote!.lines), shipped: list(quote!.shipping) }).toEqual({ rates, shipped })
-})
+] as const)(
+  'a lamp and a book that ship to $to have the tax rates $rates',
+  ({ to, rates, shipped, ...more }) => {
+    const voter = createStateMachine()
+    voter.change(
+      replace('lamp', {
+        variants: [variant('lamp', 1_199), { ...variant('book', 1_071), taxClass: 'Reduced' }],
+      }),
+    )
+    voter.run({
+      kind: 'checkout.configure',
+      settings: {
+        ...initialCheckoutSettings,
+        country: 'DE',
+        pricesIncludeTax: true,
+        euVat: 'destination',
+        shippingRates: [shippingRate('Post', 495, { countries: ['*'] })],
+        taxRates,
+        postalRates: { count: imported.length, countries: ['US'], hash: 'hash' },
+        ...more,
+      },
+      postalRates: imported.map(toPostalLine).join('\n'),
+    })
+    const lines = [intentLine('lamp', 3, 1_199), intentLine('book', 1, 1_071)]
+    const { quote } = voter.place({ lines, contact: { name: 'Ada', ...to } }).order!
+    const list = (parts: readonly { rate: string }[]): string => parts.map(({ rate }) => rate).join(' ')
+    expect({ rates: list(quote!.lines), shipped: list(quote!.shipping) }).toEqual({ rates, shipped })
+  },
+)

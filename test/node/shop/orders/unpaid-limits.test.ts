@@ -48,7 +48,7 @@ function openShop(quantity: number) {
   return { voter, order, outcome, countRows }
 }
 
-test('a client gets 300 tracked units in all, whatever the guest and the payment method', () => {
+test('one client’s unpaid orders can hold at most 300 stock-tracked units, across guests and payment methods', () => {
   const { voter, order, outcome } = openShop(1_000)
   expect(order(Object.fromEntries(names.map((name) => [name, 200]))).unpaidLimit).toEqual({
     limit: 'units',
@@ -66,14 +66,14 @@ test('a client gets 300 tracked units in all, whatever the guest and the payment
   expect(outcome({ v2: 1 })).toBe('units')
 })
 
-test('an order of plentiful goods does not load the other unpaid items of its client', () => {
+test('placing an order for well-stocked goods does not read all of its client’s other unpaid items', () => {
   const { voter, outcome } = openShop(1_000)
   const getTotals = vi.spyOn(voter.shop.unpaid, 'getTotals')
   expect(names.map((name) => outcome({ [name]: 1 }))).toEqual(names.map(() => 'placed'))
   expect(getTotals).not.toHaveBeenCalled()
 })
 
-test('a client can sell out five variants of a small shop, and take half of the others', () => {
+test('one client’s unpaid orders can take the whole stock of at most five variants, and half the stock of the others', () => {
   const { voter, outcome } = openShop(10)
   for (let round = 0; round < 10; round += 1) for (const name of names) outcome({ [name]: 1 })
   const left = names.map((name) => voter.shop.stock.get(variantId(name))?.quantity)
@@ -82,7 +82,7 @@ test('a client can sell out five variants of a small shop, and take half of the 
   expect(outcome({ v5: 5 }, { client: 'other' })).toBe('placed')
 })
 
-test('a client gets ten uses of a limited code, also for free orders, and any number of another', () => {
+test('one client’s unpaid or free orders can use a limited code ten times, and an unlimited code any number of times', () => {
   const { voter, outcome } = openShop(10)
   const use = (client = 'one') => outcome({ untracked: 1 }, { discountCode: 'FREE', client })
   voter.run({ kind: 'discount.put', fields: { ...code, ...conditions, usesMax: 100 } })
@@ -93,7 +93,7 @@ test('a client gets ten uses of a limited code, also for free orders, and any nu
 })
 
 test.for(['paid', 'shipped', 'cancelled', 'expired'] as const)(
-  'an order that is %s counts no more, and its client is forgotten',
+  'an order that is %s no longer counts toward its client’s limits, and the client’s rows are deleted',
   (to) => {
     const { voter, order, outcome, countRows } = openShop(1_000)
     const { id } = order({ v0: 300 })
@@ -112,7 +112,7 @@ test.for(['paid', 'shipped', 'cancelled', 'expired'] as const)(
   },
 )
 
-test('a refusal tells stock only if five or fewer are left, and nothing about one above the limit', () => {
+test('a refused order reveals the quantity in stock only if five or fewer are left, and the limit on unpaid units reveals nothing', () => {
   const { order, outcome } = openShop(6)
   expect(order({ v0: 7 }).shortages).toMatchObject([{ requested: 7, available: null }])
   order({ v0: 1 })

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { StripeShop } from './stripe-shop.ts'
 
-test('with Managed Payments and Adaptive Pricing, the merchant sells, in the shop’s currency', async () => {
+test('a session turns off Stripe’s Managed Payments and Adaptive Pricing, so that the merchant is the seller and charges the shop’s currency', async () => {
   const shop = await new StripeShop().start()
   await shop.checkOut()
   expect(shop.account.sessions).toMatchObject([{ adaptive_pricing: { enabled: false } }])
@@ -26,7 +26,7 @@ test.for<[object, string]>([
   [{ metadata: { note: 'x'.repeat(501) } }, 'Invalid metadata.note'],
   [{ expires_at: 29 * 60 }, 'expires_at'],
   [{ expires_at: 24 * 3_600 + 1 }, 'expires_at'],
-])('the fake refuses %j', async ([change, message]) => {
+])('the fake Stripe server refuses a session with %j', async ([change, message]) => {
   const { gateway, account } = new StripeConnection()
   account.nowMs = () => 0
   const { sessions } = (await gateway.load()).checkout

@@ -82,37 +82,41 @@ async function payAnother(shop: GatewayShop, gateway: GatewayId) {
   return { url, learn: (way: Way) => cluster.run(learn(way)) }
 }
 
-describe.for(gatewayIds)('%s', (gateway) => {
-  test.for(stories)('$story', { timeout: 300_000 }, async ({ story, refund, chargeback }) => {
-    let shop!: GatewayShop
-    const all = listSequences(story.length)
-    // Without the full cases, six sequences have each way at the first step, and each at the last.
-    const stride = cases(1, story.length === 1 ? 1 : ways.length ** (story.length - 1) + 1)
-    for (const [count, sequence] of all.filter((_, index) => index % stride === 0).entries()) {
-      if (count % ordersPerShop === 0) shop = await startWithoutPolling()
-      const { url, learn } = await payAnother(shop, gateway)
-      const expectBooks = () => {
-        const { refunded, refunding, credited, balance } = getLedger(shop.order)
-        expect({ sequence, refunded, refunding, credited, balance, holds: shop.order.holds }).toEqual({
-          sequence,
-          refunded: refund + chargeback,
-          refunding: 0,
-          credited: refund,
-          balance: chargeback,
-          holds: chargeback > 0 ? ['disputed'] : undefined,
-        })
+describe.for(gatewayIds)('with the gateway %s', (gateway) => {
+  test.for(stories)(
+    'the dispute steps $story give the same balance in whichever sequence webhooks, lists and reads report them',
+    { timeout: 300_000 },
+    async ({ story, refund, chargeback }) => {
+      let shop!: GatewayShop
+      const all = listSequences(story.length)
+      // Without the full cases, six sequences have each way at the first step, and each at the last.
+      const stride = cases(1, story.length === 1 ? 1 : ways.length ** (story.length - 1) + 1)
+      for (const [count, sequence] of all.filter((_, index) => index % stride === 0).entries()) {
+        if (count % ordersPerShop === 0) shop = await startWithoutPolling()
+        const { url, learn } = await payAnother(shop, gateway)
+        const expectBooks = () => {
+          const { refunded, refunding, credited, balance } = getLedger(shop.order)
+          expect({ sequence, refunded, refunding, credited, balance, holds: shop.order.holds }).toEqual({
+            sequence,
+            refunded: refund + chargeback,
+            refunding: 0,
+            credited: refund,
+            balance: chargeback,
+            holds: chargeback > 0 ? ['disputed'] : undefined,
+          })
+        }
+        for (const [index, step] of story.entries()) {
+          steps[step](shop.providers[gateway], url)
+          await learn(sequence[index]!)
+        }
+        if (['nothing', 'early read'].includes(sequence.at(-1)!)) await learn('lists')
+        expectBooks()
+        await learn('late webhooks')
+        expectBooks()
+        // Every other entry would have sent the customer an e-mail.
+        const mailed = shop.order.history.slice(3).filter(({ isChargeback }) => !isChargeback)
+        expect(mailed).toMatchObject(refund > 0 ? [{ status: 'refunded', amount: refund }] : [])
       }
-      for (const [index, step] of story.entries()) {
-        steps[step](shop.providers[gateway], url)
-        await learn(sequence[index]!)
-      }
-      if (['nothing', 'early read'].includes(sequence.at(-1)!)) await learn('lists')
-      expectBooks()
-      await learn('late webhooks')
-      expectBooks()
-      // Every other entry would have sent the customer an e-mail.
-      const mailed = shop.order.history.slice(3).filter(({ isChargeback }) => !isChargeback)
-      expect(mailed).toMatchObject(refund > 0 ? [{ status: 'refunded', amount: refund }] : [])
-    }
-  })
+    },
+  )
 })

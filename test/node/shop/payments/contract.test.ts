@@ -6,13 +6,13 @@ import { checkGateway } from '#node/shop/payments/check.ts'
 import { createEnvironment, recipient } from '#test/fixtures/gateways.ts'
 import { GatewayShop, gatewayIds } from './gateway-shop.ts'
 
-describe.for(gatewayIds)('%s', (gateway) => {
+describe.for(gatewayIds)('with the gateway %s', (gateway) => {
   async function start({ hasOwnVoters = false } = {}) {
     const shop = await new GatewayShop().start({ hasOwnVoters })
     return { shop, provider: shop.providers[gateway] }
   }
 
-  test('a shopper who closes the tab has paid once, across a lost response and a failover', async () => {
+  test('a payment is recorded once if the shopper closes the tab, even with a lost response and a failover', async () => {
     const { shop, provider } = await start({ hasOwnVoters: true })
     provider.lose((kind) => (kind === 'write' ? 'response' : null))
     await expect(shop.open(gateway)).rejects.toMatchObject({ code: 'overloaded' })
@@ -29,7 +29,7 @@ describe.for(gatewayIds)('%s', (gateway) => {
   })
 
   test.for(['paid', 'failed'] as const)(
-    'a delayed payment holds the order until it is %s',
+    'a delayed payment keeps the order from expiring until the payment is %s',
     async (outcome) => {
       const { shop, provider } = await start()
       const url = await shop.open(gateway)
@@ -44,7 +44,7 @@ describe.for(gatewayIds)('%s', (gateway) => {
     },
   )
 
-  test('an order whose page is left open expires, and takes no money afterwards', async () => {
+  test('an order whose payment page is left open expires, and can’t be paid on that page afterward', async () => {
     const { shop, provider } = await start()
     const url = await shop.open(gateway)
     shop.skipHours(2)
@@ -55,7 +55,7 @@ describe.for(gatewayIds)('%s', (gateway) => {
     expect(provider.readBooks().payments).toEqual([])
   })
 
-  test('a refund is made once, across a lost response, a failover and an expired key', async () => {
+  test('a refund is made once, even with a lost response, a failover and an expired idempotency key', async () => {
     const { shop, provider } = await start({ hasOwnVoters: true })
     await shop.payAt(gateway)
     const isMade = (): boolean => provider.readBooks().refunds.length > 0
@@ -72,7 +72,7 @@ describe.for(gatewayIds)('%s', (gateway) => {
     expect(shop.steps).toEqual(['paid 2000', 'refund-requested 700', 'refunded 700'])
   })
 
-  test('a refund in the dashboard is recorded once, and the shop’s own beyond the rest fails', async () => {
+  test('a refund in the provider’s dashboard is recorded once, and the shop’s own refund fails if nothing is left to refund', async () => {
     const { shop, provider } = await start()
     const url = await shop.payAt(gateway)
     provider.refundInDashboard(url, 100)
@@ -86,7 +86,7 @@ describe.for(gatewayIds)('%s', (gateway) => {
     expect(shop.steps.slice(2)).toEqual(['refund-requested 1900', 'refund-failed 1900', 'refunded 1900'])
   })
 
-  test('a chargeback is found without a webhook, counts once, and holds the order', async () => {
+  test('a chargeback is found without a webhook, is booked once, and puts the order on hold', async () => {
     const { shop, provider } = await start({ hasOwnVoters: true })
     provider.chargeBack(await shop.payAt(gateway))
     await shop.cluster.makePrimary(shop.cluster.hosts.findLast((host) => host !== shop.cluster.primary)!)
@@ -96,7 +96,7 @@ describe.for(gatewayIds)('%s', (gateway) => {
     expect(shop.order.holds).toEqual(['disputed'])
   })
 
-  test('a payment and a refund that a restore lost are recorded, and a lost order is listed', async () => {
+  test('after a restore, a lost payment and refund are recorded again, and the payment for a lost order is listed for staff', async () => {
     const { shop, provider } = await start()
     const file = await shop.backUp()
     const kept = shop.id
@@ -112,7 +112,7 @@ describe.for(gatewayIds)('%s', (gateway) => {
     expect(provider.readBooks()).toEqual({ payments: [2_000, 2_000], refunds: [300] })
   })
 
-  test('a session has the recipient, unless that is refused or the visitor may not see it', async () => {
+  test('a payment session has the shipping address, unless the provider refuses it or the visitor may not see it', async () => {
     const { shop, provider } = await start({ hasOwnVoters: true })
     const first = await shop.open(gateway, shop.id, { recipient })
     expect(provider.readPostalCode()).toBe(recipient.postalCode)
@@ -124,7 +124,7 @@ describe.for(gatewayIds)('%s', (gateway) => {
     expect(await shop.listProblems()).toEqual([])
   })
 
-  test('the check of a sandbox pays and refunds', async () => {
+  test('the gateway check makes a payment and a refund in the provider’s sandbox', async () => {
     const provider = new GatewayShop().providers[gateway]
     const options = { amount: 2_000, waitMs: 0, onPage: provider.pay, onStep: () => undefined }
     const steps = await checkGateway(provider.port, { ...createEnvironment(), ...options })

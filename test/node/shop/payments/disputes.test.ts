@@ -46,28 +46,31 @@ test.for<{ steps: Step[]; listsReversals?: false; refunded: number; credited: nu
   { steps: ['accept', 'open', 'win'], refunded: 2_000, credited: 2_000 },
   { steps: ['lose', 'win', 'accept'], refunded: 0, credited: 0 },
   { steps: ['accept', 'lose'], refunded: 4_000, credited: 2_000 },
-])('money that PayPal returns counts once: $steps', async ({ steps, listsReversals = true, ...ledger }) => {
-  const { shop, account, url } = await startAtPayPal()
-  account.listsReversals = listsReversals
-  const actions: Record<Step, () => void> = {
-    open: () => account.dispute(url),
-    lose: () => account.dispute(url, 'BUYER'),
-    win: () => account.dispute(url, 'SELLER'),
-    payout: () => account.dispute(url, 'PAYOUT'),
-    accept: () => account.dispute(url, 'ACCEPTED'),
-    reverse: () => account.reverse(url),
-    refund: () => account.refundInDashboard(url, 2_000),
-    forget: () => void (account.listsEvents = false),
-    purge: () => void account.disputes.pop(),
-  }
-  for (const step of steps) {
-    actions[step]()
-    await shop.deliverAll('paypal')
-  }
-  expect(getLedger(shop.order)).toMatchObject(ledger)
-})
+])(
+  'money that PayPal returns to the buyer is booked once after the steps $steps',
+  async ({ steps, listsReversals = true, ...ledger }) => {
+    const { shop, account, url } = await startAtPayPal()
+    account.listsReversals = listsReversals
+    const actions: Record<Step, () => void> = {
+      open: () => account.dispute(url),
+      lose: () => account.dispute(url, 'BUYER'),
+      win: () => account.dispute(url, 'SELLER'),
+      payout: () => account.dispute(url, 'PAYOUT'),
+      accept: () => account.dispute(url, 'ACCEPTED'),
+      reverse: () => account.reverse(url),
+      refund: () => account.refundInDashboard(url, 2_000),
+      forget: () => void (account.listsEvents = false),
+      purge: () => void account.disputes.pop(),
+    }
+    for (const step of steps) {
+      actions[step]()
+      await shop.deliverAll('paypal')
+    }
+    expect(getLedger(shop.order)).toMatchObject(ledger)
+  },
+)
 
-test('a payment that is first seen during a hold is paid, and held until its dispute is won', async () => {
+test('a payment that is already disputed when the shop first sees it is recorded, and its order is on hold until the dispute is won', async () => {
   const shop = await new GatewayShop().start()
   const { account } = shop.paypal
   Object.assign(account, { listsEvents: false, disputeListDelayMs: Infinity })
@@ -87,7 +90,7 @@ test('a payment that is first seen during a hold is paid, and held until its dis
   expect(shop.steps).toEqual(['paid 2000'])
 })
 
-test('a dispute that is listed long after a newer one is found without any event', async () => {
+test('a dispute that PayPal lists long after a newer one is still found, without any event', async () => {
   const { shop, account, url } = await startAtPayPal()
   const first = shop.id
   account.listsEvents = false
@@ -103,7 +106,7 @@ test('a dispute that is listed long after a newer one is found without any event
   expect(listStatuses(shop)).toEqual(['open'])
 })
 
-test('money that moves before the outcome is not booked until the outcome says what it is', async () => {
+test('money that PayPal moves before a dispute has its outcome is booked only once the outcome shows that it is a refund', async () => {
   const { shop, account, url } = await startAtPayPal()
   const resolve = account.decideDispute(url, 'OFFER', 600)
   await shop.deliverAll('paypal')
@@ -120,19 +123,22 @@ test.for<[string, (dispute: Dispute) => unknown]>([
   ['another currency', (dispute) => (dispute.fund_movements.at(-2)!.amount.currency_code = 'EUR')],
   ['an unknown outcome', (dispute) => (dispute.dispute_outcome!.outcome_code = 'SPLIT')],
   ['two payments', (dispute) => dispute.disputed_transactions.push({ seller_transaction_id: 'C' })],
-])('a loss with %s books nothing, and is listed while it holds its order', async ([, change]) => {
-  const { shop, account, url } = await startAtPayPal()
-  account.dispute(url, 'BUYER')
-  change(account.disputes[0]!)
-  await shop.deliverAll('paypal')
-  expect(shop.steps).toEqual(['paid 2000'])
-  expect((await shop.status()).backlog?.unclearPayments).toHaveLength(1)
-  await shop.cluster.run(shop.node.api.orders.releaseHold(shop.id, 'disputed'))
-  await shop.deliverAll('paypal')
-  expect((await shop.status()).backlog?.unclearPayments).toEqual([])
-})
+])(
+  'a lost dispute with %s books nothing, and is listed as unclear until staff end its hold',
+  async ([, change]) => {
+    const { shop, account, url } = await startAtPayPal()
+    account.dispute(url, 'BUYER')
+    change(account.disputes[0]!)
+    await shop.deliverAll('paypal')
+    expect(shop.steps).toEqual(['paid 2000'])
+    expect((await shop.status()).backlog?.unclearPayments).toHaveLength(1)
+    await shop.cluster.run(shop.node.api.orders.releaseHold(shop.id, 'disputed'))
+    await shop.deliverAll('paypal')
+    expect((await shop.status()).backlog?.unclearPayments).toEqual([])
+  },
+)
 
-test('a dispute that names a recorded reversal takes no more money, and can return it', async () => {
+test('a dispute that refers to an already booked reversal is not booked again, and winning it restores the payment', async () => {
   const { shop, account, url } = await startAtPayPal()
   account.reverse(url)
   await shop.deliverAll('paypal')
@@ -151,48 +157,54 @@ test.for([
   ['reversal', 'nothing'],
   ['reversal', 'another id'],
   ['refund', 'nothing'],
-])('a loss that is booked as a %s is not booked again by a dispute that names %s', async ([kind, named]) => {
-  const { shop, account, url } = await startAtPayPal()
-  account.dispute(url, 'BUYER')
-  const dispute = account.disputes.pop()!
-  const events = account.events.splice(0)
-  Object.assign(account.getOrder(url), { others: [], chargedBack: 0 })
-  if (named === 'nothing') delete dispute.refund_details.transactions
-  if (kind === 'reversal') account.reverse(url)
-  else account.refundInDashboard(url, 2_000)
-  await shop.deliverAll('paypal')
-  account.listsEvents = false
-  account.disputes.push(dispute)
-  account.events.push(...events)
-  await shop.deliverAll('paypal')
-  expect(shop.steps).toEqual(['paid 2000', 'refunded 2000'])
-  expect(listStatuses(shop)).toContain('unclear')
-})
+])(
+  'a loss that is already booked as a %s is not booked again when a dispute appears that refers to %s',
+  async ([kind, named]) => {
+    const { shop, account, url } = await startAtPayPal()
+    account.dispute(url, 'BUYER')
+    const dispute = account.disputes.pop()!
+    const events = account.events.splice(0)
+    Object.assign(account.getOrder(url), { others: [], chargedBack: 0 })
+    if (named === 'nothing') delete dispute.refund_details.transactions
+    if (kind === 'reversal') account.reverse(url)
+    else account.refundInDashboard(url, 2_000)
+    await shop.deliverAll('paypal')
+    account.listsEvents = false
+    account.disputes.push(dispute)
+    account.events.push(...events)
+    await shop.deliverAll('paypal')
+    expect(shop.steps).toEqual(['paid 2000', 'refunded 2000'])
+    expect(listStatuses(shop)).toContain('unclear')
+  },
+)
 
 test.for([
   ['BUYER', 'lost', { refunded: 600, credited: 0, balance: 600 }],
   ['OFFER', 'refunded', { credited: 600, balance: 0 }],
   ['ACCEPTED', 'unclear', { refunded: 600, balance: 600 }],
-] as const)('a restored loss of an older version counts once: %s', async ([outcome, status, ledger]) => {
-  const { shop, account, url } = await startAtPayPal()
-  account.dispute(url, outcome, 600)
-  const { dispute_id: id, refund_details: details } = account.disputes[0]!
-  const payment = account.getOrder(url).capture!.id
-  const reversals = [details.transactions![0]!.id]
-  const disputes = [{ id, payment, amount: 600, status: 'lost' as const, reason: '', reversals }]
-  await shop.cluster.run(shop.node.parts.log.submit(recordDisputes, { order: shop.id, disputes }))
-  expect(getLedger(shop.order).balance).toBe(600)
-  if (status === 'unclear') {
-    Object.assign(account.disputes[0]!, { fund_movements: [], refund_details: {} })
-    delete account.disputes[0]!.dispute_outcome!.amount_refunded
-  }
-  await shop.restore(await shop.backUp())
-  await shop.deliverAll('paypal')
-  expect(getLedger(shop.order)).toMatchObject(ledger)
-  expect(listStatuses(shop)).toEqual([status])
-})
+] as const)(
+  'a lost dispute that an older release has recorded is booked once after a restore (outcome: %s)',
+  async ([outcome, status, ledger]) => {
+    const { shop, account, url } = await startAtPayPal()
+    account.dispute(url, outcome, 600)
+    const { dispute_id: id, refund_details: details } = account.disputes[0]!
+    const payment = account.getOrder(url).capture!.id
+    const reversals = [details.transactions![0]!.id]
+    const disputes = [{ id, payment, amount: 600, status: 'lost' as const, reason: '', reversals }]
+    await shop.cluster.run(shop.node.parts.log.submit(recordDisputes, { order: shop.id, disputes }))
+    expect(getLedger(shop.order).balance).toBe(600)
+    if (status === 'unclear') {
+      Object.assign(account.disputes[0]!, { fund_movements: [], refund_details: {} })
+      delete account.disputes[0]!.dispute_outcome!.amount_refunded
+    }
+    await shop.restore(await shop.backUp())
+    await shop.deliverAll('paypal')
+    expect(getLedger(shop.order)).toMatchObject(ledger)
+    expect(listStatuses(shop)).toEqual([status])
+  },
+)
 
-test('staff can void the credit of a hold that an older version has booked as a refund', async () => {
+test('staff can void the credit that an older release created by booking PayPal’s temporary hold as a refund', async () => {
   const { shop, account, url } = await startAtPayPal()
   account.dispute(url)
   const { capture, others } = account.getOrder(url)
@@ -205,17 +217,20 @@ test('staff can void the credit of a hold that an older version has booked as a 
   expect(getLedger(shop.order)).toMatchObject({ status: 'paid', credited: 0, balance: 0 })
 })
 
-test.for(gatewayIds)('no refund follows a chargeback at %s that staff have not seen', async (gateway) => {
-  const shop = await new GatewayShop().start()
-  const provider = shop.providers[gateway]
-  provider.chargeBack(await shop.payAt(gateway), 600)
-  await shop.refund('a', { amount: 600 })
-  await shop.settle()
-  expect(provider.readBooks().refunds).toEqual([])
-  expect(getLedger(shop.order)).toMatchObject({ refunded: 600, credited: 600, refunding: 0, balance: 0 })
-})
+test.for(gatewayIds)(
+  'a requested refund is not sent if %s has a chargeback of that payment which staff have not seen yet',
+  async (gateway) => {
+    const shop = await new GatewayShop().start()
+    const provider = shop.providers[gateway]
+    provider.chargeBack(await shop.payAt(gateway), 600)
+    await shop.refund('a', { amount: 600 })
+    await shop.settle()
+    expect(provider.readBooks().refunds).toEqual([])
+    expect(getLedger(shop.order)).toMatchObject({ refunded: 600, credited: 600, refunding: 0, balance: 0 })
+  },
+)
 
-test('an agreed refund takes the place of a queued one, and staff who know of it can send more', async () => {
+test('a refund agreed in a PayPal dispute replaces a queued refund, and staff can still request another one afterward', async () => {
   const { shop, account, url } = await startAtPayPal()
   account.dispute(url, 'OFFER', 600)
   for (const refunded of [600, 1_200]) {
@@ -229,23 +244,26 @@ test('an agreed refund takes the place of a queued one, and staff who know of it
 test.for([
   { status: 403, wasRead: false },
   { status: 404, wasRead: true },
-] as const)('a dispute that gets $status bars refunds until staff end its hold', async (given) => {
-  const { shop, account, url } = await startAtPayPal()
-  account.dispute(url)
-  account.disputes[0]!.dispute_channel = 'EXTERNAL'
-  if (given.wasRead) await shop.deliverAll('paypal')
-  account.intercept = (request) => (request.url.href.includes('PP-D') ? problem(given.status) : undefined)
-  account.dispute(url, 'SELLER')
-  await shop.deliverAll('paypal')
-  await expect(shop.refund('a')).rejects.toThrow('send no money')
-  await shop.cluster.run(shop.node.api.orders.releaseHold(shop.id, 'disputed'))
-  await shop.refund('a')
-  await shop.settle()
-  expect(shop.order.status).toBe('refunded')
-  expect((await shop.status()).backlog).toMatchObject({ openDisputes: [], unclearPayments: [] })
-})
+] as const)(
+  'a dispute that can’t be read (status $status) blocks refunds until staff end its hold',
+  async (given) => {
+    const { shop, account, url } = await startAtPayPal()
+    account.dispute(url)
+    account.disputes[0]!.dispute_channel = 'EXTERNAL'
+    if (given.wasRead) await shop.deliverAll('paypal')
+    account.intercept = (request) => (request.url.href.includes('PP-D') ? problem(given.status) : undefined)
+    account.dispute(url, 'SELLER')
+    await shop.deliverAll('paypal')
+    await expect(shop.refund('a')).rejects.toThrow('send no money')
+    await shop.cluster.run(shop.node.api.orders.releaseHold(shop.id, 'disputed'))
+    await shop.refund('a')
+    await shop.settle()
+    expect(shop.order.status).toBe('refunded')
+    expect((await shop.status()).backlog).toMatchObject({ openDisputes: [], unclearPayments: [] })
+  },
+)
 
-test('a reopened dispute holds its order again, and an older read does not close it', async () => {
+test('a reopened dispute puts its order on hold again, and an outdated response from PayPal does not close it', async () => {
   const { shop, account, url } = await startAtPayPal()
   account.dispute(url, 'SELLER')
   await shop.deliverAll('paypal')
@@ -259,7 +277,7 @@ test('a reopened dispute holds its order again, and an older read does not close
   expect((await shop.status()).backlog?.openDisputes).toMatchObject([{ turn: 'merchant' }])
 })
 
-test('PayPal refunds during a claim, and not once the buyer has gone to their bank', async () => {
+test('a refund is allowed during a dispute within PayPal, but not once the buyer has gone to their bank', async () => {
   const { shop, account, url } = await startAtPayPal()
   account.dispute(url)
   account.disputes[0]!.dispute_channel = 'EXTERNAL'
@@ -273,7 +291,7 @@ test('PayPal refunds during a claim, and not once the buyer has gone to their ba
 })
 
 test.for(['stripe', 'paypal'] as const)(
-  'a key that may not read disputes at %s is a trouble, and their orders are held',
+  'if the API key for %s may not read disputes, a trouble is reported, and disputed orders are put on hold',
   async (gateway) => {
     const shop = await new GatewayShop().start()
     const url = await shop.payAt(gateway)
@@ -293,7 +311,7 @@ test.for(['stripe', 'paypal'] as const)(
   },
 )
 
-test('Stripe’s money counts as it moves, also in a balance whose rate changes', async () => {
+test('a Stripe dispute’s money is booked as it moves, even if the account settles in another currency whose rate changes', async () => {
   const { shop, account, dispute } = await startAtStripe()
   account.settlement = { currency: 'eur', rate: 0.3137 }
   await dispute('lost')
@@ -305,7 +323,7 @@ test('Stripe’s money counts as it moves, also in a balance whose rate changes'
   expect(shop.steps).toEqual(['paid 2000', 'refunded 2000', 'refund-failed 600', 'refund-failed 1400'])
 })
 
-test('an unknown status books nothing, nor does a prevented dispute that took nothing', async () => {
+test('a Stripe dispute with an unknown status books nothing, and neither does a prevented dispute that took no money', async () => {
   const { shop, dispute } = await startAtStripe()
   await dispute('arbitrated')
   expect(listStatuses(shop)).toEqual(['unclear'])
@@ -314,7 +332,7 @@ test('an unknown status books nothing, nor does a prevented dispute that took no
   expect(shop.order.holds).toBeUndefined()
 })
 
-test('the log ignores a report that another has overtaken', async () => {
+test('a report of disputes is ignored if a newer report was recorded after it was read', async () => {
   const { shop, payment, dispute } = await startAtStripe()
   await dispute('lost')
   const { disputes, revision } = readRecord(shop)
@@ -329,18 +347,21 @@ test.for([
   { to: 'refunded', amount: 600, outcome: 'BUYER', credited: 0 },
   { to: 'charged-back', amount: 600, outcome: 'OFFER', credited: 600 },
   { to: 'charged-back', amount: 750, outcome: 'BUYER', credited: 0 },
-] as const)('money that staff record as $to is listed once PayPal reports $outcome', async (given) => {
-  const { shop, account, url } = await startAtPayPal()
-  await shop.change({ to: 'shipped' })
-  await shop.change({ to: given.to, amount: given.amount, reference: 'statement' })
-  const refunded = given.credited || 600
-  account.dispute(url, given.outcome, refunded)
-  await shop.deliverAll('paypal')
-  expect(shop.order.holds).toContain('possible-duplicate')
-  expect(isClosed(shop.order)).toBe(false)
-  expect(shop.cluster.primary!.stores.shop.orders.page({ open: 'unresolved', limit: 1 }).items).toHaveLength(
-    1,
-  )
-  await shop.change({ to: 'refund-voided', reference: 'statement' })
-  expect(getLedger(shop.order)).toMatchObject({ refunded, credited: given.credited })
-})
+] as const)(
+  'money that staff recorded as $to is flagged as a possible duplicate once PayPal reports the outcome $outcome',
+  async (given) => {
+    const { shop, account, url } = await startAtPayPal()
+    await shop.change({ to: 'shipped' })
+    await shop.change({ to: given.to, amount: given.amount, reference: 'statement' })
+    const refunded = given.credited || 600
+    account.dispute(url, given.outcome, refunded)
+    await shop.deliverAll('paypal')
+    expect(shop.order.holds).toContain('possible-duplicate')
+    expect(isClosed(shop.order)).toBe(false)
+    expect(
+      shop.cluster.primary!.stores.shop.orders.page({ open: 'unresolved', limit: 1 }).items,
+    ).toHaveLength(1)
+    await shop.change({ to: 'refund-voided', reference: 'statement' })
+    expect(getLedger(shop.order)).toMatchObject({ refunded, credited: given.credited })
+  },
+)

@@ -35,7 +35,7 @@ async function exchangeTwice() {
   }
 }
 
-test('an edit ends the session for the old amount, and a faster payment counts as it was made', async () => {
+test('editing an order ends its payment session for the old amount, and a payment that gets through first is booked as paid', async () => {
   const shop = await new StripeShop().start()
   const edit = (quantity: number) => {
     const base = { order: shop.id, revision: shop.order.history.length }
@@ -51,7 +51,7 @@ test('an edit ends the session for the old amount, and a faster payment counts a
   expect(getLedger(shop.order)).toMatchObject({ paid: 3_000, balance: 1_000 })
 })
 
-test('a dispute holds the exchanges that it paid for, and its loss is owed until a late win', async () => {
+test('a dispute of the original payment puts the order’s exchanges on hold, and a lost dispute makes the money due until it is won', async () => {
   const { shop, payment, last, get, listBalances } = await exchangeTwice()
   shop.account.dispute(payment)
   await notify(shop)
@@ -71,7 +71,7 @@ test('a dispute holds the exchanges that it paid for, and its loss is owed until
   expect(get(last).holds).toBeUndefined()
 })
 
-test('a refund in the dashboard takes back from the exchanges what the first order lacks', async () => {
+test('a dashboard refund beyond what the original order still holds makes the rest due on its exchanges', async () => {
   const { shop, payment, listBalances } = await exchangeTwice()
   shop.account.refundInDashboard(payment, 1_200)
   await notify(shop)
@@ -79,7 +79,7 @@ test('a refund in the dashboard takes back from the exchanges what the first ord
   expect(listBalances()).toEqual([0, 0, 200])
 })
 
-test('a refund of an exchange is not recorded as if Stripe had made it', async () => {
+test('refunding an exchange that the original order’s Stripe payment paid for is rejected unless it is marked as manual', async () => {
   const { shop, last } = await exchangeTwice()
   const refund = (isManual: boolean) =>
     shop.cluster.run(shop.node.api.refunds.create(last, { to: 'refunded', reference: 'a' }, isManual))

@@ -20,7 +20,7 @@ test.for([
   { first: 'paypal', second: 'stripe' },
   { first: 'stripe', second: 'paypal' },
 ] as const)(
-  'a shopper who starts at $first and submits at $second too pays once',
+  'a shopper who opens the payment page at $first, switches to $second and submits both is charged once',
   async ({ first, second }) => {
     const shop = await new GatewayShop().start()
     const urls = { [first]: await shop.open(first), [second]: await shop.open(second) }
@@ -34,7 +34,7 @@ test.for([
 )
 
 test.for(['stripe', 'paypal', 'mollie'] as const)(
-  'a shopper who has paid at %s gets no other page',
+  'a shopper who has paid at %s gets no payment page at another gateway',
   async (first) => {
     const shop = await new GatewayShop().start()
     shop.providers[first].pay(await shop.open(first))
@@ -44,7 +44,7 @@ test.for(['stripe', 'paypal', 'mollie'] as const)(
 )
 
 test.for(['stripe', 'mollie'] as const)(
-  'a session at %s that can’t be ended lets the shopper switch, and a second payment is due for a refund',
+  'if a session at %s can’t be ended, the shopper can still switch gateways, and a second payment is due for a refund',
   async (first) => {
     const shop = await new GatewayShop().start()
     const url = await shop.open(first)
@@ -62,7 +62,7 @@ test.for(['stripe', 'mollie'] as const)(
   },
 )
 
-test('a gateway that never responds delays no other, and its calls end', async () => {
+test('a gateway that never responds delays no other gateway, and its calls time out', async () => {
   const shop = new GatewayShop()
   shop.others = [
     shop.paypal.port,
@@ -87,7 +87,7 @@ test.for<[string, () => unknown]>([
   ['a paid session without a payment', () => ({ ...valid, status: 'paid' })],
   ['a long id', () => ({ ...valid, id: 'x'.repeat(201) })],
   ['an error with its secret', () => Promise.reject(new Error(`test_fakemollie ${'x'.repeat(999)}`))],
-])('a gateway that returns %s has a defect', async ([, createSession]) => {
+])('a gateway whose createSession returns %s fails with the failure defect', async ([, createSession]) => {
   const gateway = openGateway(alter(connectMollie().port, () => ({ createSession })))
   await expect(gateway.createSession(session, 'key')).rejects.toMatchObject({
     data: { failure: 'defect' },
@@ -95,7 +95,7 @@ test.for<[string, () => unknown]>([
   })
 })
 
-test('a gateway that can’t be created is reported and not offered', async () => {
+test('a gateway that can’t be created is reported, and is not offered to shoppers', async () => {
   const shop = new GatewayShop()
   shop.others = [alter(shop.mollie.port, () => ({ listRefunds: undefined }))]
   await shop.start()
@@ -104,14 +104,14 @@ test('a gateway that can’t be created is reported and not offered', async () =
   expect((await shop.listProblems())[0]).toMatchObject({ message: 'the gateway has no listRefunds' })
 })
 
-test('definitions need valid, distinct ids', () => {
+test('gateway definitions need valid, distinct ids', () => {
   const { definition } = connectMollie().port
   expect(findDefinitionProblem([definition])).toBeNull()
   expect(findDefinitionProblem([definition, definition])).toBe('gateway mollie: this id is taken')
   expect(findDefinitionProblem([{ ...definition, id: 'Mollie' }])).toContain('invalid id')
 })
 
-test('a gateway without events catches up after a restore by asking about what the shop knows', async () => {
+test('after a restore, a gateway without an event list catches up by checking each payment that the shop knows', async () => {
   const shop = new GatewayShop()
   shop.others = [alter(shop.mollie.port, () => ({ listNotices: undefined }))]
   await shop.start()
@@ -131,7 +131,7 @@ async function restartWith(shop: GatewayShop, gateways: readonly GatewayPort[]):
   }
 }
 
-test('a removed gateway releases its order, which is listed until the gateway has told', async () => {
+test('an order whose gateway was removed expires, and its session is listed as unconfirmed until the gateway is back', async () => {
   const shop = await new GatewayShop().start()
   const url = await shop.open('mollie')
   await restartWith(shop, [])
@@ -163,24 +163,27 @@ test('a pending refund can be withdrawn only once no node has its gateway', asyn
   expect(getLedger(shop.order)).toMatchObject({ refunding: 0, balance: -300 })
 })
 
-test.for([undefined, async () => []])('a notice has the state of an unlisted dispute (%#)', async (list) => {
-  const shop = new GatewayShop()
-  let notices: GatewayNotice[] = []
-  shop.others = [alter(shop.mollie.port, () => ({ listDisputes: list, readWebhook: async () => notices }))]
-  await shop.start()
-  await shop.payAt('mollie')
-  const payment = shop.order.history.at(-1)!.reference!
-  const balances = []
-  for (const status of ['open', 'lost', 'open', 'won', 'lost'] as const) {
-    notices = [{ kind: 'dispute', id: 'd1', payment, amount: 600, status, reason: 'fraud' }]
-    await shop.deliverAll('mollie')
-    balances.push(getLedger(shop.order).balance)
-  }
-  expect(balances).toEqual([0, 600, 600, 0, 0])
-  expect(shop.order.holds).toBeUndefined()
-})
+test.for([undefined, async () => []])(
+  'if the gateway does not list a dispute, its status comes from the webhooks, and only advances (%#)',
+  async (list) => {
+    const shop = new GatewayShop()
+    let notices: GatewayNotice[] = []
+    shop.others = [alter(shop.mollie.port, () => ({ listDisputes: list, readWebhook: async () => notices }))]
+    await shop.start()
+    await shop.payAt('mollie')
+    const payment = shop.order.history.at(-1)!.reference!
+    const balances = []
+    for (const status of ['open', 'lost', 'open', 'won', 'lost'] as const) {
+      notices = [{ kind: 'dispute', id: 'd1', payment, amount: 600, status, reason: 'fraud' }]
+      await shop.deliverAll('mollie')
+      balances.push(getLedger(shop.order).balance)
+    }
+    expect(balances).toEqual([0, 600, 600, 0, 0])
+    expect(shop.order.holds).toBeUndefined()
+  },
+)
 
-test('a shop with whole HUF sends the two decimal places of ISO 4217 by default', async () => {
+test('a shop that counts whole HUF sends amounts with the two decimal places of ISO 4217 by default', async () => {
   const { account, port } = connectMollie()
   const session = { ...page, shop: 's', order: 'o', amount: 4_990, payByMs: null }
   await openGateway(port, 'HUF').createSession(session, 'key')

@@ -3,7 +3,7 @@ import { PaymentMethodService } from '#node/shop/payments/methods.ts'
 import { connectPayPal } from '#test/fixtures/paypal/connection.ts'
 import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 
-test('the checkout offers the enabled methods, and a transfer needs instructions', async () => {
+test('the checkout offers the enabled payment methods, and bank transfer can’t be enabled without instructions', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const { payments, settings } = cluster.hosts[0]!.api
   const enable = (instructions: string) => {

@@ -15,7 +15,7 @@ import { toWebhook } from '#test/fixtures/stripe/connection.ts'
 import { hourMs } from '#util/durations.ts'
 import { StripeShop, page } from './stripe-shop.ts'
 
-test('requests at all nodes, and a retry after a lost response, share one session', async () => {
+test('requests to pay at all nodes, and a retry after a lost response, all get the same Stripe session', async () => {
   const shop = await new StripeShop().start({ hasOwnVoters: true })
   shop.lose = ({ method }) => (method === 'POST' ? 'response' : null)
   await expect(shop.checkOut()).rejects.toMatchObject({ code: 'overloaded' })
@@ -27,7 +27,7 @@ test('requests at all nodes, and a retry after a lost response, share one sessio
   expect(new Set(urls)).toEqual(new Set([shop.account.sessions[0]?.url]))
 })
 
-test('an error that Stripe stores under the key or an address that it rejects stops no payment', async () => {
+test('a session is still created if Stripe has stored an error under its idempotency key, or rejects the e-mail address', async () => {
   const shop = await new StripeShop().start()
   let posts = 0
   shop.account.intercept = ({ method }) =>
@@ -38,17 +38,20 @@ test('an error that Stripe stores under the key or an address that it rejects st
   expect(shop.account.sessions).toMatchObject([{ status: 'open', customer_email: null }])
 })
 
-test.for([recipient, null])('a lookup gets no voucher, which may name its payer (%#)', async (shipTo) => {
-  const shop = await new StripeShop().start()
-  const open = (more: object) =>
-    shop.cluster.run(shop.node.api.gateways.startCheckout(shop.id, { ...page, ...more }, 'stripe'))
-  shop.account.pay((await open({ recipient: shipTo }))!, 'voucher')
-  for (const _ of ['unrecorded', 'recorded'])
-    await expect(open({ isPublic: true })).rejects.toMatchObject({ code: 'forbidden' })
-  expect(await open({ recipient: shipTo })).toContain('/voucher/')
-})
+test.for([recipient, null])(
+  'a visitor who only looked up an order can’t open its payment voucher, which may show the payer’s name (%#)',
+  async (shipTo) => {
+    const shop = await new StripeShop().start()
+    const open = (more: object) =>
+      shop.cluster.run(shop.node.api.gateways.startCheckout(shop.id, { ...page, ...more }, 'stripe'))
+    shop.account.pay((await open({ recipient: shipTo }))!, 'voucher')
+    for (const _ of ['unrecorded', 'recorded'])
+      await expect(open({ isPublic: true })).rejects.toMatchObject({ code: 'forbidden' })
+    expect(await open({ recipient: shipTo })).toContain('/voucher/')
+  },
+)
 
-test('the next primary finds a payment without a webhook, and late webhooks change nothing', async () => {
+test('after a failover, the new primary finds a payment without a webhook, and late webhooks change nothing', async () => {
   const shop = await new StripeShop().start({ hasOwnVoters: true })
   const url = await shop.checkOut()
   shop.cluster.primary?.kill()
@@ -75,7 +78,7 @@ test.for([
   { to: 'cancelled' },
   { to: 'paid', reference: 'transfer' },
   { to: 'credited', amount: 500 },
-] as const)('a session expires when its order is $to', async (change) => {
+] as const)('an open Stripe session is expired when its order is $to', async (change) => {
   const shop = await new StripeShop().start()
   const url = await shop.checkOut()
   await shop.change(change)
@@ -87,7 +90,7 @@ test.for([
   )
 })
 
-test('a payment that wins against a cancellation is due for a refund', async () => {
+test('a payment that gets through although its order was just canceled is due for a refund', async () => {
   const shop = await new StripeShop().start()
   shop.account.pay(await shop.checkOut())
   shop.lose = () => 'request'
@@ -100,21 +103,24 @@ test('a payment that wins against a cancellation is due for a refund', async () 
 test.for([
   [true, 'paid'],
   [false, 'cancelled'],
-] as const)('an overdue order waits for Stripe to say whether it was paid: %s', async ([isPaid, status]) => {
-  const shop = await new StripeShop().start()
-  const url = await shop.checkOut()
-  shop.lose = () => 'request'
-  if (isPaid) shop.account.pay(url)
-  shop.cluster.setClusterTime(hourMs)
-  await shop.pass(25_000)
-  expect(shop.order.status).toBe('placed')
-  shop.lose = () => null
-  expect(await shop.checkOut().catch(String)).toMatch(isPaid ? /^$/ : /time to pay has passed/)
-  await shop.waitFor(() => shop.order.status === status)
-  expect(shop.account.pay(url)).toBeNull()
-})
+] as const)(
+  'an overdue order does not expire until Stripe can say whether it was paid (paid: %s)',
+  async ([isPaid, status]) => {
+    const shop = await new StripeShop().start()
+    const url = await shop.checkOut()
+    shop.lose = () => 'request'
+    if (isPaid) shop.account.pay(url)
+    shop.cluster.setClusterTime(hourMs)
+    await shop.pass(25_000)
+    expect(shop.order.status).toBe('placed')
+    shop.lose = () => null
+    expect(await shop.checkOut().catch(String)).toMatch(isPaid ? /^$/ : /time to pay has passed/)
+    await shop.waitFor(() => shop.order.status === status)
+    expect(shop.account.pay(url)).toBeNull()
+  },
+)
 
-test('a direct debit holds the order until it fails, and no second session opens meanwhile', async () => {
+test('a direct debit keeps the order from expiring until it fails, and no second session opens meanwhile', async () => {
   const shop = await new StripeShop().start()
   const url = await shop.checkOut()
   shop.account.pay(url, 'debit')
@@ -128,7 +134,7 @@ test('a direct debit holds the order until it fails, and no second session opens
   expect(shop.order).not.toHaveProperty('isPaymentProcessing')
 })
 
-test('other shops’ events are ignored, and a session lost in a restore is recorded or reported', async () => {
+test('other shops’ Stripe events are ignored, and a paid session that this shop doesn’t know is recorded, or listed if it has no order', async () => {
   const shop = await new StripeShop().start({ hasOwnVoters: true })
   const own = shop.node.stores.shop.timelines.origin()!
   const payFor = async (name: string, order: string) => {
@@ -145,7 +151,7 @@ test('other shops’ events are ignored, and a session lost in a restore is reco
   expect((await shop.status()).backlog?.unmatchedPayments).toMatchObject([{ payment: unmatched }])
 })
 
-test('a payment whose order a restore lost is listed until settled, whatever Stripe lists', async () => {
+test('a payment whose order was lost in a restore is listed until staff settle it, even if Stripe no longer lists its event', async () => {
   const shop = await new StripeShop().start()
   const file = await shop.backUp()
   const order = await shop.place()
@@ -163,7 +169,7 @@ test('a payment whose order a restore lost is listed until settled, whatever Str
 })
 
 test.each(['before', 'after'])(
-  'a lost payment of a session from %s the backup takes its released order back into review',
+  'a payment that a restore lost puts its released order back into review (session opened %s the backup)',
   async (when) => {
     const shop = await new StripeShop().start()
     const seller = { name: 'Souk', address: '', taxId: '', note: '' }
@@ -182,7 +188,7 @@ test.each(['before', 'after'])(
   },
 )
 
-test('once Stripe’s events are read, the payment of a released order needs no review', async () => {
+test('once the shop has read all Stripe’s events after a restore, a new payment does not put a released order back into review', async () => {
   const shop = await new StripeShop().start()
   await shop.restore(await shop.backUp())
   await shop.release()
@@ -191,7 +197,7 @@ test('once Stripe’s events are read, the payment of a released order needs no 
   expect(await shop.listToShip()).toEqual([shop.id])
 })
 
-test('a dispute holds its order until it is won, also without a webhook', async () => {
+test('a dispute keeps its order on hold until it is won, even without a webhook', async () => {
   const shop = await new StripeShop().start()
   const payment = await shop.pay()
   await shop.settle()
@@ -235,7 +241,7 @@ test.for([
   },
 )
 
-test('a dispute whose event precedes the record of its payment is found', async () => {
+test('a dispute is found even if its event arrived before its payment was recorded', async () => {
   const shop = await new StripeShop().start()
   shop.account.dispute(shop.account.pay(await shop.checkOut())!)
   await shop.deliver(shop.account.events.pop()!)
@@ -243,7 +249,7 @@ test('a dispute whose event precedes the record of its payment is found', async 
   expect(shop.order).toMatchObject({ status: 'paid', holds: ['disputed'] })
 })
 
-test('a direct debit whose order a restore lost is reported when it arrives', async () => {
+test('a direct debit whose order was lost in a restore is reported when its money arrives', async () => {
   const shop = await new StripeShop().start()
   const own = shop.node.stores.shop.timelines.origin()!
   const fields = { shop: own, order: `o${'0'.repeat(32)}`, amount: 2_000 }
@@ -265,7 +271,7 @@ test('an idle shop reads Stripe’s events less often than every minute', async 
   expect(shop.account.requests).toHaveLength(1)
 })
 
-test('the pages of many orders cause one check at a time', async () => {
+test('viewing the pages of many orders at once causes only one request to Stripe', async () => {
   const shop = await new StripeShop().start({ hasOwnVoters: true })
   const ids = [shop.id, await shop.place(), await shop.place()]
   for (const id of ids) await shop.checkOut(shop.node, id)
@@ -278,7 +284,7 @@ test('the pages of many orders cause one check at a time', async () => {
   expect(count() - before).toBe(1)
 })
 
-test('a wrong key is reported without the key, and a live key replaces a test session', async () => {
+test('a rejected API key is reported without revealing the key, and after a switch to a live key, a new session replaces the test session', async () => {
   const shop = await new StripeShop().start({ hasOwnVoters: true })
   await shop.checkOut()
   shop.account.key = 'sk_live_new'
@@ -295,15 +301,18 @@ test.for([
   { status: 401, isOffered: false },
   { status: 403, isOffered: true },
   { status: 500, isOffered: true },
-])('after $status to the check of its key, Stripe is offered: $isOffered', async ({ status, isOffered }) => {
-  const shop = new StripeShop()
-  shop.account.intercept = () => errorResponse(status, 'any')
-  await shop.start()
-  await shop.pass(2_000)
-  expect(shop.node.api.gateways.listOffered()).toHaveLength(Number(isOffered))
-})
+])(
+  'whether Stripe is offered to shoppers after the check of its API key gets status $status: $isOffered',
+  async ({ status, isOffered }) => {
+    const shop = new StripeShop()
+    shop.account.intercept = () => errorResponse(status, 'any')
+    await shop.start()
+    await shop.pass(2_000)
+    expect(shop.node.api.gateways.listOffered()).toHaveLength(Number(isOffered))
+  },
+)
 
-test('the primary asks about at most five orders a second, and reaches all', async () => {
+test('the primary polls at most five orders a second, and eventually reaches all of them', async () => {
   const shop = await new StripeShop().start({ hasOwnVoters: true })
   const urls: string[] = []
   for (let count = 0; count < 25; count += 1) urls.push(await shop.checkOut(shop.node, await shop.place()))
@@ -327,12 +336,15 @@ test.for([
   ['MGA', 2, 550, null],
   ['KWD', 3, 5_120, 5_120],
   ['KWD', 3, 5_124, null],
-] as const)('%s with %i digits: %i is %s at Stripe', ([code, digits, amount, expected]) => {
-  expect(toStripeAmount(amount, { code, digits })).toBe(expected)
-  expect(expected && fromStripeAmount(expected, { code, digits })).toBe(expected && amount)
-})
+] as const)(
+  'in %s with %i decimal places, the amount %i is sent to Stripe as %s',
+  ([code, digits, amount, expected]) => {
+    expect(toStripeAmount(amount, { code, digits })).toBe(expected)
+    expect(expected && fromStripeAmount(expected, { code, digits })).toBe(expected && amount)
+  },
+)
 
-test('a session ends at its deadline or as soon after as Stripe allows; a new one adds no time', async () => {
+test('a Stripe session expires at the order’s deadline, or as soon after as Stripe allows, and does not extend that deadline', async () => {
   const shop = await new StripeShop().start()
   const expiries: number[] = []
   shop.lose = ({ body }) => {
@@ -360,7 +372,7 @@ test('a node whose clock is behind Stripe’s still opens a session', async () =
   expect(await shop.checkOut()).toBe(shop.account.sessions[0]?.url)
 })
 
-test('a session is not recorded if the calendar passes the deadline while Stripe creates it', async () => {
+test('a session is not recorded if the order’s deadline passes while Stripe creates the session', async () => {
   const shop = await new StripeShop().start({ hasOwnVoters: true })
   shop.lose = () => {
     const calendar = { offsetMs: 2 * hourMs, isDoubted: false }
@@ -378,7 +390,7 @@ test.each([
   ['JPY', 0, 50, 99_999_999],
   ['ISK', 0, 1, 999_999],
   ['IDR', 2, 50, 999_999_999_999],
-])('Stripe charges %s with %i digits from %i through %i', (code, digits, min, max) => {
+])('in %s with %i decimal places, Stripe accepts amounts from %i through %i', (code, digits, min, max) => {
   const chargeable = [min - 1, min, max, max + 1].filter((amount) =>
     canChargeAtStripe(amount, { code, digits }),
   )

@@ -25,7 +25,7 @@ test.for([
   { to: 'paid', reference: 'transfer' },
   { to: 'credited', amount: 500 },
   { to: 'overdue' },
-] as const)('an order that is $to is not captured', async (change) => {
+] as const)('an approved PayPal payment is not captured if its order is $to', async (change) => {
   const { shop, account, url } = await startOpen()
   shop.paypal.lose = () => 'request'
   account.approve(url)
@@ -37,7 +37,7 @@ test.for([
   expect(countCaptures(account)).toBe(0)
 })
 
-test('the log refuses a capture whose node read the order before its cancellation', async () => {
+test('the log refuses to permit a capture if the order was canceled after the node had read it', async () => {
   const { shop, account, url } = await startOpen({ hasOwnVoters: true })
   const { log } = shop.node.parts
   const submit = log.submit.bind(log)
@@ -51,7 +51,7 @@ test('the log refuses a capture whose node read the order before its cancellatio
   expect(countCaptures(account)).toBe(0)
 })
 
-test('a capture whose response is lost is found by a look, after its request id has expired', async () => {
+test('a capture whose response is lost is found by reading the session, and is not repeated after its request id has expired', async () => {
   const { shop, account, url } = await startOpen()
   shop.paypal.lose = (request) => (isCapture(request) ? 'response' : null)
   account.approve(url)
@@ -63,7 +63,7 @@ test('a capture whose response is lost is found by a look, after its request id 
   expect(countCaptures(account)).toBe(1)
 })
 
-test('while a capture may be under way, no other gateway opens and the order does not expire', async () => {
+test('while a capture may be in progress, the shopper can’t switch to another gateway, and the order does not expire', async () => {
   const { shop, account, url } = await startOpen()
   shop.paypal.lose = (request) => (isCapture(request) ? 'request' : null)
   account.approve(url)
@@ -79,7 +79,7 @@ test('while a capture may be under way, no other gateway opens and the order doe
 })
 
 test.for(['refused', 'DECLINED'] as const)(
-  'after a capture that is %s, the shopper pays again',
+  'after a capture that is %s, the shopper gets a new session and can pay again',
   async (outcome) => {
     const { shop, account, url } = await startOpen()
     account.approve(url, outcome)
@@ -89,7 +89,7 @@ test.for(['refused', 'DECLINED'] as const)(
   },
 )
 
-test('after a capture that fails for its address, the next session has none', async () => {
+test('after a capture fails because of the shipping address, the next session has no address', async () => {
   const shop = await new GatewayShop().start()
   const { account } = shop.paypal
   account.intercept = (request) => (isCapture(request) ? problem(422, 'SHIPPING_ADDRESS_INVALID') : undefined)
@@ -101,7 +101,7 @@ test('after a capture that fails for its address, the next session has none', as
   ])
 })
 
-test('an order that PayPal has discarded gets a new session, and is no problem', async () => {
+test('if PayPal has discarded an unpaid session, the shopper gets a new one, and no problem is reported', async () => {
   const { shop, account, url } = await startOpen()
   account.discardOrders()
   expect(await shop.open('paypal')).toSatisfy((next: string) => next !== '' && next !== url)
@@ -109,22 +109,25 @@ test('an order that PayPal has discarded gets a new session, and is no problem',
   expect((await shop.status()).backlog?.unmatchedPayments).toEqual([])
 })
 
-test.for(['copy', 'restored shop in review', 'replaced cluster'])('a %s does not capture', async (kind) => {
-  const { shop, account, url } = await startOpen()
-  const file = await shop.backUp()
-  if (kind === 'replaced cluster')
-    for (const { parts } of shop.cluster.up) parts.fence.permit = async () => 'replaced'
-  else {
-    for (const host of shop.cluster.up) host.kill()
-    shop.cluster = await restoredCluster(file, { nodes: 1, gateways: shop.others, isCopy: kind === 'copy' })
-  }
-  if (kind === 'copy') await shop.release()
-  account.approve(url)
-  await shop.pass(12_000)
-  expect(countCaptures(account)).toBe(0)
-})
+test.for(['copy', 'restored shop in review', 'replaced cluster'])(
+  'a %s does not capture an approved PayPal payment',
+  async (kind) => {
+    const { shop, account, url } = await startOpen()
+    const file = await shop.backUp()
+    if (kind === 'replaced cluster')
+      for (const { parts } of shop.cluster.up) parts.fence.permit = async () => 'replaced'
+    else {
+      for (const host of shop.cluster.up) host.kill()
+      shop.cluster = await restoredCluster(file, { nodes: 1, gateways: shop.others, isCopy: kind === 'copy' })
+    }
+    if (kind === 'copy') await shop.release()
+    account.approve(url)
+    await shop.pass(12_000)
+    expect(countCaptures(account)).toBe(0)
+  },
+)
 
-test('wrong credentials hide the gateway and are reported without the secret, until a reload', async () => {
+test('wrong PayPal credentials hide the gateway until they are reloaded, and are reported without the secret', async () => {
   const shop = new GatewayShop()
   shop.paypal.account.secret = 'another-secret'
   await shop.start()
@@ -138,7 +141,7 @@ test('wrong credentials hide the gateway and are reported without the secret, un
 })
 
 test.for([false, true])(
-  'a refund in the dashboard is found without an event (shipped: %s)',
+  'a refund in PayPal’s dashboard is found without an event (shipped: %s)',
   async (isShipped) => {
     const shop = await new GatewayShop().start()
     shop.paypal.account.refundInDashboard(await shop.payAt('paypal'), 100)
@@ -155,7 +158,7 @@ const isRefund = ({ url }: { url: URL }): boolean => url.pathname.endsWith('/ref
 test.for([
   { amount: 700, look: 'lacks it until its key has expired' },
   { amount: 2_000, look: 'gets it just too late' },
-])('a refund whose response is lost is made once if the order $look', async ({ amount }) => {
+])('a refund whose response is lost is made only once, even if PayPal’s order $look', async ({ amount }) => {
   const shop = await new GatewayShop().start()
   const { account } = shop.paypal
   const order = account.getOrder(await shop.payAt('paypal'))
@@ -176,7 +179,7 @@ test.for([
   expect(shop.steps).toEqual(['paid 2000', `refund-requested ${amount}`, `refunded ${amount}`])
 })
 
-test('a refund is made while PayPal can’t list disputes', async () => {
+test('a refund is still made while PayPal fails to list disputes', async () => {
   const shop = await new GatewayShop().start()
   const { account } = shop.paypal
   account.intercept = ({ url }) => (url.pathname.includes('disputes') ? problem(500) : undefined)
@@ -187,14 +190,14 @@ test('a refund is made while PayPal can’t list disputes', async () => {
   expect(shop.steps).toEqual(['paid 2000', 'refund-requested 700', 'refunded 700'])
 })
 
-test('a capture that meets its own repetition is not taken for declined', async () => {
+test('a capture that PayPal rejects as a duplicate request is not treated as declined', async () => {
   const { shop, account, url } = await startOpen()
   account.intercept = (request) => (isCapture(request) ? problem(422, 'DUPLICATE_REQUEST_ID') : undefined)
   account.approve(url)
   expect(await shop.open('stripe')).toBe('')
 })
 
-test('forged webhooks cause a bounded number of requests, and real ones are taken again later', async () => {
+test('forged webhooks cause a bounded number of requests to PayPal, and real webhooks are accepted again later', async () => {
   const { shop, account, url } = await startOpen()
   shop.paypal.lose = ({ url: { pathname } }) => (pathname.includes('/orders/') ? 'request' : null)
   account.approve(url)
@@ -212,7 +215,7 @@ test('forged webhooks cause a bounded number of requests, and real ones are take
   expect(shop.order.status).toBe('paid')
 })
 
-test('a currency that only domestic accounts take is checked with an order', async () => {
+test('a currency that only domestic PayPal accounts accept, such as BRL, is verified by creating a test order', async () => {
   const { account, port } = connectPayPal()
   account.intercept = ({ url }) =>
     url.pathname.endsWith('/orders') ? problem(422, 'CURRENCY_NOT_SUPPORTED') : undefined
@@ -222,7 +225,7 @@ test('a currency that only domestic accounts take is checked with an order', asy
 
 const session = { ...page, shop: 'shop', order: 'order', payByMs: null }
 
-test('a webhook needs PayPal’s confirmation of its exact bytes', async () => {
+test('a webhook is accepted only if PayPal confirms the signature of its exact bytes', async () => {
   const { account, port } = connectPayPal()
   const gateway = openGateway(port)
   account.approve((await gateway.createSession({ ...session, amount: 100 }, toKey())).id)
@@ -242,7 +245,7 @@ test.for([
   { code: 'HUF', amount: 4_241, value: '4241' },
   { code: 'TWD', amount: 99, value: '99' },
   { code: 'KWD', amount: 1_000, value: null },
-])('$amount in $code is $value at PayPal', async ({ code, amount, value }) => {
+])('the amount $amount in $code is sent to PayPal as $value', async ({ code, amount, value }) => {
   const { account, port } = connectPayPal()
   const gateway = openGateway(port, code)
   expect(gateway.canCharge(amount)).toBe(value !== null)
@@ -253,16 +256,19 @@ test.for([
 test.for([
   { mode: 'live', currency: 'USD', detail: /live keys/ },
   { mode: 'sandbox', currency: 'ISK', detail: /PayPal does not take ISK/ },
-])('the check of a sandbox stops at $mode keys in $currency', async ({ mode, currency, detail }) => {
-  const paypal = connectPayPal()
-  paypal.secrets = { 'paypal-credentials-file': paypal.account.credentials.replace('sandbox', mode) }
-  const options = { amount: 2_000, waitMs: 0, onPage: () => undefined, onStep: () => undefined }
-  const steps = await checkGateway(paypal.port, { ...createEnvironment(currency), ...options })
-  expect(steps).toMatchObject([{ isPassed: false, detail: expect.stringMatching(detail) }])
-  expect(paypal.account.exchanges).toEqual([])
-})
+])(
+  'the gateway check fails without any request if it is given $mode keys and the currency $currency',
+  async ({ mode, currency, detail }) => {
+    const paypal = connectPayPal()
+    paypal.secrets = { 'paypal-credentials-file': paypal.account.credentials.replace('sandbox', mode) }
+    const options = { amount: 2_000, waitMs: 0, onPage: () => undefined, onStep: () => undefined }
+    const steps = await checkGateway(paypal.port, { ...createEnvironment(currency), ...options })
+    expect(steps).toMatchObject([{ isPassed: false, detail: expect.stringMatching(detail) }])
+    expect(paypal.account.exchanges).toEqual([])
+  },
+)
 
-test('a shop that was created with two digits for HUF is offered PayPal for whole amounts', () => {
+test('a shop that was created with two decimal places for HUF offers PayPal only for whole amounts', () => {
   const environment = { ...createEnvironment(), currency: { code: 'HUF', digits: 2 } }
   const gateway = new GuardedGateway(connectPayPal().port, environment)
   expect([50_000, 50_050].filter((amount) => gateway.canCharge(amount))).toEqual([50_000])

@@ -8,7 +8,7 @@ import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { Killed } from '#test/sim/machines/disk.ts'
 import { StripeShop } from './stripe-shop.ts'
 
-test('an event that keeps failing blocks no other, and is handled once it works', async () => {
+test('a Stripe event that keeps failing blocks no other event, and is handled once it works', async () => {
   const shop = await new StripeShop().start()
   const good = shop.id
   const goodPayment = await shop.pay()
@@ -25,7 +25,7 @@ test('an event that keeps failing blocks no other, and is handled once it works'
   await shop.waitFor(() => getLedger(shop.order).refunded === 100)
 })
 
-test('a payment that ends two primaries is not recorded by a third while they are gone', async () => {
+test('if recording a payment has crashed two primaries, the third primary does not try it while those two are down', async () => {
   const shop = new StripeShop()
   await shop.gateway.load()
   const cluster = (shop.cluster = await stockedCluster(5, { stripe: shop.gateway }))

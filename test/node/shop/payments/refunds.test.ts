@@ -48,7 +48,7 @@ test('the idempotency key prevents a second refund while Stripe does not list th
   expect(shop.account.refunds).toHaveLength(1)
 })
 
-test('a reference refunds once, though one attempt read the order before its payment at Stripe', async () => {
+test('a refund’s reference is booked once, even if one attempt is a manual refund and another is a request to Stripe', async () => {
   const { shop } = await startPaid({ hasOwnVoters: true })
   const { log } = shop.node.parts
   await shop.refund('a', { amount: 300 })
@@ -61,7 +61,7 @@ test('a reference refunds once, though one attempt read the order before its pay
   expect(shop.steps).toEqual(['paid 2000', 'refund-requested 300', 'refunded 300', 'refunded 200'])
 })
 
-test('requested refunds count against the payment while Stripe is down, and are all made later', async () => {
+test('while Stripe is down, requested refunds reduce what can still be refunded, and they are all made later', async () => {
   const { shop } = await startPaid()
   shop.lose = () => 'request'
   await shop.refund('a', oneLamp)
@@ -76,7 +76,7 @@ test('requested refunds count against the payment while Stripe is down, and are 
   expect(shop.order).toMatchObject({ status: 'refunded', payment: 'refunded' })
 })
 
-test('a refund that ends an order keeps the units out of stock if its request said so', async () => {
+test('a full refund does not restock the order’s units if its request said not to', async () => {
   const { shop } = await startPaid()
   await shop.refund('a', { amount: 2_000, restock: false })
   await shop.settle()
@@ -84,7 +84,7 @@ test('a refund that ends an order keeps the units out of stock if its request sa
   expect(countRestocked(shop.order)).toEqual([0])
 })
 
-test('a refund spans several payments, and leaves the part of a transfer due', async () => {
+test('a refund is split across several Stripe payments, and the part that was paid by bank transfer stays due', async () => {
   const shop = await new StripeShop().start()
   await shop.change({ to: 'paid', reference: 'transfer', amount: 500 })
   await shop.pay()
@@ -105,7 +105,7 @@ test('a refund spans several payments, and leaves the part of a transfer due', a
 })
 
 test.for(['refused', 'pending', 'succeeded'] as const)(
-  'a refund that was %s and fails is due again',
+  'if a refund that was first %s fails, the shop owes the money again',
   async (first) => {
     // Run one of the cases on four nodes, to show that the refund also works through a non-voter.
     const { shop } = await startPaid({ hasOwnVoters: first === 'refused' })
@@ -133,7 +133,7 @@ test.for(['refused', 'pending', 'succeeded'] as const)(
   },
 )
 
-test('refunds in Stripe’s dashboard are recorded once, even if reported before the payment', async () => {
+test('refunds in Stripe’s dashboard are recorded once, even if they are reported before the payment', async () => {
   const shop = await new StripeShop().start()
   const payment = shop.account.pay(await shop.checkOut())!
   shop.account.refundInDashboard(payment, 100)
@@ -148,7 +148,7 @@ test('refunds in Stripe’s dashboard are recorded once, even if reported before
   expect(shop.steps).toEqual(['paid 2000', 'refunded 100', 'refunded 200'])
 })
 
-test('a refund taking over a dashboard one sends only the rest, also after retry and failure', async () => {
+test('after $3 were refunded in Stripe’s dashboard, a $5 refund that includes them sends only $2, which the shop still owes if that fails', async () => {
   const { shop, payment } = await startPaid()
   const { account } = shop
   account.refundInDashboard(payment, 300)
@@ -166,7 +166,7 @@ test('a refund taking over a dashboard one sends only the rest, also after retry
   expect(getLedger(shop.order)).toMatchObject({ credited: 500, refunded: 300, balance: -200 })
 })
 
-test('a refund in the dashboard that overtakes the shop’s own takes its place', async () => {
+test('if staff refund everything in Stripe’s dashboard while the shop’s own refund is queued, the shop’s refund fails and the money is booked once', async () => {
   const { shop, payment } = await startPaid()
   shop.lose = () => 'request'
   await shop.refund('a')
@@ -177,7 +177,7 @@ test('a refund in the dashboard that overtakes the shop’s own takes its place'
   expect(shop.order.payment).toBe('refunded')
 })
 
-test('a refund at Stripe that exceeds what is left is booked in full', async () => {
+test('a refund made at Stripe is booked in full, even if it exceeds what the order has left', async () => {
   const { shop, payment } = await startPaid()
   await shop.refund('cash', { amount: 1_500 }, true)
   shop.account.refundInDashboard(payment, 1_000)
@@ -185,7 +185,7 @@ test('a refund at Stripe that exceeds what is left is booked in full', async () 
   expect(getLedger(shop.order)).toMatchObject({ credited: 2_000, refunded: 2_500, balance: 500 })
 })
 
-test('refunds that a restore lost are not made again, and are not taken for a new one', async () => {
+test('refunds that a restore lost are not sent again, and are not mistaken for a new refund of the same amount', async () => {
   const { shop } = await startPaid()
   let hasTried = false
   shop.lose = ({ method }) => {
@@ -218,7 +218,7 @@ test('refunds that a restore lost are not made again, and are not taken for a ne
   expect(getLedger(shop.order).refunded).toBe(900)
 })
 
-test('a lost refund that is found after the review has ended waits for another release', async () => {
+test('a lost refund that is found after the review has ended puts its order back into review', async () => {
   const { shop } = await startPaid()
   await shop.change({ to: 'shipped' })
   const file = await shop.backUp()
@@ -232,7 +232,7 @@ test('a lost refund that is found after the review has ended waits for another r
   expect(shop.order).toMatchObject({ holds: ['restored'], publishedRevision: 4 })
 })
 
-test('a refund that is queued in a backup waits for the release of its order', async () => {
+test('a refund that was queued in a restored backup is not sent until staff release its order', async () => {
   const { shop } = await startPaid()
   shop.lose = () => 'request'
   await shop.refund('a', oneLamp)
@@ -245,7 +245,7 @@ test('a refund that is queued in a backup waits for the release of its order', a
   expect(shop.account.refunds).toMatchObject([{ amount: 1_000 }])
 })
 
-test('a queued refund can be withdrawn until Stripe may have it', async () => {
+test('a queued refund can be withdrawn only until it may have reached Stripe', async () => {
   const { shop } = await startPaid()
   const withdraw = () => shop.cluster.run(shop.node.api.refunds.withdraw(shop.id, 'Zoë'))
   shop.lose = () => 'request'
@@ -290,7 +290,7 @@ test('a Stripe payment first recorded by staff is still refunded at Stripe, and 
   expect(getLedger(shop.order)).toMatchObject({ paid: 2_000, refunded: 300 })
 })
 
-test('a copy neither refunds at Stripe nor asks it anything', async () => {
+test('a copy of the shop, restored from its backup, sends no refund and no other request to Stripe', async () => {
   const shop = await new StripeShop().start()
   await shop.pay()
   const file = await shop.backUp()

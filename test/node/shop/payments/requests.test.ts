@@ -13,7 +13,7 @@ import { page } from './stripe-shop.ts'
 const paymentCount = 45
 const countedMs = cases(4, 2) * hourMs
 
-test('settled payments at PayPal cause at most 1,500 requests a day, and 300 while all get 429', async () => {
+test('completed PayPal payments cause at most 1,500 requests a day, and at most 300 while every request gets status 429', async () => {
   const { account, port } = connectPayPal()
   account.nowMs = () => wallStartMs
   const cluster = await stockedCluster(1, { gateways: [port] })

@@ -9,25 +9,28 @@ import { listKinds, expectKinds } from '#test/fixtures/troubles.ts'
 import { minuteMs } from '#util/durations.ts'
 import { StripeShop } from './stripe-shop.ts'
 
-test.each([true, false])('a revoked key is found without an order (events: %s)', async (hasEvents) => {
-  const { account, gateway } = new StripeConnection()
-  await gateway.load()
-  const create: GatewayDefinition['create'] = (host) =>
-    Object.assign(gateway.definition.create(host), hasEvents ? {} : { listNotices: undefined })
-  const stripe = { ...gateway, definition: { ...gateway.definition, create } }
-  const cluster = await stockedCluster(2, { stripe })
-  await cluster.runFor(5_000)
-  const { key } = account
-  account.key = 'sk_test_rolled'
-  await expectKinds(cluster, ['no-payment-method', 'gateway-refused'])
-  await cluster.poll('no node offers it', () =>
-    cluster.up.every(({ api }) => api.gateways.listOffered().length === 0),
-  )
-  account.key = key
-  await expectKinds(cluster, [])
-})
+test.each([true, false])(
+  'a revoked API key is detected even if nobody places an order (the gateway lists events: %s)',
+  async (hasEvents) => {
+    const { account, gateway } = new StripeConnection()
+    await gateway.load()
+    const create: GatewayDefinition['create'] = (host) =>
+      Object.assign(gateway.definition.create(host), hasEvents ? {} : { listNotices: undefined })
+    const stripe = { ...gateway, definition: { ...gateway.definition, create } }
+    const cluster = await stockedCluster(2, { stripe })
+    await cluster.runFor(5_000)
+    const { key } = account
+    account.key = 'sk_test_rolled'
+    await expectKinds(cluster, ['no-payment-method', 'gateway-refused'])
+    await cluster.poll('no node offers it', () =>
+      cluster.up.every(({ api }) => api.gateways.listOffered().length === 0),
+    )
+    account.key = key
+    await expectKinds(cluster, [])
+  },
+)
 
-test('an outage is a trouble until the provider is back', async () => {
+test('an outage of the provider is reported as a trouble until the provider is back', async () => {
   const shop = await new StripeShop().start({ hasOwnVoters: true })
   shop.lose = () => 'request'
   await expectKinds(shop.cluster, ['gateway-down'])
@@ -35,7 +38,7 @@ test('an outage is a trouble until the provider is back', async () => {
   await expectKinds(shop.cluster, [])
 })
 
-test('a blocked account stays a trouble when the node that has found it restarts', async () => {
+test('a blocked Stripe account is still reported as a trouble after the node that detected it restarts', async () => {
   const shop = await new StripeShop().start({ hasOwnVoters: true })
   shop.account.intercept = ({ method }) =>
     method === 'POST' ? errorResponse(400, 'account_invalid', 'blocked') : undefined
@@ -50,7 +53,7 @@ test('a blocked account stays a trouble when the node that has found it restarts
   await expectKinds(shop.cluster, [])
 })
 
-test('refunds that keep failing are a trouble, although other requests work', async () => {
+test('refunds that keep failing are reported as a trouble, even if other requests work', async () => {
   const shop = await new StripeShop().start()
   await shop.pay()
   shop.lose = ({ method }) => (method === 'POST' ? 'request' : null)
@@ -60,7 +63,7 @@ test('refunds that keep failing are a trouble, although other requests work', as
   await expectKinds(shop.cluster, [])
 })
 
-test('forged webhooks, and an order that the provider rejects, raise no trouble', async () => {
+test('neither forged webhooks nor a single order that the provider rejects are reported as a trouble', async () => {
   const shop = await new StripeShop().start()
   shop.account.intercept = ({ body }) =>
     body.includes(shop.id) ? errorResponse(400, 'parameter_invalid', 'odd') : undefined
@@ -73,7 +76,7 @@ test('forged webhooks, and an order that the provider rejects, raise no trouble'
   }
 })
 
-test('a provider that rejects the shop’s return URLs is a trouble', async () => {
+test('a provider that rejects the shop’s return URLs is reported as a trouble', async () => {
   const shop = await new StripeShop().start()
   shop.account.intercept = ({ body }) =>
     body.includes('shop.example') ? errorResponse(400, 'url_invalid', 'not allowed') : undefined
@@ -81,7 +84,7 @@ test('a provider that rejects the shop’s return URLs is a trouble', async () =
   await expectKinds(shop.cluster, ['checkout-failing'])
 })
 
-test('a voter that lacks the gateway of an open payment is a trouble until that has ended', async () => {
+test('a voter that lacks the gateway of an open payment is reported as a trouble until that payment has ended', async () => {
   const shop = await new StripeShop().start({ hasOwnVoters: true })
   const url = await shop.checkOut()
   const voter = shop.cluster.hosts.findLast((host) => host !== shop.cluster.primary)!
@@ -93,7 +96,7 @@ test('a voter that lacks the gateway of an open payment is a trouble until that 
   await expectKinds(shop.cluster, [])
 })
 
-test('a clone that is on hold sends no request to the provider', async () => {
+test('a cloned node sends no request to the provider while the shop is on hold', async () => {
   const shop = await new StripeShop().start()
   const { node } = shop
   let requestCount = 0

@@ -6,7 +6,7 @@ test.each([
   { pricesIncludeTax: true, prices: [11_900, 10_700], fee: 2_260 },
   { pricesIncludeTax: false, prices: [10_000, 10_000], fee: 2_000 },
 ])(
-  'a restocking fee keeps its share of each tax, until everything is credited: %o',
+  'a restocking fee keeps its share of the tax at each rate, until the whole order is credited: %o',
   ({ pricesIncludeTax, prices, fee }) => {
     const lines = ['19', '7'].map((rate, index) => ({ rate, unitPrice: prices[index]!, quantity: 1 }))
     const totals = computeTotals({ pricesIncludeTax, lines })

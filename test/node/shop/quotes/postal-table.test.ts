@@ -20,14 +20,14 @@ function createShop() {
   return shop
 }
 
-test('it reaches a non-voter', async () => {
+test('a large table of tax rates by postal code reaches a non-voter', async () => {
   const cluster = await startCluster({ nodes: 2, eligible: 1 })
   await cluster.run(cluster.hosts[0]!.api.quotes.configure(settings, undefined, table))
   const isEverywhere = () => cluster.hosts.every(({ api }) => api.quotes.taxRules().postalRates === table)
   expect(await cluster.until(isEverywhere, 5_000)).toBe(true)
 })
 
-test('it is not read again after another setting has changed', () => {
+test('the table of tax rates by postal code is not read again after another setting has changed', () => {
   const shop = createShop()
   const before = shop.pricing.rules()
   shop.transaction((tables) => tables.settings.put({ name: 'other', revision: 2, json: '1' }))
@@ -36,7 +36,7 @@ test('it is not read again after another setting has changed', () => {
   expect(shop.pricing.rules().postalRates).toBe('')
 })
 
-test('it does not slow down the reads of other settings', () => {
+test('a large table of tax rates by postal code does not slow down reading other settings', () => {
   const measure = ({ settings: rows }: ReturnType<typeof createShop>): number => {
     const start = process.threadCpuUsage()
     for (let read = 0; read < 3_000; read += 1) rows.get('other')

@@ -30,11 +30,14 @@ describe('shipping', () => {
     ['FR', 2_000, null, 'Abroad 2000'],
     ['FR', 1_999, null, ''],
     ['JP', 2_000, null, ''],
-  ] as const)('to %s for %i at %s g: %s', ([country, subtotal, weightGrams, expected]) => {
-    expect(list([line(subtotal, { weightGrams })], { destination: { country } })).toBe(expected)
-  })
+  ] as const)(
+    'an order to %s with a subtotal of %i and a weight of %s g gets these shipping options: %s',
+    ([country, subtotal, weightGrams, expected]) => {
+      expect(list([line(subtotal, { weightGrams })], { destination: { country } })).toBe(expected)
+    },
+  )
 
-  test('weighs all units of the shipped lines, and values all lines after the discount', () => {
+  test('shipping rates use the weight of the shipped lines only, and the value of all lines after the discount', () => {
     const download = line(9_000, { requiresShipping: false, weightGrams: 9_000 })
     expect(list([line(100, { weightGrams: 700, quantity: 3 })])).toContain('Parcel 900')
     expect(list([line(1_000), download])).toContain('Parcel 0')
@@ -43,7 +46,7 @@ describe('shipping', () => {
     )
   })
 
-  test('is the first method unless another is chosen, and says why an order is not possible', () => {
+  test('the first shipping method applies unless another is chosen, and the quote says why an order can’t be shipped', () => {
     const choose = (choices: QuoteChoices, lines = [line(1_000)]) => {
       const result = price({ shippingRates }, lines, choices)
       return [result.quote.total, result.shippingProblem]
@@ -58,7 +61,7 @@ describe('shipping', () => {
     ])
   })
 
-  test('says how much is missing for free shipping, by a threshold or by a free tier', () => {
+  test('the quote says how much is missing for free shipping, whether by a threshold or by a free tier', () => {
     const missing = (lines: QuoteLine[], choices?: QuoteChoices, rates = shippingRates) =>
       price({ shippingRates: rates }, lines, choices).missingForFreeShipping
     expect(missing([line(9_999)])).toBe(1)
@@ -100,7 +103,7 @@ describe('tax', () => {
     [{ country: 'GB', postalCode: 'bt 1 1aa' }, '5 5 0'],
     [{ country: 'JP' }, '0 0 0'],
     [{ postalCode: '10001' }, '4 0 0'],
-  ] as const)('at %j is %s', ([destination, expected]) => {
+  ] as const)('at the destination %j, the lines have the tax rates %s', ([destination, expected]) => {
     for (const rates of [taxRates, taxRates.toReversed()]) {
       const result = price({ taxRates: rates, region: 'NY' }, lines, { destination })
       expect(result.quote.lines.map(({ rate }) => rate).join(' ')).toBe(expected)
@@ -111,13 +114,16 @@ describe('tax', () => {
     ['US', { 0: 600 }],
     ['GB', { 20: 600 }],
     ['DE', { 19: 200, 7: 200, 0: 200 }],
-  ] as const)('on shipping to %s follows the standard rate', ([country, expected]) => {
-    const shippingRates = [shippingRate('Post', 600, { countries: [country] })]
-    const { shipping } = price({ taxRates, shippingRates }, lines, {
-      destination: { country, region: 'NY' },
-    }).quote
-    expect(Object.fromEntries(shipping.map(({ rate, amount }) => [rate, amount]))).toEqual(expected)
-  })
+  ] as const)(
+    'the tax on shipping to %s follows the shipping rule of the standard rate there',
+    ([country, expected]) => {
+      const shippingRates = [shippingRate('Post', 600, { countries: [country] })]
+      const { shipping } = price({ taxRates, shippingRates }, lines, {
+        destination: { country, region: 'NY' },
+      }).quote
+      expect(Object.fromEntries(shipping.map(({ rate, amount }) => [rate, amount]))).toEqual(expected)
+    },
+  )
 })
 
 describe('for any cart', () => {
@@ -147,7 +153,7 @@ describe('for any cart', () => {
     amount.map((value) => code({ type: 'amount', amount: value })),
   )
 
-  test('the parts sum to the total, and each tax is within half a cent', () => {
+  test('the parts of a quote sum to its total, and each tax is within half a cent of its exact value', () => {
     fc.assert(
       fc.property(settings, cart, discount, (shop, lines, applied) => {
         const result = price(shop, lines, { discount: applied }).quote
@@ -170,7 +176,7 @@ describe('for any cart', () => {
     )
   })
 
-  test('the order of the lines changes no total at one rate', () => {
+  test('the order of the lines does not change the totals if they have one tax rate', () => {
     fc.assert(
       fc.property(settings, cart, discount, (shop, mixed, applied) => {
         const lines = mixed.map((one) => ({ ...one, taxable: true, taxClass: null }))
@@ -180,7 +186,7 @@ describe('for any cart', () => {
     )
   })
 
-  test('adding what is missing makes shipping free', () => {
+  test('adding the amount that the quote reports as missing makes shipping free', () => {
     fc.assert(
       fc.property(settings, amount, discount, (shop, subtotal, applied) => {
         const missing = price(shop, [line(subtotal)], { discount: applied }).missingForFreeShipping

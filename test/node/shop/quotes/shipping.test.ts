@@ -43,16 +43,16 @@ test.for([
   [{ country: 'DE', postalCode: '10115' }, 'Bike 100'],
   [{ country: 'DE', postalCode: '80331' }, 'World 5900'],
   [{ country: 'RU' }, ''],
-] as const)('%j is offered: %s', ([destination, expected]) => {
+] as const)('the destination %j gets these shipping options: %s', ([destination, expected]) => {
   expect(list(rates, { destination })).toBe(expected)
 })
 
-test('a parcel that is too heavy for its region’s rate does not get the country’s', () => {
+test('a parcel that is too heavy for its region’s shipping rate does not fall back to the country’s rate', () => {
   expect(list(rates, { destination: { country: 'US', region: 'AK' } }, 2_001)).toBe('')
 })
 
 test.for([pickup, shippingRate('Pickup', 0)])(
-  'the first method is estimated, although a later one is free',
+  'a quote defaults to the first shipping method, even if a later one is free',
   (free) => {
     const shippingRates = [shippingRate('Standard', 490, { freeFrom: 5_000 }), free]
     expect(price({ shippingRates }, [line(1_190)])).toMatchObject({
@@ -87,14 +87,17 @@ test.for([
   [{ methods: ['Standard'] as string[] }, 'AU', 'Standard 0'],
   [{ priceMax: 2_490 }, 'US', 'Express 0, Standard 0, Pickup 0'],
   [{ priceMax: 2_490 }, 'AU', 'Standard 5900'],
-] as const)('a free-shipping code with %j gives %s: %s', ([limits, country, expected]) => {
-  const methods = [
-    shippingRate('Express', 2_490),
-    shippingRate('Standard', 490),
-    pickup,
-    shippingRate('Standard', 5_900, { countries: ['*'] }),
-  ]
-  expect(
-    list(methods, { destination: { country }, discount: code({ type: 'free-shipping', ...limits }) }),
-  ).toBe(expected)
-})
+] as const)(
+  'a free-shipping code with the limits %j gives an order to %s these options: %s',
+  ([limits, country, expected]) => {
+    const methods = [
+      shippingRate('Express', 2_490),
+      shippingRate('Standard', 490),
+      pickup,
+      shippingRate('Standard', 5_900, { countries: ['*'] }),
+    ]
+    expect(
+      list(methods, { destination: { country }, discount: code({ type: 'free-shipping', ...limits }) }),
+    ).toBe(expected)
+  },
+)

@@ -8,7 +8,7 @@ const standard = invoicingSettings.taxRates[0]!
 const schedule = (rates: TaxRate[], timeZone = 'Europe/Berlin') =>
   normalizeSettings({ ...invoicingSettings, pricesIncludeTax: false, timeZone, taxRates: rates })
 
-test('a rate starts at the shop’s midnight, and replaces only that of its place and class', () => {
+test('a scheduled tax rate starts at midnight in the shop’s time zone, and replaces only the rate of its own place and class', () => {
   const reduced = { ...standard, taxClass: 'reduced', rate: '7' }
   const { taxRates } = schedule([
     { ...standard, rate: '22', firstDay: '2031-01-01' },
@@ -23,7 +23,7 @@ test('a rate starts at the shop’s midnight, and replaces only that of its plac
   expect(schedule(taxRates, 'America/New_York').taxRates[0]!.startsAt).toBe('2031-01-01T05:00:00.000Z')
 })
 
-test('every node switches after a failover, and each order has the total that its shopper saw', async () => {
+test('every node switches to a scheduled tax rate despite a failover, and each order has the total that its shopper saw', async () => {
   const cluster = await stockedCluster(3)
   const primary = cluster.primary!
   const guest = cluster.guest()

@@ -35,7 +35,7 @@ function priceInGermany(
 const listRates = ({ lines }: { lines: { rate: string }[] }): string =>
   lines.map(({ rate }) => rate).join(' ')
 
-test('only what is shipped decides the tax on shipping', () => {
+test('only the items that are shipped decide the tax on shipping', () => {
   const shippingRates = [shippingRate('Post', 490, { countries: ['DE'] })]
   expect(priceInGermany([course, book], {}, [], { shippingRates })).toMatchObject({
     shipping: [{ rate: '7', amount: 490 }],
@@ -53,7 +53,7 @@ test('the Isle of Man has British VAT unless it has a rate of its own, and Jerse
   expect(ratesIn('JE', british)).toBe('0 0')
 })
 
-test('a place at 0% is exempt in every class that has no rate for that very place', () => {
+test('at a place with a standard rate of 0%, every tax class is exempt unless it has a rate for that very place', () => {
   const island = taxRate('DE', '0', { postalPrefix: '27498' })
   const destination = { country: 'DE', postalCode: '27498' }
   expect(priceInGermany([mug, book], destination, [island])).toMatchObject({
@@ -85,12 +85,15 @@ describe('a shop in the EU', () => {
     ['destination', { country: 'AT' }, '20 20 AT'],
     ['destination', { country: 'MC', postalCode: '98000' }, '20 20 FR'],
     ['destination', { country: 'IT' }, '19 7 DE'],
-  ] as const)('that chose %s charges in %j: %s', ([euVat, destination, expected]) => {
-    const quote = priceInGermany([mug, book], destination, rates, { euVat })
-    expect(`${listRates(quote)} ${quote.taxCountry}`).toBe(expected)
-  })
+  ] as const)(
+    'an EU shop with euVat set to %s charges the destination %j these rates and tax country: %s',
+    ([euVat, destination, expected]) => {
+      const quote = priceInGermany([mug, book], destination, rates, { euVat })
+      expect(`${listRates(quote)} ${quote.taxCountry}`).toBe(expected)
+    },
+  )
 
-  test('is exempt everywhere as a small business, but never exports to itself', () => {
+  test('a small business’s exemption applies in every country, but an exemption for exports does not apply at home or within the EU', () => {
     const findReason = (reason: 'export' | 'small-business', country: string) => {
       const taxRates = [taxRate('*', '0', { exemption: { reason, note: '' } })]
       return priceInGermany([mug], { country }, [], { taxRates }).exemption?.reason
@@ -105,7 +108,7 @@ describe('a shop in the EU', () => {
     ])
   })
 
-  test('can take its own tax off each price of an export', () => {
+  test('a shop can deduct its own tax from each price of an export', () => {
     const swiss = taxRate('CH', '0', { exemption: exported })
     const lines = [lamp, book, line(500, { taxable: false })]
     expect(priceInGermany(lines, { country: 'CH' }, [swiss])).toMatchObject({
@@ -119,7 +122,7 @@ describe('a shop in the EU', () => {
   })
 })
 
-test('two named taxes are rounded separately, and one may skip the shipping', () => {
+test('two named taxes, such as GST and PST, are rounded separately, and one of them can exclude the shipping', () => {
   const gst = { name: 'GST', rate: '5' }
   const taxRates = [
     taxRate('CA', '12', {
@@ -172,13 +175,16 @@ describe('imported rates', () => {
     ['43016', '', '9'],
     ['45402', 'DAYTON', '6.5'],
     ['45402', '', '5.75'],
-  ] as const)('rank with the merchant’s own: %s %s is %s%%', ([postalCode, city, expected]) => {
-    const destination = { country: 'US', region: 'OH', postalCode, city }
-    const table = imported.map(toPostalLine).sort().join('\n')
-    expect(listRates(price({ taxRates }, [mug], { destination }, table).quote)).toBe(expected)
-  })
+  ] as const)(
+    'the most specific of the imported and the merchant’s own rates applies: postal code %s in %s gets %s%%',
+    ([postalCode, city, expected]) => {
+      const destination = { country: 'US', region: 'OH', postalCode, city }
+      const table = imported.map(toPostalLine).sort().join('\n')
+      expect(listRates(price({ taxRates }, [mug], { destination }, table).quote)).toBe(expected)
+    },
+  )
 
-  test('are searched to an end in any text, which the command does not check', () => {
+  test('searching a malformed table of imported rates ends, and finds nothing', () => {
     const text = fc.string({ unit: fc.constantFrom('\n', '\t', 'US1', 'ZA') })
     fc.assert(
       fc.property(text, (table) => {
@@ -187,7 +193,7 @@ describe('imported rates', () => {
     )
   })
 
-  test('are found by binary search exactly as by a scan', () => {
+  test('binary search finds the same imported rates as a full scan', () => {
     const postalCode = fc.stringMatching(/^[0-2]{1,4}$/)
     fc.assert(
       fc.property(fc.uniqueArray(postalCode), postalCode, (codes, start) => {

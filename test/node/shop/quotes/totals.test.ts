@@ -19,22 +19,25 @@ type Case = Pick<TotalsInput, 'lines' | 'shipping'> & {
 const file = new URL('../../../cases/totals.json', import.meta.url)
 const { cases } = JSON.parse(readFileSync(file, 'utf8')) as { cases: Case[] }
 
-test.for(cases)('$name', ({ prices, lines, discount, shipping, refunds, expected }) => {
-  const totals = computeTotals({ pricesIncludeTax: prices === 'gross', lines, discount, shipping })
-  const credits: Credit[] = []
-  for (const { lines: quantities = [], shipping: includesShipping = false } of refunds ?? []) {
-    const remainder = computeRemainder(totals, credits)
-    const shipped = includesShipping ? sum(remainder.shipping) : null
-    credits.push(computeCredit(totals, remainder, { quantities, shipping: shipped, amount: 0 }))
-  }
-  expect({
-    subtotal: totals.subtotal,
-    discount: totals.discount,
-    lineDiscounts: totals.lines.map((line) => line.discount),
-    shipping: shipping && totals.shipping,
-    taxes: totals.taxes,
-    tax: sum(totals.taxes.map(({ tax }) => tax)),
-    total: totals.total,
-    refunds: refunds && credits.map(({ taxes, total }) => ({ taxes, total })),
-  }).toEqual(expected)
-})
+test.for(cases)(
+  'the totals match the expected amounts for: $name',
+  ({ prices, lines, discount, shipping, refunds, expected }) => {
+    const totals = computeTotals({ pricesIncludeTax: prices === 'gross', lines, discount, shipping })
+    const credits: Credit[] = []
+    for (const { lines: quantities = [], shipping: includesShipping = false } of refunds ?? []) {
+      const remainder = computeRemainder(totals, credits)
+      const shipped = includesShipping ? sum(remainder.shipping) : null
+      credits.push(computeCredit(totals, remainder, { quantities, shipping: shipped, amount: 0 }))
+    }
+    expect({
+      subtotal: totals.subtotal,
+      discount: totals.discount,
+      lineDiscounts: totals.lines.map((line) => line.discount),
+      shipping: shipping && totals.shipping,
+      taxes: totals.taxes,
+      tax: sum(totals.taxes.map(({ tax }) => tax)),
+      total: totals.total,
+      refunds: refunds && credits.map(({ taxes, total }) => ({ taxes, total })),
+    }).toEqual(expected)
+  },
+)

@@ -32,7 +32,7 @@ function freezeAvailability({ stores }: Host): void {
   stores.shop.availability.put = () => undefined
 }
 
-test('the last units sell once, and all nodes show it within a second with no catalog version', async () => {
+test('the last units sell only once, and all nodes show the variant as sold out within a second, without a new catalog version', async () => {
   const cluster = await stockedCluster(5, { eligible: 3 })
   await setLamps(cluster, 3)
   const users = Array.from({ length: 10 }, () => cluster.guest())
@@ -52,7 +52,7 @@ test('the last units sell once, and all nodes show it within a second with no ca
   expect(cluster.up.map(({ api }) => api.catalog.version())).toEqual([1, 1, 1, 1, 1])
 })
 
-test('an order for more than is left takes nothing, says what is left, and keeps the cart', async () => {
+test('an order for more than is in stock takes no units, says how many are left, and keeps the cart', async () => {
   const customer = await newCustomer()
   const { cluster } = customer
   await setLamps(cluster, 2)
@@ -68,7 +68,7 @@ test('an order for more than is left takes nothing, says what is left, and keeps
   expect(await countLamps(cluster)).toBe(-1)
 })
 
-test('refusing a sold-out variant adds no log entry, and the buyer of the last unit can retry', async () => {
+test('refusing a sold-out variant adds no log entry, and the buyer of the last unit can still retry their order', async () => {
   const buyer = await newCustomer()
   const { cluster } = buyer
   const late = new Customer(cluster, 1)
@@ -89,7 +89,7 @@ test('refusing a sold-out variant adds no log entry, and the buyer of the last u
   expect((await late.place('a')).order.status).toBe('placed')
 })
 
-test('a restock counts at once, even at a non-voter that still shows the variant as sold out', async () => {
+test('a restocked variant can be ordered at once, even at a non-voter that still shows it as sold out', async () => {
   const customer = await newCustomer()
   const { cluster, home } = customer
   await customer.add()
@@ -101,7 +101,7 @@ test('a restock counts at once, even at a non-voter that still shows the variant
   expect((await customer.place('a')).order.status).toBe('placed')
 })
 
-test('a pending order is refused if its variant sold out, since a retry may have been told so', async () => {
+test('a pending order is refused if its variant sold out and was restocked meanwhile, because a retry may already have been refused', async () => {
   const customer = await newCustomer()
   const { cluster, home } = customer
   await setLamps(cluster, 1)
@@ -116,7 +116,7 @@ test('a pending order is refused if its variant sold out, since a retry may have
   expect(await countLamps(cluster)).toBe(1)
 })
 
-test('cancellation, expiry and a credit with restock give units back, once', async () => {
+test('a cancellation, an expiry and a credit with restock each put units back into stock, once', async () => {
   const customer = await newCustomer()
   const { cluster } = customer
   const { api } = customer.voters[0]!
@@ -147,7 +147,7 @@ test('cancellation, expiry and a credit with restock give units back, once', asy
   expect(await countLamps(cluster)).toBe(2)
 })
 
-test('returning and new non-voters, and a restored shop, know what is sold out', async () => {
+test('new and restarted non-voters, and a restored shop, know which variants are sold out', async () => {
   const cluster = await stockedCluster(4, { eligible: 3 })
   const away = cluster.hosts[3]!
   away.kill()
@@ -170,7 +170,7 @@ test('returning and new non-voters, and a restored shop, know what is sold out',
   expect(await isEverywhere(restored, false)).toBe(true)
 })
 
-test('a retried import does not undo an order, even if it forms other batches', async () => {
+test('retrying an import does not overwrite the stock that an order has taken since, even if the retry has other batches', async () => {
   const customer = await newCustomer()
   const { cluster, home } = customer
   const product = { change: merge('lamp', { variants: [{ id: lamp }] }), stock: [{ quantity: 5 }] }
@@ -193,7 +193,7 @@ test('a retried import does not undo an order, even if it forms other batches', 
   expect(await countLamps(cluster)).toBe(5)
 })
 
-test('stock moves and is deleted with its variant, but a sold-out id comes back sold out', async () => {
+test('stock follows its variant to another product and is deleted with it, but a sold-out variant that is created again is still sold out', async () => {
   const cluster = await stockedCluster(1)
   const { stock, catalog } = cluster.hosts[0]!.api
   const create = replace('lamp', { variants: [variant('LAMP')] })
@@ -213,7 +213,7 @@ test('stock moves and is deleted with its variant, but a sold-out id comes back 
   expect(stock.isSoldOut(lamp)).toBe(true)
 })
 
-test('a recovered non-voter keeps a variant sold out until it is restocked', async () => {
+test('a non-voter that is recovered as the primary keeps a variant sold out until it is restocked', async () => {
   const cluster = await stockedCluster(4, { eligible: 3 })
   const survivor = cluster.hosts[3]!
   await setLamps(cluster, 0)
@@ -228,7 +228,7 @@ test('a recovered non-voter keeps a variant sold out until it is restocked', asy
   expect(survivor.api.stock.isSoldOut(lamp)).toBe(false)
 })
 
-test('all nodes know the backorders, also after a recovery, and selling one fences no order', async () => {
+test('all nodes know how many units are on backorder, even after a recovery, and selling such a variant does not count as selling out', async () => {
   const cluster = await stockedCluster(4, { eligible: 3 })
   const survivor = cluster.hosts[3]!
   const expectBackordered = (units: number) =>
@@ -251,7 +251,7 @@ test('all nodes know the backorders, also after a recovery, and selling one fenc
   await expectBackordered(0)
 })
 
-test('a node that has not joined yet does not call a variant untracked', async () => {
+test('a node that is still joining reports a variant’s real stock, and not that it is untracked', async () => {
   const cluster = await stockedCluster(3)
   await setLamps(cluster, 7)
   const joining = cluster.addHost()
@@ -259,7 +259,7 @@ test('a node that has not joined yet does not call a variant untracked', async (
   expect(await cluster.run(joining.api.stock.getLevels([lamp]))).toMatchObject([{ level: { quantity: 7 } }])
 })
 
-test('a node reads whether a variant is sold out once, and again after a change', async () => {
+test('a node caches whether a variant is sold out, and reads it again only after a change', async () => {
   const cluster = await stockedCluster(1)
   const { api, stores } = cluster.hosts[0]!
   const read = () => [lamp, variantId('SHADE')].filter((id) => api.stock.isSoldOut(id))

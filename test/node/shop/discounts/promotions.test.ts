@@ -252,10 +252,14 @@ describe('an automatic discount', () => {
     },
   )
 
-  test('an automatic discount can’t limit its uses, and a shop can have at most 25 of them', () => {
+  test('an automatic discount can’t limit its uses', () => {
     const shop = setUp()
     for (const limit of [{ usesMax: 5 }, { isOncePerCustomer: true }])
       expect(() => shop.put('X', { isAutomatic: true, ...limit })).toThrow('can’t limit its uses')
+  })
+
+  test('a shop can have at most 25 automatic discounts', () => {
+    const shop = setUp()
     for (let count = 2; count < automaticDiscountsMax; count += 1)
       shop.put(`A${count}`, { isAutomatic: true })
     expect(() => shop.put('X', { isAutomatic: true })).toThrow('at most 25')

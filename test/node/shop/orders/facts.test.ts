@@ -260,14 +260,31 @@ describe('voiding a credit', () => {
   })
 })
 
-test('a write-off can be voided, never makes a refund due, and does not cover a later debt', () => {
-  const shop = new LedgerShop()
-  const id = shop.change(shop.create({ vase: 2 }), { to: 'paid', amount: 10_000 }, 'shipped', 'written-off')
-  expect(() => shop.change(id, { to: 'refunded', lines: [unit(0)] })).toThrow('no refund is due')
-  shop.change(id, { to: 'voided', entry: 4 })
-  expect(shop.balance(id)).toBe(10_490)
-  shop.change(id, 'written-off', { to: 'paid', amount: 10_490 }, { to: 'charged-back', amount: 10_490 })
-  expect(shop.balance(id)).toBe(10_490)
+describe('writing off a debt', () => {
+  /** Ships two vases of which only $100 are paid, and writes off the other $104.90. */
+  function writeOff() {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ vase: 2 }), { to: 'paid', amount: 10_000 }, 'shipped', 'written-off')
+    return { shop, id }
+  }
+
+  test('returning an item that is worth less than the written-off debt makes no refund due', () => {
+    const { shop, id } = writeOff()
+    expect(() => shop.change(id, { to: 'refunded', lines: [unit(0)] })).toThrow('no refund is due')
+  })
+
+  test('voiding a write-off makes the debt due again', () => {
+    const { shop, id } = writeOff()
+    shop.change(id, { to: 'voided', entry: 4 })
+    expect(shop.balance(id)).toBe(10_490)
+  })
+
+  test('a write-off that a late payment has replaced does not cover a later chargeback', () => {
+    const { shop, id } = writeOff()
+    shop.change(id, { to: 'voided', entry: 4 })
+    shop.change(id, 'written-off', { to: 'paid', amount: 10_490 }, { to: 'charged-back', amount: 10_490 })
+    expect(shop.balance(id)).toBe(10_490)
+  })
 })
 
 test('an order that is canceled and reopened during the review after a restore keeps its original invoice', () => {

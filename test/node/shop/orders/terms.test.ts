@@ -135,14 +135,17 @@ test('a pending order is refused if its variant sold out meanwhile, even if the 
   expect(await awaitOutcome(customer)).toMatchObject({ shortages: [{ requested: 2, available: 2 }] })
 })
 
-test('a single-use code is refused for a second customer, and a non-voter knows whether the shop has any code', async () => {
+test('a single-use code is refused for a second customer', async () => {
   const { customer, request } = await quoted()
-  const { cluster, home } = customer
-  const other = new Customer(cluster, 1)
+  const other = new Customer(customer.cluster, 1)
   await other.add('LAMP', 2)
   await customer.place('key', request)
   expect((await other.place('key', request)).order.discountRefusal).toEqual({ reason: 'used-up' })
+})
+
+test('a non-voter knows whether the shop has any discount code', async () => {
+  const { cluster, home } = (await quoted()).customer
   await cluster.waitFor('the code is known', () => home.api.discounts.hasAny())
   await cluster.run(home.api.discounts.delete('TEN'))
-  await cluster.waitFor('no code is left', () => !home.api.discounts.hasAny())
+  expect(await cluster.until(() => !home.api.discounts.hasAny())).toBe(true)
 })

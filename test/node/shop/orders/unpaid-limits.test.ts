@@ -112,11 +112,14 @@ test.for(['paid', 'shipped', 'cancelled', 'expired'] as const)(
   },
 )
 
-test('a refused order reveals the quantity in stock only if five or fewer are left, and the limit on unpaid units reveals nothing', () => {
-  const { order, outcome } = openShop(6)
+test('a refused order reveals the quantity in stock only if five or fewer are left', () => {
+  const { order } = openShop(6)
   expect(order({ v0: 7 }).shortages).toMatchObject([{ requested: 7, available: null }])
   order({ v0: 1 })
   expect(order({ v0: 7 }).shortages).toMatchObject([{ requested: 7, available: 5 }])
-  expect(outcome({ v1: 500 })).toBe('units')
+})
+
+test('an order above the limit on unpaid units gets the same refusal whether or not the stock covers it', () => {
+  expect(openShop(6).outcome({ v1: 500 })).toBe('units')
   expect(openShop(600).outcome({ v1: 500 })).toBe('units')
 })

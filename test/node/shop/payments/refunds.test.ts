@@ -1,6 +1,6 @@
 /** Refunds at Stripe: the real SDK and a fake account, on a simulated cluster. */
 
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { countRestocked, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { requestRefund } from '#node/shop/payments/commands.ts'
 import { restoredCluster } from '#test/fixtures/backups.ts'
@@ -148,22 +148,33 @@ test('refunds in Stripe’s dashboard are recorded once, even if they are report
   expect(shop.steps).toEqual(['paid 2000', 'refunded 100', 'refunded 200'])
 })
 
-test('after $3 were refunded in Stripe’s dashboard, a $5 refund that includes them sends only $2, which the shop still owes if that fails', async () => {
-  const { shop, payment } = await startPaid()
-  const { account } = shop
-  account.refundInDashboard(payment, 300)
-  await shop.deliver(account.events.at(-1)!)
+describe('a $5 refund that includes $3 which were already refunded in Stripe’s dashboard', () => {
   const reduction = { lines: [{ line: 0, quantity: 0, amount: 500 }], alreadyCredited: true }
-  await shop.refund('a', reduction)
-  await shop.settle()
-  await shop.refund('a', reduction)
-  await expect(shop.refund('a', { ...reduction, alreadyCredited: false })).rejects.toMatchObject({
-    code: 'conflict',
+
+  async function refundRest() {
+    const { shop, payment } = await startPaid()
+    shop.account.refundInDashboard(payment, 300)
+    await shop.deliver(shop.account.events.at(-1)!)
+    await shop.refund('a', reduction)
+    await shop.settle()
+    return shop
+  }
+
+  test('only the remaining $2 are sent to Stripe, and a retry sends nothing more', async () => {
+    const shop = await refundRest()
+    await shop.refund('a', reduction)
+    await expect(shop.refund('a', { ...reduction, alreadyCredited: false })).rejects.toMatchObject({
+      code: 'conflict',
+    })
+    expect(shop.account.refunds.map(({ amount }) => amount)).toEqual([300, 200])
   })
-  expect(account.refunds.map(({ amount }) => amount)).toEqual([300, 200])
-  account.settleRefund(account.refunds[1]!, 'failed')
-  await shop.deliver(account.events.at(-1)!)
-  expect(getLedger(shop.order)).toMatchObject({ credited: 500, refunded: 300, balance: -200 })
+
+  test('if the refund of the remaining $2 fails at Stripe, the shop still owes them', async () => {
+    const shop = await refundRest()
+    shop.account.settleRefund(shop.account.refunds[1]!, 'failed')
+    await shop.deliver(shop.account.events.at(-1)!)
+    expect(getLedger(shop.order)).toMatchObject({ credited: 500, refunded: 300, balance: -200 })
+  })
 })
 
 test('if staff refund everything in Stripe’s dashboard while the shop’s own refund is queued, the shop’s refund fails and the money is booked once', async () => {

@@ -108,7 +108,10 @@ async function* listEntries(
     if (found.count > archivedDocumentsMax)
       throw new SoukError('conflict', 'too many documents for one archive')
     if (found.count !== expected.count || found.gross !== expected.gross)
-      throw new SoukError('conflict', 'the documents differ from their sums')
+      throw new SoukError(
+        'conflict',
+        'the documents in the archive don’t match the month’s sums; download it again',
+      )
   }
   if (isMonth)
     for (const [table, input] of Object.entries(formatSums(shop, summary, decimalMark)))

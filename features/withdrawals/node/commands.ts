@@ -136,7 +136,11 @@ export const updateWithdrawal = command('withdrawal.update', {
     let after = before
     if (order !== undefined && order !== before.order) {
       after = { ...after, ...linkOrder(rows, order, before.receivedAtMs, periodDays) }
-      if (after.order !== order) return failed('conflict', 'this order cannot take another withdrawal')
+      if (after.order !== order)
+        return failed(
+          'conflict',
+          'the withdrawal can’t be assigned to this order, which was never placed or has too many withdrawals',
+        )
     }
     if (isResolved !== undefined && isResolved !== (before.resolvedAtMs !== null))
       after = { ...after, resolvedAtMs: isResolved ? Math.floor(atMs) : null }

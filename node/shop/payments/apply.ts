@@ -329,7 +329,8 @@ export function applyRefundWithdrawal(
   const isWithdrawn = (refund: Refund): boolean =>
     canWithdraw(refund, before, removed.includes(findSession(record, refund.payment)!.gateway))
   if (!record.refunds.some(isWithdrawn)) {
-    const problem = 'the order has no queued refund that the provider is sure not to have'
+    const problem =
+      'there is no refund to withdraw: the order has none pending, or it may already have reached the provider'
     return failed('conflict', problem, { status: before.status })
   }
   const entry = { status: 'refund-failed', at: formatInstant(position.atMs), by: 'admin', name } as const

@@ -149,7 +149,10 @@ class GatewayCheck {
     const create = async () => (session = await this.#createSession(order)).id
     if (!(await this.#step('create a session', create))) return null
     await this.#step('repeat that request', async () => {
-      expectThat((await this.#createSession(order)).id === session.id, 'it created a second session')
+      expectThat(
+        (await this.#createSession(order)).id === session.id,
+        'the same idempotency key created a second session',
+      )
       return 'the same session'
     })
     onPage(session.url ?? '')
@@ -164,7 +167,10 @@ class GatewayCheck {
       await waitWhile('processing')
       expectThat(session.status === 'paid', `the session is ${session.status}`)
       expectThat(session.amount === amount, 'the payment has another amount')
-      expectThat(session.shop === shop && session.order === order, 'the session has lost its shop or order')
+      expectThat(
+        session.shop === shop && session.order === order,
+        'the session does not return the shop and order that it was created with',
+      )
       return session.payment!
     })
     return isPaid
@@ -186,7 +192,7 @@ class GatewayCheck {
     })
     if (!isMade) return
     await this.#step('repeat that request', async () => {
-      expectThat((await create()).id === id, 'it did not return the first refund')
+      expectThat((await create()).id === id, 'the same idempotency key did not return the first refund')
       return 'the same refund'
     })
     await this.#step('list refunds', async () => {
@@ -194,7 +200,7 @@ class GatewayCheck {
         (await gateway.listRefunds(payment)).some((one) => one.id === id && one.token === request.token)
       expectThat(
         await this.#poll(isListed, Math.min(waitMs, listWaitMsMax)),
-        'it lacks the refund or its token',
+        'the list of refunds lacks the new refund, or its token',
       )
       return 'the refund has its token'
     })
@@ -211,8 +217,11 @@ class GatewayCheck {
       return false
     }
     const isFound = await this.#poll(isListed, Math.min(this.#options.waitMs, listWaitMsMax))
-    expectThat(isFound, 'they lack the payment, so a restore could lose one; add the webhook, and try again')
-    return 'they have the payment'
+    expectThat(
+      isFound,
+      'the provider’s events lack the payment, so a restore could lose payments; add the webhook, and try again',
+    )
+    return 'the events include the payment'
   }
 }
 

@@ -198,7 +198,7 @@ export class GatewayService {
         : reconciler.openSession(state, page))
       if (url !== null) return url
     }
-    throw overloaded('the order keeps changing')
+    throw overloaded('the order’s payment changed repeatedly during this request; try again')
   }
 
   /**

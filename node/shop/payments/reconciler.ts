@@ -190,7 +190,10 @@ export class Reconciler {
     const found = { gateway, payment: remote.payment!, order }
     const rest = { provider: definition.name, session: id, amount: remote.amount, isConfirmed: true }
     if (await log.submit(recordUnmatched, { ...found, ...rest }))
-      logger.warn(found, 'a provider has a payment for an order that this shop does not have')
+      logger.warn(
+        found,
+        'a provider has a payment for an order that this shop does not have; settle it at /admin/payments',
+      )
   }
 
   /** Creates a session for what is due. Returns its URL if the log has accepted it. */
@@ -386,7 +389,7 @@ export class Reconciler {
       await this.#context.log.submit(recordDisputes, body)
       state = (await this.#read({ order }))!
     }
-    throw overloaded('the order keeps changing')
+    throw overloaded('the order’s payment changed repeatedly during this request; try again')
   }
 
   /** Returns a payment's disputes, or null if the gateway's API key can't read them. */

@@ -143,7 +143,7 @@ test('the download of an archive fails if a PDF can’t be rendered or a documen
   const response = await fetch(`http://127.0.0.1:${port}${path}/documents`, { headers: asAdmin })
   await expect(response.bytes()).rejects.toThrow('terminated')
   vi.spyOn(app.node.invoices, 'list').mockResolvedValueOnce({ items: [], next: null })
-  await expect((await openArchive(app)).bytes()).rejects.toThrow('differ from their sums')
+  await expect((await openArchive(app)).bytes()).rejects.toThrow('don’t match the month’s sums')
 })
 
 test('the download of an archive continues through a failover of the primary', async () => {

@@ -332,7 +332,11 @@ function findRepeat(change: TransitionBody, order: OrderRecord): Changed | null 
   // request has the order's current revision. Otherwise the request could be a late retry of the original.
   if (isUndone && revision !== history.length)
     return reject(
-      { problem: 'this reference was voided or recorded anew; send the revision', path: 'reference' },
+      {
+        problem:
+          'this reference was voided, or recorded again, since it was first used; to repeat the change, send the order’s current revision',
+        path: 'reference',
+      },
       order,
     )
   if (index >= 0 && !isUndone) {

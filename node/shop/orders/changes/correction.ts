@@ -32,9 +32,12 @@ function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: C
   return pricing.isTaxedAlike(lines, quote, before, contact)
     ? null
     : {
-        problem: withValues('this address has another tax than the order was charged; {advice}', {
-          advice: nested(advice),
-        }),
+        problem: withValues(
+          'the tax at this address differs from the tax that the order was charged; {advice}',
+          {
+            advice: nested(advice),
+          },
+        ),
         path,
       }
 }

@@ -185,7 +185,10 @@ function readGoods(change: OrderChange, order: OrderRecord, remainder: Remainder
   if (alreadyCredited && !namesGoods(change))
     return { problem: 'name the lines or the shipping that the earlier amount was for', path: 'lines' }
   if (alreadyCredited && sumGross(remainder.unassigned) === 0)
-    return { problem: 'every earlier credit names what it was for', path: 'alreadyCredited' }
+    return {
+      problem: 'there is no earlier credit of a plain amount to assign to these items',
+      path: 'alreadyCredited',
+    }
   return { ...lines, shipping: shipping ? max : (shippingAmount ?? null), amount: 0, fee, alreadyCredited }
 }
 
@@ -328,13 +331,15 @@ function planWriteOff(order: OrderRecord): Plan | Rejection {
 
 function planCancellation({ voidsReturn }: OrderChange, { exchangeFor }: OrderRecord): Plan | Rejection {
   if (voidsReturn !== true) return {}
-  return exchangeFor ? { voidsReturn } : { problem: 'the order is no exchange', path: 'voidsReturn' }
+  return exchangeFor ? { voidsReturn } : { problem: 'the order is not an exchange', path: 'voidsReturn' }
 }
 
 function planReopening(order: OrderRecord): Plan | Rejection {
   const entry = { status: 'reopened', at: '', by: 'admin' } as const
   const { status } = getLedger({ ...order, history: [...order.history, entry] })
-  return isOpenStatus(status) ? {} : { problem: 'all of the order was credited and refunded' }
+  return isOpenStatus(status)
+    ? {}
+    : { problem: 'the order can’t be reopened, because all of it was credited and refunded' }
 }
 
 function planPayment(change: OrderChange, order: OrderRecord): Plan | Rejection {

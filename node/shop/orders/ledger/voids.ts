@@ -53,7 +53,7 @@ export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejecti
   if (entry?.status === 'written-off' && writtenOff > 0) return { voids: index }
   const { credit, status, exchange } = entry ?? {}
   if (credit === undefined || status === 'edited')
-    return { problem: 'this entry is no credit or write-off that can be voided' }
+    return { problem: 'this history entry has no credit or write-off that can be voided' }
   if (refunding > 0) return { problem: 'a refund of the order is still in progress' }
   const apply = (plan: Plan): OrderRecord => {
     const history = [...order.history, { status: 'voided', at: '', by: 'admin', ...plan } as const]
@@ -73,7 +73,7 @@ export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejecti
     exchange ? sumGross(one.credit?.unassigned ?? []) < 0 : isShortened(one) || dependsOn(one, credit),
   )
   if (!isSale(voided.status) || isNeeded)
-    return { problem: 'a later change of the order builds on this credit' }
+    return { problem: 'this credit can’t be voided, because a later change of the order depends on it' }
   const earlier = countUnshipped(order)
   const overshipped = countOvershipped(order)
   const shipsTwice = countUnshipped(voided).some(

@@ -256,7 +256,7 @@ describe('voiding a credit', () => {
     expect(shop.balance(id)).toBe(10_490)
     expect(unpaid.length).toBe(1)
     shop.change(id, { to: 'credited', amount: 3_000 }, { to: 'credited', lines: [unit(0)] })
-    expect(() => shop.change(id, { to: 'voided', entry: 5 })).toThrow('builds on this credit')
+    expect(() => shop.change(id, { to: 'voided', entry: 5 })).toThrow('a later change of the order depends')
   })
 })
 

@@ -1,4 +1,4 @@
-/** What staff orders add to the admin page of an order. */
+/** The buttons and notices that this feature adds to an order's page in the admin. */
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'

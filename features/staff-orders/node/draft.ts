@@ -53,7 +53,8 @@ export const draftSchema = z.object({
    */
   shippingMethod: text().min(1).max(shippingMethodLengthMax).optional(),
   /**
-   * By default the method's rate. An edit keeps the price of an unchanged method, and an exchange ships free.
+   * Defaults to the shipping method's rate. An edit that keeps the method keeps its price, and an exchange
+   * ships free.
    */
   shippingPrice: priceAmountSchema.optional(),
   /** If omitted, an edit keeps the order's discount code. Null removes the code. */

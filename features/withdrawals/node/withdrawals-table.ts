@@ -95,7 +95,7 @@ export class WithdrawalTable {
     this.#appendEvent('withdrawal.received', row.id)
   }
 
-  /** Stores what staff can change, and publishes `withdrawal.updated`. */
+  /** Stores a withdrawal's assigned order and its resolution, and publishes `withdrawal.updated`. */
   update({ id, order, orderNumber, isLate, resolvedAtMs }: WithdrawalRow): void {
     const sql =
       'UPDATE withdrawals SET "order" = ?, order_number = ?, is_late = ?, resolved_at_ms = ? WHERE id = ?'

@@ -36,7 +36,10 @@ const freeShippingSchema = z.object({
 /** The limits of a free-shipping code. */
 export type FreeShipping = z.infer<typeof freeShippingSchema>
 
-/** What a code takes off. An `amount` is in minor units, and includes tax if prices do. */
+/**
+ * The value of a discount: a percentage, an amount, or free shipping. An `amount` is in minor units, and
+ * includes tax if prices do.
+ */
 export const discountValueSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('percent'), percent: percentSchema }),
   z.object({ type: z.literal('amount'), amount: priceAmountSchema }),

@@ -22,7 +22,7 @@ export const discountEventTypes = ['discount.created', 'discount.updated', 'disc
 /** The `shop.db` tables that discount commands use. */
 export type DiscountRows = AccountRows & { readonly discounts: DiscountTable }
 
-/** Who uses a code. `user` is the account, if the guest has logged in to one. */
+/** The customer who uses a discount code. For a guest who has since logged in, `user` is the account. */
 export type Customer = { readonly user: UserId; readonly email?: string | undefined }
 
 /**

@@ -141,7 +141,7 @@ export const logoSchema = z.object({ type: text(), base64: text() })
 export type Logo = z.infer<typeof logoSchema>
 
 export const invoiceHeadSchema = invoiceSchema.pick({ number: true, kind: true, issuedAt: true, total: true })
-/** What a link to a document shows. */
+/** The fields of a document that are needed to list it and link to it. */
 export type InvoiceHead = z.infer<typeof invoiceHeadSchema>
 
 /** A query for documents, newest first. Filters are combined with AND. */

@@ -12,7 +12,8 @@ type Retention = Pick<CheckoutSettings, 'invoiceRetentionYears' | 'timeZone'>
 export const endOfTime = '~'
 
 /**
- * Returns the last day (`YYYY-12-31`) on which a document keeps an erased buyer, or null if it keeps none.
+ * Returns the last day (`YYYY-12-31`) on which a document retains an erased customer's name and address.
+ * Returns null if the shop has no retention period.
  */
 export function getRetainedUntil(issuedAt: string, settings: Retention): string | null {
   const { invoiceRetentionYears: years, timeZone } = settings

@@ -220,8 +220,8 @@ const historyEntrySchema = z.object({
   /** The money that was paid, refunded, voided or written off. */
   amount: z.int().optional(),
   /**
-   * What the entry takes off the amount owed. A cancellation has none, because it always credits all that
-   * remains.
+   * The amount that the entry takes off what the customer owes. A cancellation stores no credit, because it
+   * always credits everything that remains.
    */
   credit: creditSchema.optional(),
   /** Whether the units that the entry credits went back into stock. If absent, only unshipped units did. */
@@ -242,7 +242,9 @@ const historyEntrySchema = z.object({
   shipment: z.int().optional(),
   /** For `voided`, and a refund's void: the index of the entry whose credit or write-off no longer counts. */
   voids: z.int().optional(),
-  /** Set on the cancellation of an exchange whose customer keeps the items that were to come back. */
+  /**
+   * Set on the cancellation of an exchange if the customer keeps the items that they were going to return.
+   */
   voidsReturn: z.literal(true).optional(),
   /** For `changed`: how the order is to be paid from then on. */
   paymentMethod: paymentMethodSchema.optional(),
@@ -360,14 +362,17 @@ export const orderRecordSchema = z.object({
    * shopper must then be notified.
    */
   isRefusedLate: z.literal(true).optional(),
-  /** Set if staff deleted the order as spam. It is in no list, unless money arrives for it. */
+  /**
+   * Set if staff deleted the order as spam. It is then hidden from all lists, unless a payment arrives for
+   * it.
+   */
   isDeleted: z.literal(true).optional(),
   /**
    * Never stored. Set in the result of a read if the account did not place the order, and sees it only
    * because the order has the account's e-mail address.
    */
   isMatchedByEmail: z.literal(true).optional(),
-  /** The order whose returned items this one replaces. */
+  /** Set on an exchange: the original order, whose returned items this order replaces. */
   exchangeFor: orderReferenceSchema.optional(),
   /** Absent until a payment is recorded. */
   payment: orderPaymentSchema.optional(),

@@ -326,7 +326,7 @@ export class OrderTable {
     return this.#connection.column<OrderId>(sql, email, limit)
   }
 
-  /** Returns an order that must exist, such as one that another order names. */
+  /** Returns an order that is known to exist, such as the original order of an exchange. */
   readonly read = (id: OrderId): OrderRecord => this.get(id)!
 
   getHead(id: OrderId): OrderHead | null {

@@ -406,8 +406,8 @@ function repeatRequest(
 }
 
 /**
- * Credits the order, and requests as much of the refund as the provider can return. The rest, which was paid
- * in another way, stays due. Idempotent per reference.
+ * Credits the order, and requests as much of the refund as the order's payments at gateways allow. Any rest
+ * was paid in another way, such as by bank transfer, and stays due to the customer. Idempotent per reference.
  */
 export function applyRefundRequest(
   tables: PaymentRows,

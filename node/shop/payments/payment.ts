@@ -209,7 +209,7 @@ export function isActive({ status }: SessionReport): boolean {
   return status === 'open' || status === 'processing'
 }
 
-/** Returns whether a session keeps its order from opening another. */
+/** Returns whether a session is the order's current one, so that no other session may be opened. */
 export function isCurrent({ status, isAbandoned }: Session): boolean {
   return status === 'processing' || (status === 'open' && isAbandoned !== true)
 }

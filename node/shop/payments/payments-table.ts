@@ -152,7 +152,7 @@ export class PaymentsTable {
     return this.#connection.all(sql, limit)
   }
 
-  /** Returns the latest orders of which a session, a refund or a dispute waits for the merchant. */
+  /** Returns the latest orders with a session, a refund or a dispute that waits for the merchant to act. */
   listAwaitingMerchant(limit: number): OrderId[] {
     const sql = `SELECT "order" FROM payment_orders INDEXED BY payment_orders_awaiting_merchant
       WHERE instr(json, '"turn":"merchant"') AND changed_ms > 0 ORDER BY changed_ms DESC LIMIT ?`

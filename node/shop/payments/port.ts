@@ -1,10 +1,10 @@
-/** What the process gives the payments module, and the errors of gateways. */
+/** The dependencies that the server process injects into the payments module, and the errors of gateways. */
 
 import { SoukError, isSoukError } from '#util/errors.ts'
 import type { GatewayDefinition, GatewayHost, GatewayRequest } from './gateway.ts'
 import { failureSchema, type Failure } from './payment.ts'
 
-/** A gateway's definition, with what it needs of the outside world. */
+/** A gateway's definition, together with its secrets, its URLs and its HTTP client. */
 export type GatewayPort = {
   readonly definition: GatewayDefinition
   /** Returns the same object until the secrets are reloaded. */
@@ -18,7 +18,7 @@ export type GatewayPort = {
 
 /** What the process injects into the payments module. */
 export type PaymentPorts = {
-  /** In the order in which the checkout offers them. */
+  /** The gateways, in the sequence in which the checkout offers them. */
   readonly gatewayPorts?: readonly GatewayPort[]
 }
 

@@ -38,7 +38,9 @@ import type { PaymentContext } from './payments-table.ts'
 import { getFailure } from './port.ts'
 import { isCapturing, type SessionKey } from './sessions.ts'
 
-/** What the shopper sees at the provider, and where it sends them afterwards. */
+/**
+ * The details to show on the provider's payment page, and the URLs to which the shopper returns afterward.
+ */
 export type CheckoutPage = Pick<
   NewSession,
   'title' | 'email' | 'recipient' | 'locale' | 'paidUrl' | 'unpaidUrl'
@@ -196,7 +198,10 @@ export class Reconciler {
       )
   }
 
-  /** Creates a session for what is due. Returns its URL if the log has accepted it. */
+  /**
+   * Creates a payment session for an order's amount due. Returns its URL if the log has accepted the session,
+   * and otherwise null.
+   */
   async openSession(
     state: OrderState,
     { addressChangeIndex = 0, isPublic: _isPublic, ...page }: CheckoutPage,

@@ -1,4 +1,7 @@
-/** Releases the orders that wait for a gateway which the shop no longer has. */
+/**
+ * Gives up the sessions of a gateway that was removed from the shop's configuration, so that their orders can
+ * expire.
+ */
 
 import { dayMs, hourMs } from '#util/durations.ts'
 import { repeatingTask } from '#util/timing.ts'

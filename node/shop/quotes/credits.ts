@@ -270,7 +270,7 @@ export function requestAll({ quantities, shipping, hasShipping, taxes }: Remaind
   return { quantities, shipping: hasShipping ? sum(shipping) : null, amount: sumGross(taxes) }
 }
 
-/** What to add to an order. */
+/** A charge: the units and shipping that an edit adds to an order. */
 export type Charge = {
   /** `line` is the index of the line to increase. For a new line, it is the next free index. */
   readonly lines: readonly (Totals['lines'][number] & { readonly line: number })[]

@@ -17,7 +17,7 @@ export const offeredOptionsMax = 20
  */
 export const omittedText = '…'
 
-/** The results of all hooks for one cart and address. */
+/** The combined results of all extensions' quote hooks for one cart and address. */
 export const offerSchema = z.object({
   /**
    * Shipping options from extensions. If this is set, a parcel needs a shipping method even in a shop without
@@ -28,7 +28,7 @@ export const offerSchema = z.object({
   replacesRates: z.boolean().optional(),
   exemption: exemptionSchema.optional(),
 })
-/** The results of all hooks for one cart and address. */
+/** The combined results of all extensions' quote hooks for one cart and address. */
 export type Offer = z.infer<typeof offerSchema>
 
 /**

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { text } from '#util/id-schemas.ts'
 import type { Address } from '#util/postal-address.ts'
 
-/** In a rate, it stands for every country that no rate names. */
+/** The country code in a shipping or tax rate that stands for all countries without a rate of their own. */
 export const otherCountries = '*'
 /** Separates the ends of a range of postal codes, as in WooCommerce. */
 export const rangeMark = '...'

@@ -192,7 +192,8 @@ function applyTax(
 
 /**
  * Computes the totals of lines that go to a destination with a given shipping method. A pickup is taxed at
- * the shop's location, whatever the buyer's exemption, which may depend on the goods leaving the country.
+ * the shop's location. It also ignores the buyer's tax exemption, which may require the goods to leave the
+ * country.
  */
 export function priceLines(
   lines: readonly QuoteLine[],

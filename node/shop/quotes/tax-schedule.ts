@@ -10,8 +10,9 @@ import { isDue } from './tax-rate.ts'
 const pollIntervalMs = 1_000
 
 /**
- * While this node is the primary, writes the settings again when a scheduled tax rate is due, which starts
- * it. The write is a compare-and-set, so one that is late or repeated does no harm.
+ * While this node is the primary, activates scheduled tax rates when they are due. It does so by writing the
+ * settings back unchanged, because `checkout.configure` activates all due rates. The write is a
+ * compare-and-set, so a late or repeated write does no harm.
  */
 export function startScheduledRates(context: Core<QuoteRows>): void {
   const { clusterTime, log, shop } = context

@@ -88,7 +88,7 @@ export const importedStockSchema = z.union([
   /** Only a `quantity` starts tracking. */
   z.object({ quantity: stockQuantitySchema.optional(), allowsOversell: z.boolean().optional() }),
 ])
-/** What a file says about the stock of one variant. */
+/** The stock that an imported file specifies for one variant. */
 export type ImportedStock = z.infer<typeof importedStockSchema>
 
 /**

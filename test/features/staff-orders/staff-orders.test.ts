@@ -87,7 +87,7 @@ test('the API creates, edits and exchanges an order, and the customer gets one e
   expect(mails[0]?.text.includes('Ada Lovelace')).toBe(true)
   expect(await readMails(app, 'merchant')).toEqual([])
 
-  // What paid for the exchange is no refund to the customer.
+  // The $44 that paid for the exchange must not be shown to the customer as a refund.
   await call(
     app,
     `/${id}/refunds`,

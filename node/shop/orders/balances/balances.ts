@@ -27,7 +27,7 @@ export const balancesSchema = z.object({
 export type Balances = z.infer<typeof balancesSchema>
 
 const kindSchema = z.enum(['unpaid', 'shippedUnpaid', 'cancelledUnpaid', 'refundsDue'])
-/** The sum of `Balances` to which an order belongs. */
+/** The field of `Balances` in which an order's open balance is summed. */
 export type BalanceKind = z.infer<typeof kindSchema>
 
 /** The period whose orders are checked for invoices, and the instant of the balances. */

@@ -161,7 +161,10 @@ export function describeImpossibleChange(status: string, to: string): Message {
 
 export const correctionBody = transitionBody.pick({ order: true, by: true, revision: true }).extend({
   contact: contactSchema,
-  /** Accepts an address to which the order's shipping method does not go, or costs another price. */
+  /**
+   * Accepts the new address even if the order's shipping method is not offered there, or has another price
+   * there.
+   */
   ignoreShippingRates: z.boolean().optional(),
 })
 /** The body of `order.correct`. */

@@ -27,7 +27,10 @@ import { nested, withValues, type Message } from '#util/message.ts'
  */
 const documentsMax = 250
 
-/** Returns why an order's invoice, if it has one, can't be issued anew now, or null. */
+/**
+ * Returns why an order's invoice can't be reissued now. Returns null if it can, or if the order has no
+ * invoice.
+ */
 export function findReissueProblem(
   tables: OrderRows,
   order: OrderRecord,

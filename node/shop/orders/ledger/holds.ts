@@ -1,4 +1,4 @@
-/** Holds keep an open order out of the orders to ship, like Shopify's fulfillment holds. */
+/** A hold keeps an open order off the list of orders to ship, like a fulfillment hold in Shopify. */
 
 import { holdSchema, type Hold, type OrderRecord } from '#node/shop/orders/order.ts'
 

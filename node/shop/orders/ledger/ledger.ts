@@ -326,7 +326,10 @@ export function sumOffset({ exchangeFor, history }: OrderRecord): number {
   return sumBy(entries, ({ status, amount = 0 }) => (status === 'paid' ? amount : -amount))
 }
 
-/** Returns whether an order is `refunded` only because its money has paid for an exchange. */
+/**
+ * Returns whether an order has the status `refunded` only because all its items were exchanged. Its money
+ * then went to the exchange, and not back to the customer.
+ */
 export function isExchanged({ status, history }: OrderRecord): boolean {
   const last = omitVoided(history).findLast((entry) => entry.status === 'refunded')
   return status === 'refunded' && last?.exchange !== undefined && last.credit !== undefined

@@ -55,7 +55,7 @@ export const sumGiven = (lines: readonly Covered[]): number => sumBy(lines, ({ g
 const sumAmounts = (lines: readonly Covered[]): number => sumBy(lines, ({ amount }) => amount)
 const sumUnits = (lines: readonly Covered[]): number => sumBy(lines, ({ quantity }) => quantity)
 
-/** Returns the current lines of an order that its code covers. */
+/** Returns an order's current lines that its discount code covers, each with its share of the discount. */
 export function listHeld(order: OrderRecord): HeldLine[] {
   const { lines, quote } = getCurrent(order)
   const code = quote.discountCode ?? quote.inheritedCode

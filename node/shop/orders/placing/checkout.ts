@@ -60,8 +60,8 @@ const hashedFields = ['hash', ...orderDetailFields, ...contactFields, ...Object.
  */
 function requestHash(request: OrderRequest): string {
   const parts = ['order-request', JSON.stringify(request, hashedFields)]
-  // Hash the metadata separately. `JSON.stringify` applies the list of fields to nested objects too, so it
-  // has dropped the metadata's keys.
+  // Hash the metadata separately. `JSON.stringify` applies `hashedFields` to nested objects too, so the text
+  // above lacks the metadata's keys.
   return hashParts(request.metadata === undefined ? parts : [...parts, request.metadata])
 }
 
@@ -280,6 +280,7 @@ export function toOrderOutcome(
   const { status, reason, soldTags } = order
   assert(status !== 'pending', 'a committed order is never pending')
   if (status === 'refused') return { status, reason: reason ?? 'cart-changed', soldTags: soldTags ?? {} }
-  // An order that bought cart entries counts as placed: they stay sold even if it was cancelled later.
+  // Report an order that bought cart entries as placed, even if it was canceled later. Its entries stay sold,
+  // and don't return to the cart.
   return tags.length > 0 ? { status: 'placed', tags } : { status: 'cancelled' }
 }

@@ -107,7 +107,7 @@ async function applyOutcome(context: OrderContext, carts: CartService, item: Ord
     if (item.status === 'refused') reportLateRefusal(context, carts, item)
     await carts.applyOrderOutcome(user, order, toOrderOutcome(item, tags))
   } catch (error) {
-    // On a full disk, the outbox records the outcome later, because the cart's intent is still pending.
+    // Ignore a full disk. The cart's intent then stays pending, so the outbox records the outcome later.
     if (isDiskFull(error)) return
     if (!isSoukError(error)) throw error
     const { code, message: reason } = error

@@ -73,8 +73,8 @@ export async function checkSoldOut(
 }
 
 /**
- * Returns the voters' availability index if `checkSoldOut` threw the error because nothing is sold out,
- * otherwise null.
+ * If `checkSoldOut` threw this error because nothing is sold out after all, returns the voters' availability
+ * index, with which to retry the order. Otherwise returns null.
  */
 export function readAvailabilityIndex(error: unknown): LogIndex | null {
   const index = hasErrorCode(error, 'precondition-failed') ? error.data['availabilityIndex'] : null

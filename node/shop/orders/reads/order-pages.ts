@@ -18,7 +18,8 @@ import { sum } from '#util/lists.ts'
 import { contactEmail } from './contact-email.ts'
 
 /**
- * The orders examined by a page's first slice, which fills most pages, and by each later one (about 20 ms).
+ * How many orders a page's first slice examines, which is enough to fill most pages, and how many each later
+ * slice examines (about 20 ms).
  */
 export const sliceLengths = { first: 1_000, later: 10_000 }
 /** The prefix of a cursor that points into the first pass of a search, `customer` (see `Pass`). */
@@ -78,7 +79,7 @@ type Filter = {
   /** The same filter as a condition on one order, and its parameters. */
   readonly check: string
   readonly values: readonly Value[]
-  /** Another index, which has the rest of the matches. */
+  /** A second filter, whose matches are added to this filter's. */
   readonly other?: Filter
 }
 type Query = OrderPageQuery & { readonly timeline: Timeline | null }
@@ -374,8 +375,8 @@ function readRow(reader: Reader, index: LogIndex): OrderRow {
 }
 
 /**
- * Returns the order whose number the search text is, such as `123` for S-000123, if it passes the other
- * filters.
+ * If the search text is an order's number, such as `123` for S-000123, returns that order, provided that it
+ * passes the other filters.
  */
 function findNumbered(reader: Reader, filters: readonly Filter[], query: Query): LogIndex | null {
   const { q = '', from = '', to = '~' } = query
@@ -395,10 +396,9 @@ function findStart({ q, cursor }: Query): Position {
 }
 
 /**
- * Returns the next `query.limit` matching orders, or fewer if they are large or the report is overdue.
+ * Returns the next `query.limit` matching orders, or fewer if they are large or the report runs out of time.
  * It yields after each slice.
- *
- * @throws `invalid-request` for a cursor of another list.
+ * @throws `invalid-request` for a cursor of another list
  */
 function* readMatches(reader: Reader, query: Query, search: OrderSearch | null): Steps<CommittedPage> {
   const filters = toFilters(reader, query)

@@ -21,8 +21,8 @@ type Ranking = Pick<OrderSummary, 'best' | 'lookedAt' | 'isComplete'>
 type LinesRow = { lines: string; history: string | null }
 
 /**
- * Returns the lines of an order of which the shopper keeps units, with those units and their value after the
- * discount.
+ * Returns an order's lines without their credited units, each with its remaining quantity and its value after
+ * the discount.
  */
 function listKept(row: LinesRow) {
   const [lines, priced] = JSON.parse(row.lines) as [OrderRecord['lines'], Totals['lines'] | null]

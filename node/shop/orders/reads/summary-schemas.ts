@@ -30,7 +30,7 @@ export const orderSummarySchema = z.object({
   /** Best sellers among the latest orders; `lookedAt` is the number of those orders. */
   best: z.array(z.object({ ...variantReferenceShape, title: text(), quantity: z.int(), total: z.int() })),
   lookedAt: z.int(),
-  /** Whether those are all orders of the period. */
+  /** Whether the best sellers were computed from all orders of the period. */
   isComplete: z.boolean(),
 })
 /** Sales per hour, best sellers, and counts of the orders that need attention. */

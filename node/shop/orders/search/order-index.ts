@@ -20,7 +20,10 @@ const batchLengthMax = 200
  */
 const batchTextLengthMax = 24_000
 
-/** Matches the paid or shipped orders that have no documents but voided ones. */
+/**
+ * A SQL condition for paid or shipped orders that have no valid invoice: they have no documents, or only
+ * voided ones.
+ */
 const lacksInvoice = `status IN ('paid', 'shipped') AND json ->> 'total' > 0
   AND (SELECT count(*) FROM invoices WHERE "order" = orders.id) <= ifnull(json ->> 'voidedDocuments', 0)`
 

@@ -107,8 +107,8 @@ export class OrderSearch {
   /** Whether so many orders are not indexed yet that the search is slow. */
   readonly isIndexing: boolean
   /**
-   * If the text is the whole e-mail address, number or tracking number of an order: the only orders that the
-   * caller need examine. Otherwise null.
+   * If the search text is an order's whole e-mail address, number or tracking number, these are the only
+   * orders that the caller needs to examine. Otherwise null.
    */
   readonly named: readonly LogIndex[] | null
   readonly #reader: Reader
@@ -118,7 +118,8 @@ export class OrderSearch {
   readonly #slices = new Map<LogIndex, Slice>()
 
   constructor(reader: Reader, q: string) {
-    // The separators include every character that JSON escapes, so a word looks the same in JSON text.
+    // Split the text into words. The separators include every character that JSON escapes, so a word is
+    // spelled the same inside JSON text.
     const words = q
       .split(/[\s,"\\\p{Cc}]+/u)
       .map((typed) => parseWord(reader, typed))

@@ -27,7 +27,9 @@ const keyLengths = { min: 8, max: 254 }
 const keyDigitsMin = 6
 
 const notAscii = /[^\n -~]/g
-/** Combining accents. U+0345 is left out, because it stands for a letter. */
+/**
+ * Matches combining accents. U+0345 (the Greek iota subscript) is left out, because it stands for a letter.
+ */
 const accents = /[\u0300-\u0344\u0346-\u036f]/g
 /**
  * Maps characters that Unicode normalization leaves alone to what people type for them. NUL becomes a space,

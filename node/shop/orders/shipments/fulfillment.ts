@@ -1,4 +1,4 @@
-/** What goes into an order's parcel, and what must wait for stock. */
+/** Determines which units of an order go into a parcel, and which are on backorder. */
 
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import {
@@ -116,8 +116,9 @@ export function isBackordered(order: OrderRecord): boolean {
 }
 
 /**
- * Returns what the carrier must collect with a shipment, by default the next one, in minor units. The first
- * shipment of an order that is paid on delivery collects all that is due, so that no customer is asked twice.
+ * Returns the cash that the carrier must collect with a shipment, by default the next shipment, in minor
+ * units. For an order that is paid on delivery, the first shipment collects the whole amount due, and later
+ * shipments collect nothing.
  */
 export function getAmountToCollect(order: OrderRecord, shipment?: number): number {
   const isFirst = listShipments(order)[0]?.number === shipment

@@ -177,7 +177,7 @@ export function withTracking(order: OrderRecord, entry: HistoryEntry, given: Tra
   return Object.keys(tracking).length === 0 ? rest : { ...rest, tracking }
 }
 
-/** Returns why the units that a change names can't come back from a shipment, or null. */
+/** Rejects a return of more units than have shipped and not been returned yet. Returns null otherwise. */
 export function checkReturn({ lines = [] }: OrderChange, order: OrderRecord): Rejection | null {
   const left = countReturnable(order)
   for (const [index, { line, quantity }] of lines.entries()) {

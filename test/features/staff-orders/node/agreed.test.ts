@@ -61,7 +61,7 @@ describe('editing an order', () => {
     const lines = [priced('vase', 9_000), ...toLines({ S: 1 })]
     expect(() => shop.edit(id, {}, { lines })).toThrow('keep its price')
     shop.edit(id, { vase: 1, S: 1 }, { discountCode: 'QUARTER' })
-    // The code is for all that the customer ends up with.
+    // The code covers all of the order’s items, including the vase that has shipped.
     expect(shop.balance(id)).toBe(-3_500)
   })
 

@@ -180,7 +180,7 @@ test('saving a discount changes nothing if the revision is stale, or if a new co
   const { discounts } = shop.at().api
   const { revision } = await shop.put({ usesMax: 5 })
   await shop.order()
-  // An order is no edit, so it must not make the form of a popular code stale.
+  // Using a code must not change its revision, or staff could never save a popular code.
   const edited = await shop.put({ usesMax: 6 }, revision)
   await expect(shop.put({}, revision)).rejects.toMatchObject({ code: 'precondition-failed' })
   await expect(shop.cluster.run(discounts.delete(code, revision))).rejects.toMatchObject({

@@ -325,7 +325,7 @@ test('an order that is paid on delivery expires, unless staff confirm, edit or s
   shop.edit(edited!, { mug: 2 })
   shop.change(shipped!, 'shipped')
   expect(expireAfter(shop, left!, 6)).toBe('placed')
-  // Its parcel may have left, so packing starts the time anew, but only once.
+  // Packing restarts an order’s deadline once, because its parcel may be about to leave.
   shop.run({ kind: 'order.pack', orders: [packed!] })
   expect(expireAfter(shop, left!, 2)).toBe('cancelled')
   expect(expireAfter(shop, packed!, 0)).toBe('placed')

@@ -68,7 +68,7 @@ function expectLikeModel(story: Story): void {
     const taken = all.map(({ order, model }) => model.countTaken(name, isOpenStatus(order.status)))
     expect(shop.stock(name), `the stock of ${name}`).toBe(supplied - sum(taken))
   }
-  // What is amiss is on a list that staff work through.
+  // An order that needs attention must be on one of the lists for staff.
   const listed = workLists.flatMap((query) => shop.voter.shop.orders.page({ ...query, limit: 100 }).items)
   for (const { order } of all) {
     const isAmiss = isOpenStatus(order.status) || getLedger(order).balance !== 0 || order.holds !== undefined

@@ -138,7 +138,7 @@ export class Story {
       const { result } = this.shop.voter.run(command)
       this.applied.push(command)
       if (result.ok) continue
-      // A command that throws is a conflict too, but names no status.
+      // A command that throws also fails with `conflict`, but its error has no status.
       assert.ok(!isFact && 'status' in result.data, formatMessage(result.message))
       assert.deepEqual(read(), before)
       this.applied.pop()

@@ -161,7 +161,7 @@ test('random histories keep money, tax, stock, shipments, past revisions and the
     for (let step = 0; step < 15; step += 1) {
       const { result } = order.change(randomChange(random, order.record))
       if (result.ok) results.push(result.value as OrderRecord)
-      // A command that throws is a conflict too, but names no status.
+      // A command that throws also fails with `conflict`, but its error has no status.
       expect(result.ok || 'status' in result.data).toBe(true)
       expectConsistent(order)
       states.add(order.record.payment)

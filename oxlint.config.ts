@@ -79,8 +79,13 @@ const restrictions: readonly Restriction[] = [
   ...restrictToEarlier('', layers),
   ...Object.entries(sublayers).flatMap(([parent, folders]) => restrictToEarlier(parent, folders)),
   {
+    folders: ['node/core/', 'node/shop/', 'node/ops/'],
+    group: ['#node/restore/**'],
+    message: 'node/restore/ combines the modules, so neither the core nor a module may import it.',
+  },
+  {
     folders: [''],
-    group: ['../**'],
+    group: ['../**', '**/../**'],
     message: 'Start at a top-level folder, as in "#node/api.ts", instead of climbing with "../".',
   },
   {
@@ -91,7 +96,7 @@ const restrictions: readonly Restriction[] = [
   { folders: ['examples/'], group: ['#*/**'], message: 'An example must work outside the repository.' },
   {
     folders: ['features/*/node/'],
-    group: ['#http/**'],
+    group: ['#http/**', '#features/**', '!#features/*/node/**'],
     message: 'The module of a feature runs in the simulator, which has no HTTP server.',
   },
   {

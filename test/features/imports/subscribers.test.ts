@@ -287,9 +287,9 @@ test('confirming a subscriber import on any node uses the choices of the latest 
 test('the mailing list offers the import only to staff who may upload a file', async () => {
   const { app } = await startImportingShop()
   const owner = await AdminClient.at(app)
-  const { client: orderClerk } = await hire(app, 'Olga', 'orders')
+  const { client: accountant } = await hire(app, 'Olga', 'accountant')
   expect((await owner.get('/admin/subscribers')).text).toContain('Import subscribers')
-  const { text } = await orderClerk.get('/admin/subscribers')
+  const { text } = await accountant.get('/admin/subscribers')
   expect(text).toContain('Export subscribers')
   expect(text).not.toContain('Import subscribers')
 })

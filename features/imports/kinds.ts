@@ -74,7 +74,9 @@ export function applyChoice(
   given: Header,
   choice: ColumnChoice,
 ): { header: Header; columns: NonNullable<ImportJob['columns']> } {
-  const kind = choice.kind ?? detectKind(given, choice.columns)
+  // Only a file of subscribers comes with `consent`. Its columns can't tell, because it may look like a
+  // file of customers.
+  const kind = choice.kind ?? (choice.consent ? 'subscribers' : detectKind(given, choice.columns))
   const { translate, fields: fixed } = fileKinds[kind]
   const fields = 'oldUrl' in fixed ? { ...fixed, ...listOldUrlFields(given, kind) } : fixed
   const header = chooseColumns(translate?.(given) ?? given, fields, choice.columns)

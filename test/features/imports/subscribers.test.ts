@@ -293,3 +293,10 @@ test('the mailing list offers the import only to staff who may upload a file', a
   expect(text).toContain('Export subscribers')
   expect(text).not.toContain('Import subscribers')
 })
+
+test('a file that comes with `consent` but without `kind` imports subscribers, not customers', async () => {
+  const { app, load } = await start()
+  const file = toFile(['First Name,Last Name,Email,Accepts Email Marketing', 'Ada,Byron,a@,yes'])
+  expect(await load(file, '?consent=by-column&wording=Old+shop')).toMatchObject({ kind: 'subscribers' })
+  expect(await listLetters(app, 'subscribed')).toBe('a')
+})

@@ -190,7 +190,10 @@ function roundSalePrice({ node }: AppContext, variant: Variant, amount: number, 
  * Returns the end time that a new sale inherits from the running or scheduled sale that it replaces. Returns
  * null (no end) if the old sale has no end, or ends before the new sale starts.
  */
-function findKeptEnd({ saleEndsAt, scheduledSale }: Variant, startsAt: string | undefined): string | null {
+function findInheritedEnd(
+  { saleEndsAt, scheduledSale }: Variant,
+  startsAt: string | undefined,
+): string | null {
   if (startsAt === undefined) return saleEndsAt
   const endsAt = scheduledSale === undefined ? saleEndsAt : scheduledSale.endsAt
   return endsAt !== null && endsAt > startsAt ? endsAt : null
@@ -209,7 +212,7 @@ function changeVariant(shop: AppContext, variant: Variant, change: VariantChange
   if (change.kind === 'sale-end') return { price: regular, compareAtPrice: null }
   if (change.kind === 'sale-cancel') return { scheduledSale: null }
   if (change.kind === 'sale-start') {
-    const { priceEnding, startsAt, endsAt = findKeptEnd(variant, change.startsAt) } = change
+    const { priceEnding, startsAt, endsAt = findInheritedEnd(variant, change.startsAt) } = change
     const exact = computeAmount(regular.amount, { kind: 'price-percent', percent: -change.percent })
     const amount = priceEnding === undefined ? exact : roundSalePrice(shop, variant, exact, priceEnding)
     if (startsAt !== undefined)

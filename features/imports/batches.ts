@@ -261,8 +261,8 @@ export async function retryBatch<Value>(isFirst: boolean, commit: () => Promise<
 
 /** Returns a function that commits one batch of products. */
 function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }: SendOptions): Send {
-  // Track the catalog version that this import's last committed batch created. Before the next batch is sent,
-  // this node only has to catch up to that version.
+  // Track the catalog version of this import's last committed batch. After a batch commits, wait only until
+  // this node has applied that earlier version, and not the new one, so that the next batch isn't held up.
   let ownVersion = 0
   const importId = Number.parseInt(keyHash.slice(0, 12), 16)
   return async (batch, isFirst) => {

@@ -185,8 +185,8 @@ export async function spoolChanges(
       ...(isNewAndReduced && { trustsCompareAtPrices: true }),
     }
     const checked = compiled(productChangeSchema).safeParse(wanted)
-    const kept = stock.some((one) => one !== null) ? [stock] : []
-    const text = checked.success ? JSON.stringify([line, checked.data, ...kept]) : ''
+    const stockPart = stock.some((one) => one !== null) ? [stock] : []
+    const text = checked.success ? JSON.stringify([line, checked.data, ...stockPart]) : ''
     if (!checked.success) tally.reject({ line, reason: describeFirstIssue(checked.error) })
     else if (Buffer.byteLength(text) > changeSizeBytesMax)
       tally.reject({ line, reason: 'the product is too large' })

@@ -26,7 +26,7 @@ const getOutbox = defineService(() => ({ waiting: 0, last: Promise.resolve() }))
  * list before the change, so that an owner who was just removed is notified too. `by` names who made the
  * change. A failure is only logged.
  */
-export function tellOwners(
+export function notifyOwners(
   { shop, context }: AppRequest,
   by: string,
   lines: readonly string[],
@@ -77,5 +77,5 @@ export function reportChange(change: SensitiveChange): void {
   const { context, staff, entries, peopleBefore } = change
   const by = staff.kind === 'person' ? staff.name : `${staff.name} (${label(actorKinds, staff.kind)})`
   const lines = entries.length > 0 ? entries.flatMap(describe) : [`${context.req.method} ${context.req.path}`]
-  tellOwners(change, by, lines, peopleBefore)
+  notifyOwners(change, by, lines, peopleBefore)
 }

@@ -18,7 +18,7 @@ import { hashNewPassword } from './actions.ts'
 import { actionForm, entryPage, newPassword, usernameField } from './forms.ts'
 import { findLinkedPerson, linkPath, sendResetLink } from './links.ts'
 import { continueLogin, credentialCost, loginView } from './login.ts'
-import { tellOwners } from './owner-mails.ts'
+import { notifyOwners } from './owner-mails.ts'
 import { nameRole } from './role-texts.ts'
 
 const forgotPath = '/admin/forgot'
@@ -77,7 +77,7 @@ const passwordForm = actionForm({
         joinedAt: joinedAt ?? people.now(),
       })),
     )
-    tellOwners(request, name, [t('{name} has chosen a password through a link.', { name })])
+    notifyOwners(request, name, [t('{name} has chosen a password through a link.', { name })])
     return await attempt(
       () => continueLogin(request, person),
       (message) => loginView(request, {}, message),

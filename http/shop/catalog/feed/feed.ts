@@ -16,9 +16,9 @@ export const feedPath = '/feeds/google.xml'
  * The memory limit of the feed cache. It is enough for 100,000 products with descriptions of 1,000
  * characters.
  */
-const keptSizeBytesMax = 64 * 1024 * 1024
+const cacheSizeBytesMax = 64 * 1024 * 1024
 
-const getSegments = defineService(() => new FeedSegments(keptSizeBytesMax))
+const getSegments = defineService(() => new FeedSegments(cacheSizeBytesMax))
 
 /**
  * Yields the feed as compressed chunks. The content depends on nothing in the request, so a client can't

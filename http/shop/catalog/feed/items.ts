@@ -52,8 +52,8 @@ function attribute(name: string, value: string | undefined): string {
  */
 function formatTitle({ title }: Product, { title: variantTitle }: Variant): string {
   const excess = fullTitle({ title, variantTitle }).length - lengthsMax['title']!
-  const kept = excess > 0 ? title.slice(0, Math.max(title.length - excess, 70)) : title
-  return variantTitle === title ? title : fullTitle({ title: kept, variantTitle })
+  const shortened = excess > 0 ? title.slice(0, Math.max(title.length - excess, 70)) : title
+  return variantTitle === title ? title : fullTitle({ title: shortened, variantTitle })
 }
 
 const unitCodes: { readonly [unit in Unit]?: string } = { m3: 'cbm', m2: 'sqm', ft2: 'sqft', item: 'ct' }

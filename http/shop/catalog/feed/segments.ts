@@ -129,9 +129,9 @@ export class FeedSegments {
    * the text is cached if the memory limit leaves room for it.
    */
   getText(chunk: Chunk): Uint8Array {
-    const kept = this.#texts.get(chunk)
-    const text = kept ?? inflateChunk(chunk)
-    if (kept === null && text.length <= this.#freeBytes) this.#setText(chunk, text)
+    const cached = this.#texts.get(chunk)
+    const text = cached ?? inflateChunk(chunk)
+    if (cached === null && text.length <= this.#freeBytes) this.#setText(chunk, text)
     return text
   }
 
@@ -147,10 +147,10 @@ export class FeedSegments {
   #get(shop: AppContext, after: string): Promise<Segment> {
     return this.#turns.run(async () => {
       await setImmediate()
-      const kept = this.#segments.get(after)
-      if (kept?.reads.verify() === true) return kept
+      const cached = this.#segments.get(after)
+      if (cached?.reads.verify() === true) return cached
       const segment = await renderSegment(shop, after)
-      this.#keep(after, segment)
+      this.#store(after, segment)
       return segment
     })
   }
@@ -160,7 +160,7 @@ export class FeedSegments {
    * new segment is not stored, and nothing is evicted. A download reads all segments in order, so LRU
    * eviction would drop each one just before the next download needs it.
    */
-  #keep(after: string, segment: Segment): void {
+  #store(after: string, segment: Segment): void {
     for (const [key, { chunks, sizeBytes }] of this.#segments) {
       const isWithin = key > after && (segment.last === null || key < segment.last)
       if (key !== after && !isWithin) continue

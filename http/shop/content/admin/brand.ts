@@ -131,9 +131,10 @@ function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
       // Carry the uploaded file along in hidden inputs, so that staff needn't choose it again after an error
       // in another field.
       const names = form.errors?.[name] === undefined ? [`${name}Type`, `${name}Data`] : []
-      const kept = hidden(Object.fromEntries(names.map((one) => [one, form.typed[one]])))
+      const pendingFile = hidden(Object.fromEntries(names.map((one) => [one, form.typed[one]])))
       return html`<div>
-        ${kept} ${kept.length > 0 ? notice(t('The file that you chose is kept until you save.')) : ''}
+        ${pendingFile}
+        ${pendingFile.length > 0 ? notice(t('The file that you chose is kept until you save.')) : ''}
         ${field(form, { name, label, hint, type: 'file', isOptional: true, marker: '', attributes })}
         ${preview} ${stored && checkbox(form, removal, t(texts.remove))}
       </div>`

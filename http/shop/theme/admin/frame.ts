@@ -208,8 +208,8 @@ export async function saveDraft(
     await publishDraft(submit, readDraft(submit.shop).revision)
     return `${path}?done=published`
   }
-  const kept = notice(t('Your changes are saved in the draft, but not published.'))
-  return await attempt(publish, (message) => editorView(submit, tab, [message, kept]))
+  const savedNotice = notice(t('Your changes are saved in the draft, but not published.'))
+  return await attempt(publish, (message) => editorView(submit, tab, [message, savedNotice]))
 }
 
 function draftAction(name: string, done: keyof typeof notices, act: typeof publishDraft) {

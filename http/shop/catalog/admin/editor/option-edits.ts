@@ -135,8 +135,8 @@ function addValues(
 ): VariantDraft[] | null {
   if (added.length === 0) return variants
   const prefixKey = ({ values }: VariantDraft): string => toCombinationKey(values.slice(0, column))
-  const kept = variants.filter(({ remove }) => remove === '')
-  const templates = new Map(kept.map((one) => [toCombinationKey(one.values.with(column, null)), one]))
+  const remaining = variants.filter(({ remove }) => remove === '')
+  const templates = new Map(remaining.map((one) => [toCombinationKey(one.values.with(column, null)), one]))
   if (variants.length + templates.size * added.length > variantsMax) return null
   const groups = Map.groupBy(templates.values(), prefixKey)
   const lastIndexes = new Map(variants.map((variant, index) => [prefixKey(variant), index]))

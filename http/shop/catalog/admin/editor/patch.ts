@@ -250,12 +250,12 @@ function checkCombinations({ errors, storedById }: Conversion, rows: readonly Ro
 function convertOptions({ draft, stored, errors }: Conversion): ProductFields['options'] {
   const collect = (variants: readonly VariantDraft[], column: number) =>
     new Set(variants.map(({ values }) => values[column]))
-  const kept = draft.variants.filter(({ remove }) => remove === '')
+  const remaining = draft.variants.filter(({ remove }) => remove === '')
   return draft.options.flatMap(({ name, values: all }, column) => {
     const storedColumn = stored?.options.findIndex((option) => option.name === name) ?? -1
     const lost = collect(draft.variants, column)
       .union(collect(stored?.variants ?? [], storedColumn))
-      .difference(collect(kept, column))
+      .difference(collect(remaining, column))
     const values = all
       .map(({ value }) => value)
       .filter((value) => !lost.has(value) && value.length <= optionLengthMax)

@@ -69,7 +69,7 @@ async function write(request: AdminRequest, change: ProductChange): Promise<Resp
   if (product === null || catalog.version() < version)
     throw new SoukError(
       'outcome-unknown',
-      `changed in catalog version ${version}, which this node cannot return`,
+      `change saved in catalog version ${version}, but this node cannot return the product`,
     )
   return toProductResponse(shop, context, product)
 }

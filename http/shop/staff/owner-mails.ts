@@ -33,10 +33,10 @@ export function notifyOwners(
   peopleBefore: readonly Person[] = [],
 ): void {
   if (!shop.node.mail.isConfigured())
-    return shop.logger.info({ by }, 'the owners are not told of a change, because this node sends no e-mail')
+    return shop.logger.info({ by }, 'skipped notifying the owners: email is not configured on this node')
   const outbox = getOutbox(shop)
   if (outbox.waiting >= waitingMax)
-    return shop.logger.warn({ by }, 'too many changes wait to be sent to owners')
+    return shop.logger.warn({ by }, 'skipped notifying the owners: too many emails are queued')
   const people = [...peopleBefore, ...shop.people.list()]
   const owners = people.filter(({ role, joinedAt }) => role === 'owner' && joinedAt !== null)
   const values = { shop: shop.branding.brand.name, name: by, address: shop.clientIps.of(context) }
@@ -56,7 +56,7 @@ export function notifyOwners(
     .then(async () => {
       for (const owner of indexBy(owners, 'id').values()) await send(shop, owner, content)
     })
-    .catch((error: unknown) => shop.logger.error({ err: error }, 'failed to tell the owners of a change'))
+    .catch((error: unknown) => shop.logger.error({ err: error }, 'failed to email the owners about a change'))
     .finally(() => (outbox.waiting -= 1))
 }
 

@@ -96,7 +96,7 @@ test('an imported customer can log in only after a password reset by e-mail, and
   expect(await logIn(ada)).toContain('"token"')
 })
 
-test('customer files in Shopify’s older format and in WooCommerce’s formats are imported, and a retry reports the same result', async () => {
+test('customer files in Shopify’s older format and WooCommerce’s user format are imported', async () => {
   const { app, load } = await startImportingShop()
   await load(
     'First Name,Last Name,Email,Address1,City,Province,Country,Zip\n' +
@@ -113,6 +113,10 @@ test('customer files in Shopify’s older format and in WooCommerce’s formats 
   expect((await findCustomer(app, 'fi@example.org'))?.addresses).toMatchObject([
     { name: 'Fi', postalCode: '01067' },
   ])
+})
+
+test('retrying the import of a WooCommerce customer report with the same idempotency key gives the same result', async () => {
+  const { app } = await startImportingShop()
   const body =
     'Name,Username,Email,Orders,Total Spend\n' +
     Array.from({ length: 120 }, (_, at) => `C,c,c${at}@example.org,1,5\n`).join('')

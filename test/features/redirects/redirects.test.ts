@@ -204,12 +204,16 @@ test('a redirect can lead to a product whose handle was changed only in case, wi
   expect(await visit('/old')).toBe('/products/Lamp')
 })
 
-test('an import warns of a product whose handle has since been renamed, and of a redirect that the home page overrides', async () => {
+test('an import warns of a product whose handle has since been renamed', async () => {
   const { app, load } = await startImportingShop()
   const file = 'Handle,Title,Variant Price\ncap,Cap,5\n'
   expect(listWarnings(await load(file))).toBe('')
   await createMover(app).send('PATCH', 'products/cap', { handle: 'hat' })
   expect(listWarnings(await load(file, '?dryRun=true'))).toMatch(/exist twice\. cap$/)
+})
+
+test('an import warns of a redirect that the home page overrides', async () => {
+  const { load } = await startImportingShop()
   expect((await load('/?p=1,/cart\n/?cat=3,/cart\n')).warnings).toMatchObject([
     { message: expect.stringContaining('not in use'), products: [{ line: 2 }] },
   ])

@@ -64,7 +64,7 @@ test('the purchase event is sent only when the shopper who ordered returns from 
   expect(headers.get('content-security-policy')).toMatch(/; sandbox (?!.*allow-(same-origin|top))/)
 })
 
-test('pages have no snippet code or consent banner if snippets are disabled, and need no banner for a site verification tag', async () => {
+test('pages have no snippet code or consent banner if snippets are disabled', async () => {
   const { app } = await stockedShop()
   const read = async (path: string) => {
     const { headers, text } = await fetchFrom(app, path, page)
@@ -77,11 +77,14 @@ test('pages have no snippet code or consent banner if snippets are disabled, and
   expect((await read('/')).text).toContain('consent-banner')
   await putSnippets(app, [{ ...tracker, isEnabled: false }])
   expect(await readAll()).toEqual(before)
+})
 
+test('necessary snippets and site verification tags need no consent banner', async () => {
+  const { app } = await stockedShop()
   await putSnippets(app, [{ ...tracker, purpose: 'necessary' }])
-  expect((await read('/')).text).not.toContain('consent')
+  expect((await fetchFrom(app, '/', page)).text).not.toContain('consent')
   await putSnippets(app, [{ html: '<meta name=google-site-verification content="a&quot;b">' }])
-  const { text } = await read('/')
+  const { text } = await fetchFrom(app, '/', page)
   expect(text).toMatch(/<meta name="google-site-verification" content="a&quot;b" \/>[^]*<\/head>/)
   expect(text).not.toMatch(/snippet|consent/)
 })

@@ -109,7 +109,7 @@ describe('the catalog', () => {
     expect((await fetchFrom(app, '/api/products/open')).status).toBe(200)
   })
 
-  test('counts categories, and responds to HEAD without a body', async () => {
+  test('lists categories with their product counts', async () => {
     const { app } = getShop()
     const { json } = await fetchFrom(app, '/api/categories')
     expect(json).toEqual({
@@ -118,6 +118,10 @@ describe('the catalog', () => {
         { name: 'textiles', count: 1 },
       ],
     })
+  })
+
+  test('responds to HEAD with the catalog version and no body', async () => {
+    const { app } = getShop()
     const head = await fetchFrom(app, '/api/products', { method: 'HEAD' })
     expect(head.status).toBe(200)
     expect(head.text).toBe('')

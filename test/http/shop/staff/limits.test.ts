@@ -87,11 +87,16 @@ test('a packer never sees an order’s discount code', async () => {
     expect({ name, status, code: /\bTEN\b/.exec(text)?.[0] }).toEqual({ name, status: 200, code: undefined })
 })
 
-test('a packer can’t change their own name, and can delete only their own notes', async () => {
-  const { app, id, send } = await startPricedShop()
+test('a packer can’t change their own name', async () => {
+  const { app } = await startPricedShop()
   const { id: pat, client } = await hire(app, 'Pat', 'packer')
   expect((await client.post('/admin/profile/name', { name: 'The owner' })).status).toBe(403)
   expect(app.node.people.get(pat).name).toBe('Pat')
+})
+
+test('a packer can delete only their own notes', async () => {
+  const { app, id, send } = await startPricedShop()
+  const { client } = await hire(app, 'Pat', 'packer')
   await send('/notes', { text: 'Check the address' })
   await client.post(`/admin/orders/${id}/notes`, { text: 'Packed' })
   const notes = await app.node.customers.listNotes(id)

@@ -112,9 +112,9 @@ test('a staff member’s role change, logout and removal each take effect on eve
   await everywhere(open(kept), 303)
 })
 
-test('a staff session cookie is rejected as an API token, by an out-of-date node, after it expires, and after the admin token behind it is replaced', async () => {
+test('a session cookie is not an API token, and neither the admin token nor an invitation is a session cookie', async () => {
   const { app } = await startShop()
-  const { client } = await hire(app, 'Ada', 'owner')
+  await hire(app, 'Ada', 'owner')
   const operator = await AdminClient.at(app)
   const [, session = ''] = /souk_admin=([^;]+)/.exec(operator.headers()['cookie'] ?? '') ?? []
   expect((await fetchFrom(app, staffPath, { token: session })).status).toBe(401)
@@ -123,12 +123,23 @@ test('a staff session cookie is rejected as an API token, by an out-of-date node
     expect(
       (await fetchFrom(app, '/admin/stock', { headers: { cookie: `${adminCookie}=${value}` } })).status,
     ).toBe(303)
+})
 
+test('an out-of-date node refuses staff with 503, but accepts the admin token', async () => {
+  const { app } = await startShop()
+  const { client } = await hire(app, 'Ada', 'owner')
   const stale = vi.spyOn(app.node.records, 'isCurrent').mockReturnValue(false)
   expect((await client.get('/admin/stock')).status).toBe(503)
   expect((await logIn(app, 'Ada')).response.status).toBe(503)
   expect(await isLoggedIn(await AdminClient.at(app))).toBe(true)
   stale.mockRestore()
+  expect(await isLoggedIn(client)).toBe(true)
+})
+
+test('replacing the admin token ends its sessions, while a staff member’s session lasts until it expires', async () => {
+  const { app } = await startShop()
+  const { client } = await hire(app, 'Ada', 'owner')
+  const operator = await AdminClient.at(app)
   app.app.setAdminToken('another-token-of-the-administrator')
   expect(await isLoggedIn(operator)).toBe(false)
   expect(await isLoggedIn(client)).toBe(true)
@@ -147,7 +158,7 @@ test('logging in and out with the admin token works while the cluster has no pri
   expect((await fetchFrom(app, '/admin/products', { headers })).status).toBe(303)
 })
 
-test('the last owner can’t be removed or demoted, even by concurrent requests, and an expiring API key can’t invite or reset staff', async () => {
+test('the last owner can’t be removed or demoted, even by concurrent requests', async () => {
   const { app } = await startShop()
   const owners = [await hire(app, 'Ada', 'owner'), await hire(app, 'Bo', 'owner')]
   await invite(app, 'Cy', 'owner')
@@ -157,18 +168,27 @@ test('the last owner can’t be removed or demoted, even by concurrent requests,
   expect(removals.toSorted((one, other) => one - other)).toEqual([204, 409])
   const last = owners[removals.indexOf(409)]?.id
   expect((await call(app, 'PATCH', `/${last}`, { role: 'manager' })).status).toBe(409)
+})
+
+test('an invitation is rejected if its name or email address is taken, or its name is reserved', async () => {
+  const { app } = await startShop()
+  await invite(app, 'Cy', 'owner')
   for (const json of [
     { name: 'cy', email: toEmail('Di') },
     { name: 'Di', email: 'CY@example.org' },
     { name: 'Admin', email: toEmail('Di') },
   ])
     expect((await call(app, 'POST', '', { ...json, role: 'packer' })).status).toBe(400)
+})
 
+test('an expiring API key can’t invite staff or reset their passwords', async () => {
+  const { app } = await startShop()
+  const { id } = await hire(app, 'Ada', 'owner')
   const key = { method: 'PUT', headers: asAdmin, json: { role: 'operator', ends: '2999-01-01T00:00:00Z' } }
   const token = String((await fetchFrom(app, '/api/admin/keys/temp', key)).json['key'])
   const json = { name: 'Di', email: toEmail('Di'), role: 'owner' }
   expect((await fetchFrom(app, staffPath, { token, json })).status).toBe(403)
-  expect((await fetchFrom(app, `${staffPath}/${last}/reset`, { token, json: {} })).status).toBe(403)
+  expect((await fetchFrom(app, `${staffPath}/${id}/reset`, { token, json: {} })).status).toBe(403)
 })
 
 test('the dashboard warns owners about API keys that a removed owner created', async () => {

@@ -104,16 +104,22 @@ test('"Publish" saves and publishes the form’s input, but publishes nothing if
   expect((await readDraft(app))['theme']).toMatchObject({ accent: '#654321' })
 })
 
-test('a link input accepts and shows a page’s name instead of its URL, and an empty collection list section shows the first collections', async () => {
+test('a link input accepts and shows a page’s name instead of its URL', async () => {
   const { app, clerk, submit } = await openEditor()
   await put(app, 'collections/picks', { title: 'Picks', products: ['lamp'] })
   await submit('/admin/menus', { text: 'New', href: 'Collection: Picks' })
-  await submit('/admin/home/add?type=collection-list')
   expect(readFormFields((await clerk.get('/admin/menus')).text, 'settings-form')['href']).toBe(
     'Collection: Picks',
   )
   await publishTheme(app)
   expect(await page(app)).toContain('<a href="/collections/picks">New</a>')
+})
+
+test('an empty collection list section shows the first collections', async () => {
+  const { app, submit } = await openEditor()
+  await put(app, 'collections/picks', { title: 'Picks', products: ['lamp'] })
+  await submit('/admin/home/add?type=collection-list')
+  await publishTheme(app)
   expect(await page(app)).toContain('class="collection-card" href="/collections/picks"')
 })
 

@@ -134,8 +134,8 @@ test('a list filtered by a tag that no product has says so, and links to the lis
     expect(await read(path), path).toContain(`match your filters.</p> <p><a role="button" href="${href}">`)
 })
 
-test('a product list offers only filters that narrow it or are selected, and a filtered list is marked noindex', async () => {
-  const { node, get, read } = await setUp()
+test('a product list offers only filters that narrow it or are selected', async () => {
+  const { node, read } = await setUp()
   const offered = async (query: string) =>
     Array.from(
       (await read(`/products?${query}`)).matchAll(/<summary> ?<span>(\w+)|name="(available)"/g),
@@ -146,6 +146,10 @@ test('a product list offers only filters that narrow it or are selected, and a f
   expect(await offered('q=tops&option=Color:Blue')).toEqual(['Color'])
   await setStock(node, 'mug', 0)
   expect(await offered('')).toContain('available')
+})
+
+test('a list filtered by options keeps them in its sort form and is marked noindex', async () => {
+  const { get, read } = await setUp()
   const filtered = '/products?option=Size:S&option=Size:M'
   expect(await read(filtered)).toMatch(
     /class="sort.*name="option" value="Size:S".*name="option" value="Size:M"/,

@@ -301,8 +301,8 @@ export class ClusterNode<Modules extends readonly Module[]> {
     try {
       return await this.#rpc.dispatch(from, kind, request)
     } catch (error) {
-      // After a storage failure, never respond. As after a crash, the peer retries elsewhere when the
-      // connection closes.
+      // After a storage failure, leave the request unanswered, as a crash would. The peer then retries at
+      // another member when the connection closes.
       if (this.#isFenced) return await new Promise<never>(() => undefined)
       if (!isSoukError(error))
         this.#options.logger.error({ from, kind, error }, 'a request from a peer failed')

@@ -246,11 +246,12 @@ export class FailureDetector {
   #peerConnected(peer: PeerInfo): void {
     const seen = this.#entry(peer.id)
     if (peer.hello.starts > seen.starts) {
-      // The peer has restarted, so tell Raft that its previous process is gone, along with any lease that it
-      // held.
+      // If the peer has restarted, tell Raft that its previous process is gone. If that process was the
+      // primary, an election can then start without waiting for its lease.
       if (seen.starts > 0) this.#reportGone(peer.id)
       seen.starts = peer.hello.starts
-      // A restarted peer numbers its heartbeats from the beginning again.
+      // Reset the expected heartbeat number, because a restarted peer numbers its heartbeats from the
+      // beginning again.
       seen.sequence = -1
     }
     seen.stopping = false

@@ -150,7 +150,8 @@ export class HomeClient {
       return (await this.#homes.find(state.request.user, options)).home
     } catch (error) {
       if (!isSoukError(error)) throw error
-      // No home server is left to try, and one reported `disk-full` or `behind`, so fail with that error now.
+      // If no member is left to try and an earlier one reported `disk-full` or `behind`, fail with that error
+      // now instead of retrying.
       if (state.reason !== null) throw this.#finalError(state, state.reason)
       state.unreachableSinceMs ??= clock.monotonicMs()
       if (clock.monotonicMs() - state.unreachableSinceMs > unreachableTimeoutMs)

@@ -33,12 +33,14 @@ export function classifyFailure({ code, data }: SoukError): FailureKind {
     case 'outcome-unknown':
       return 'unknown'
     case 'no-home':
-      // A `no-home` error that names no assignment is final: it comes from the home server, which lacks some
-      // of the user's data.
+      // A `no-home` error with an `assignment` field comes from a member that is not the home server, so
+      // another member can be tried. Without that field the error is final: it comes from the home server
+      // itself, which lacks some of the user's data.
       return 'assignment' in data ? 'not-done' : 'refused'
     case 'disk-full':
     case 'behind':
-    // `forbidden` means that this node and the home server disagree about who is a member.
+    // Retry `forbidden` elsewhere too. It means that this node and the home server disagree about who is a
+    // member, so the request did not run.
     case 'forbidden':
       return 'not-done'
     case 'internal':

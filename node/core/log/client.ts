@@ -265,8 +265,9 @@ export class LogClient {
           return await this.#attempt(primary.id, proposal, Math.min(remainingMs, attemptTimeoutMs))
         } catch (error) {
           const verdict = classifyFailure(error)
-          // After an attempt with an unknown outcome, a rejection is inconclusive: the earlier attempt may
-          // still commit.
+          // If an earlier attempt got no response, report an unknown outcome instead of this rejection,
+          // because that attempt may still commit. An invalid command is the exception: no primary can have
+          // accepted it.
           if (verdict === 'final') throw maybeSent && !isInvalidCommand(error) ? outcomeUnknown() : error
           if (verdict === 'unknown') {
             maybeSent = true
@@ -387,7 +388,8 @@ export class LogClient {
       if (raftDriver.raft.term !== term) throw outcomeUnknown()
       return { result, index }
     }
-    // If an earlier command still waits for this index, its entry was overwritten.
+    // If an earlier command is still waiting for this log index, fail it. Its entry must have been
+    // overwritten, or this command could not have the same index.
     this.#entries.reject(index, entryOverwritten)
     if ((await this.#entries.wait(index)).term !== term) throw entryOverwritten()
     return { result, index }

@@ -118,8 +118,9 @@ export class RaftDriver {
         hash('sha256', `${stores.log.incarnation().id} ${term} ${clock.wallMs()}`).slice(0, 16),
       log: stores.log,
       hardState: stores.log.hardState(),
-      // Use the commit index, not the applied index: on a full disk, an installed snapshot may be ahead of
-      // the log.
+      // Start the Raft core at the last durable commit index, and not at the applied index. On a full disk, a
+      // snapshot may have been installed in shop.db while the log could not be reset yet, so the applied
+      // index may be beyond the log's end.
       committedIndex: this.#commitIndex,
     })
   }
@@ -437,8 +438,8 @@ export class RaftDriver {
    * ones, so they are sent without delay.
    */
   async #perform(effects: RaftEffects, hasTick = false): Promise<void> {
-    // A primary whose term and vote are durable may replicate in parallel with its own write (dissertation
-    // 10.2.1).
+    // A primary sends new entries to its followers before it has written them itself, so that all disks write
+    // in parallel (dissertation 10.2.1). That is safe only once its term and vote are durable.
     const isPrimary = this.#raft.role === 'primary' && effects.hardState === null
     const [early, late] = isPrimary ? partitionAppends(effects.messages) : [[], effects.messages]
     const sentThrough = this.#sender.sendAppends(early)

@@ -6,7 +6,7 @@ import type { Schema } from '#node/core/sqlite/open.ts'
  */
 export const logSchema: Schema = {
   title: 'log.db',
-  applicationId: 0x536f756b, // "Souk"
+  applicationId: 0x536f756b, // "Souk" in ASCII.
   migrations: {
     core: [
       `CREATE TABLE node (

@@ -118,7 +118,8 @@ export class Ticker {
 
   #discard(unitMs: number): void {
     const nowMs = this.#options.clock.monotonicMs()
-    // Truncate toward zero: the last tick may have been delivered early, and must not be delivered twice.
+    // Round toward zero, not down. The last tick may have been delivered slightly early, which makes the
+    // difference negative, and rounding down would deliver that tick twice.
     this.#countedMs += Math.trunc((nowMs - this.#countedMs) / unitMs) * unitMs
   }
 

@@ -32,7 +32,7 @@ const queuedFramesMax: { readonly [Kind in Frame['kind']]: number } = {
   ping: 4,
   pong: 4,
   progress: 4,
-  // Handshake frames are few and essential.
+  // Handshake frames are never dropped, because they are few and a connection can't open without them.
   proof: Infinity,
   hello: Infinity,
   welcome: Infinity,

@@ -63,8 +63,8 @@ function isSticky(core: RaftState): boolean {
 export function tickElection(core: RaftState): void {
   core.ticksSincePrimary += 1
   if (!mayCampaign(core)) {
-    // Forget a primary that has gone silent. Starting a campaign does that too, but this member may not
-    // campaign.
+    // Forget a primary that has gone silent. Other members forget it when they start an election, but this
+    // member may not start one.
     if (core.ticksSincePrimary >= core.options.electionTicksMax) core.primary = null
     return
   }
@@ -239,7 +239,8 @@ function tallyVote(core: RaftState, from: MemberId, granted: boolean, won: () =>
   if (!core.votes.has(from)) core.votes.set(from, granted)
   const result = voteResult(core.config.voters, core.votes)
   if (result === 'won') won()
-  // Set only the role. `becomeFollower` would restart the election timer and so delay the next campaign.
+  // After a lost election, become a follower by setting only the role. `becomeFollower` would also restart
+  // the election timer, and so delay the next attempt.
   if (result === 'lost') core.role = 'follower'
 }
 

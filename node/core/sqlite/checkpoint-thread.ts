@@ -27,7 +27,8 @@ function runJob({ file }: CheckpointJob): number {
       if (done === undefined || done.checkpointed >= done.log) break
     }
   } catch (error) {
-    // A full disk is not fatal: the pages stay in the WAL until the next checkpoint.
+    // Report every storage error except a full disk. On a full disk the pages just stay in the WAL until the
+    // next checkpoint.
     if (translateError(file, error) instanceof StorageError) return checkpointStates.failed
   }
   return checkpointStates.idle

@@ -289,8 +289,9 @@ export class IncarnationTracker {
     stores.log
       .flushed()
       .catch((error: unknown) => logger.error({ reason: String(error) }, 'failed to flush the incarnations'))
-    // Don't count saving the age counters as a write, or two idle nodes would keep raising each other's
-    // counter forever.
+    // Don't count this save as a disk write that advances this node's `age` counter. Saving a peer's new
+    // counter would otherwise advance this node's counter, which the peer would save in turn, and two idle
+    // nodes would keep writing forever.
     this.#writtenRows = isOlder ? this.#countRows() : this.#writtenRows + this.#countRows() - before
   }
 

@@ -13,8 +13,8 @@ export function prepareStores(stores: ClusterStores): void {
   ensureConfig(stores)
   const applied = shop.applied()
   if (!log.covers(applied)) {
-    // The log does not match shop.db: the process died after it installed a snapshot and before it reset the
-    // log.
+    // Reset the log to the state in shop.db. The two differ because the process died after it installed a
+    // snapshot, and before it reset the log.
     shop.flush()
     log.resetTo(applied.index, applied.term, applied.config)
   } else if (isBehindItsLog(stores)) {

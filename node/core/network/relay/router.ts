@@ -121,7 +121,8 @@ export class Router {
   #checkLink(peer: MemberId, route: Route): void {
     const direct = this.#table.directConnections(peer).filter(({ open }) => open)
     const isUp = direct.map((connection) => pollLiveness(connection)).includes(true)
-    // A link that just went down counts as failed at once. A new link has `failAfterTicks` checks to connect.
+    // Count the consecutive checks for which the link is down. A link that was up until now counts as failed
+    // at once. A link that has never been up gets `failAfterTicks` checks to connect.
     route.downTicks = isUp ? 0 : route.upTicks > 0 ? failAfterTicks : route.downTicks + 1
     route.upTicks = isUp ? route.upTicks + 1 : 0
     // Send keepalives on the older connections to this peer. This node sends its traffic only on the newest

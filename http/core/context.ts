@@ -111,7 +111,7 @@ export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | '
   readonly branding: Look
   readonly node: {
     readonly records: Pick<NodeApi['records'], 'find' | 'list' | 'listIdsWithProduct' | 'revision'>
-    readonly catalog: Pick<NodeApi['catalog'], 'product' | 'currency' | 'version' | 'generation'>
+    readonly catalog: Pick<NodeApi['catalog'], 'product' | 'currency' | 'version' | 'changeCount'>
     readonly search: Pick<
       NodeApi['search'],
       'products' | 'facets' | 'variantFacets' | 'related' | 'categories' | 'preparingLists'

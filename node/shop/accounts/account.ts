@@ -23,9 +23,11 @@ export const accountRecordSchema = z.object({
 export type AccountRecord = z.infer<typeof accountRecordSchema>
 
 /**
- * The events about an account. Their subject is its id. The subject version of `account.email-changed` is the
- * number of the change, and that of an event with a link the account's `sessionsSince`, so that a later
- * revocation voids the link.
+ * The types of events about an account. An event's subject is the account's id.
+ *
+ * For `account.email-changed`, the event's subject version is the number of the change. For an event that
+ * causes a link to be mailed, the subject version is the account's `sessionsSince`, so that revoking the
+ * account's sessions later also invalidates the link.
  */
 export const accountEventTypes = [
   'account.created',
@@ -79,7 +81,11 @@ export type UserInfo = {
  */
 export type AuthenticatedUser = { user: UserInfo; assignment: HomeLocation; sessionsSince: LogIndex }
 
-/** Returns whether nobody but the owner of its address, or staff by an import, can have filled an account. */
+/**
+ * Returns whether the account's data is known to come from the owner of its e-mail address or from staff.
+ * That is the case if the address is verified, or if staff imported the account and it has no password yet.
+ * Any other account may have been registered by a stranger with somebody else's address.
+ */
 export function isTrusted({ isEmailVerified, passwordHash }: AccountRecord): boolean {
   return isEmailVerified === true || passwordHash === ''
 }

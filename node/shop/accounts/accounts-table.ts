@@ -103,7 +103,9 @@ export class AccountTable {
       JSON.stringify(account),
     )
     this.#newestLoggedOut.invalidate()
-    // An imported account is announced with its first password, so that no integration welcomes a whole file.
+    // Append no event for an imported account, which has no password yet. Its `account.created` event follows
+    // when its first password is set. Otherwise an import would make integrations send a welcome message to
+    // every customer in the file.
     if (account.passwordHash === '') return
     if (!before?.passwordHash) this.#appendEvent('account.created', account.id)
     else if (before.passwordHash !== account.passwordHash)
@@ -126,8 +128,8 @@ export class AccountTable {
   }
 
   /**
-   * Stores an account's password reset request times and newest client, and appends the newest request's
-   * event, if the account exists.
+   * Stores the times of an account's recent password reset requests and the client that made the latest
+   * request, and appends an event of `type` for that request. Does nothing if the account doesn't exist.
    */
   setResetRequestTimes(
     id: UserId,
@@ -156,7 +158,8 @@ export class AccountTable {
   }
 
   /**
-   * Deletes the account and revokes its sessions. Unlike `delete`, it leaves its orders their personal data.
+   * Deletes the account, records `successor` as its replacement, and revokes its sessions. Unlike `delete`,
+   * this does not cause the personal data in the account's orders to be erased.
    */
   replace(id: UserId, successor: UserId, index: LogIndex): void {
     const sql = 'INSERT INTO replaced_accounts (user, successor, replaced_index) VALUES (?, ?, ?)'
@@ -166,13 +169,13 @@ export class AccountTable {
     this.#appendEvent('account.deleted', id)
   }
 
-  /** Returns the account that has replaced this one, unless there is none or it is gone too. */
+  /** Returns the account that replaced the account `id`, or null if there is none or it was deleted too. */
   getSuccessor(id: UserId): AccountRecord | null {
     const sql = 'SELECT json FROM replaced_accounts CROSS JOIN accounts ON id = successor WHERE user = ?'
     return this.#connection.oneJson(sql, id)
   }
 
-  /** Returns the id of the account that this one has replaced, or null. */
+  /** Returns the id of the account that the account `id` replaced, or null. */
   findPredecessor(id: UserId): UserId | null {
     const sql = 'SELECT user FROM replaced_accounts WHERE successor = ?'
     return this.#connection.oneValue<UserId>(sql, id)
@@ -182,7 +185,10 @@ export class AccountTable {
     return this.#connection.one('SELECT 1 FROM erased_accounts WHERE user = ?', id) !== undefined
   }
 
-  /** Returns the accounts that a log entry erased: at most one, unless the index is that of a restore. */
+  /**
+   * Returns the accounts that were erased at a log index. An ordinary log entry erases at most one account,
+   * but a restore can record many at the same index.
+   */
   listErasedAt(index: LogIndex): UserId[] {
     const sql = 'SELECT user FROM erased_accounts WHERE erased_index = ?'
     return this.#connection.column<UserId>(sql, index)

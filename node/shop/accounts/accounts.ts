@@ -255,7 +255,9 @@ export class UserService {
   }
 
   /**
-   * Changes the e-mail address like `changePassword`, which also voids reset links.
+   * Changes the e-mail address after verifying the password, and revokes all sessions and reset links.
+   * Returns the `sessionsSince` for the next session token.
+   *
    * @throws `email-taken`, `too-many-requests`
    */
   async changeEmail(user: UserId, change: Omit<Credentials, 'guest'>): Promise<LogIndex> {
@@ -267,21 +269,24 @@ export class UserService {
   }
 
   /**
-   * Records a password reset request as an event, from which the link is mailed. Idempotent per `id`. The
-   * limits on e-mail count by `client`.
+   * Records a password reset request as an event, which causes the reset link to be mailed. Idempotent per
+   * `id`. `client` identifies the requester, for the rate limits on outgoing e-mail.
+   *
    * @throws `no-primary`, `outcome-unknown`
    */
   async requestPasswordReset({ email, id, client }: ResetRequest): Promise<void> {
     const { log, random } = this.#context
     const account = await this.#accountByEmail(cleanEmail(email))
-    // An unknown e-mail also commits a log entry, so that timing does not reveal accounts.
+    // Commit a log entry even for an unknown e-mail address, with a made-up account id. Otherwise the
+    // response time would reveal which addresses have an account.
     const user = account?.id ?? createAccountId(random.bytes(16))
     await log.propose(recordPasswordReset, id ?? log.freshCommandId(), { user, client })
   }
 
   /**
-   * Sets a new password through a single-use reset link, revokes all sessions and logs the user in. The
-   * account may be a new one: see the command `resetPassword`.
+   * Sets a new password through a single-use reset link, revokes all sessions and logs the user in. The reset
+   * may replace an unverified account with a new, empty account: see the command `resetPassword`.
+   *
    * @throws `forbidden` for a used link, `unauthorized` if the account was deleted, `conflict`
    */
   async resetPassword({ password, guest, ...link }: PasswordReset): Promise<AuthenticatedUser> {
@@ -387,8 +392,8 @@ export class UserService {
   }
 
   /**
-   * Revokes a session: here before it resolves, on connected nodes within a second, on the others when they
-   * reconnect.
+   * Revokes one session. This node rejects the session by the time the promise resolves. Connected nodes
+   * reject it within a second, and disconnected nodes after they reconnect.
    */
   async revoke(tokenId: string, expiresAtMs: number): Promise<void> {
     await this.#revocations.revoke({ id: tokenId, expiresAtMs })

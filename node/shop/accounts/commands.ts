@@ -22,8 +22,8 @@ import { accountText, addressText, guestLinkText } from './digest.ts'
 const resetRequestsMax = 3
 const resetRequestWindowMs = 3_600_000
 /**
- * Most e-mail changes per account and sliding window. It is below `previousEmailsMax`, so each previous
- * address can be told.
+ * Most e-mail changes per account and sliding window. The limit is below `previousEmailsMax`, so each
+ * previous address stays stored long enough to be notified of the change.
  */
 const emailChangesMax = 3
 const emailChangeWindowMs = 86_400_000
@@ -103,14 +103,20 @@ export const setPassword = command('account.password', {
 })
 
 /**
- * Sets the password of whoever has opened a reset link, which proves the e-mail address, and revokes all
- * sessions. If somebody else may have filled the account, an empty one with the id `successor` replaces it.
+ * Sets a new password through a reset link, marks the e-mail address as verified, and revokes all sessions.
+ *
+ * An unverified account may have been registered by a stranger, who could have stored their own name and
+ * addresses in it. So unless the account is trusted (see `isTrusted`) or the request comes from one of its
+ * sessions, the account is replaced with an empty account that has the id `successor`.
  */
 export const resetPassword = command('account.reset-password', {
   level: 1,
   body: z.object({
     user: userIdSchema,
-    /** The account's `sessionsSince` when the link was requested. A change of the address raises it. */
+    /**
+     * The account's `sessionsSince` when the link was requested. Any later revocation of all sessions, such
+     * as by a change of the e-mail address, raises the account's value and so invalidates the link.
+     */
     since: z.int().min(0),
     passwordHash: text().max(300),
     /** Whether the request came from a session of the account. */
@@ -199,8 +205,8 @@ export const recordPasswordReset = command('account.record-password-reset', {
 })
 
 /**
- * Marks an account's address as verified, unless its sessions were revoked after `since`, as by a change of
- * the address.
+ * Marks an account's e-mail address as verified. Fails if the account's sessions were revoked after the link
+ * was requested (`since`), which happens for example when the address changes.
  */
 export const verifyEmail = command('account.verify-email', {
   level: 1,
@@ -221,7 +227,10 @@ function removeAddress(tables: AccountRows, user: UserId, address: SavedAddress)
   updateDigest(tables, addressText(user, address), null)
 }
 
-/** Deletes the addresses of an account whose row is about to be deleted, and takes both out of the digest. */
+/**
+ * Deletes the saved addresses of an account that is about to be deleted, and removes the addresses and the
+ * account from the accounts digest.
+ */
 function removeAccountData(tables: AccountRows, account: AccountRecord): void {
   for (const address of tables.addresses.addresses(account.id)) removeAddress(tables, account.id, address)
   updateDigest(tables, accountText(account), null)

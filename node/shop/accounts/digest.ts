@@ -1,6 +1,8 @@
 /**
- * The inputs of the accounts digest, by which the integrity check finds a changed account without other
- * voters. The digest is stored, and every release recomputes it, so these formats must not change.
+ * Defines what goes into the accounts digest, a running hash of all account data. The integrity check
+ * recomputes the digest to detect a corrupted account without asking other voters.
+ *
+ * The digest is stored, and every release recomputes it, so these formats must not change.
  */
 
 import type { RunningDigestSpec } from '#node/core/state/layout.ts'

@@ -47,13 +47,16 @@ export class EmailChangeTable {
     return this.#connection.column<string>(sql, account)
   }
 
-  /** Returns the changes of any account away from this address. */
+  /** Returns the e-mail changes, of any account, whose previous address is `email`. */
   findByPrevious(email: string, limit: number): EmailChangeId[] {
     const sql = 'SELECT account, number FROM email_changes WHERE previous_key = ? LIMIT ?'
     return this.#connection.all<EmailChangeId>(sql, normalizeEmail(email), limit)
   }
 
-  /** Erases the address of a change. The row stays, so that its event never refers to a later change. */
+  /**
+   * Erases the previous address that is stored for a change. The row stays, so that its number is not reused:
+   * the change's event refers to the row by that number.
+   */
   erasePrevious({ account, number }: EmailChangeId): void {
     const sql =
       'UPDATE email_changes SET previous = NULL, previous_key = NULL WHERE account = ? AND number = ?'

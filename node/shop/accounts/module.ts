@@ -121,8 +121,8 @@ export const accountsModule = defineModule({
       /** The account's current state. Absent if it was deleted. */
       account: accountRecordSchema.pick({ id: true, email: true, name: true }),
       /**
-       * For `account.email-changed`: the address before the change, which should be told. Absent if it was
-       * erased.
+       * For `account.email-changed`: the address before the change, which should be notified. Absent if that
+       * address was erased.
        */
       previousEmail: text(),
       /**
@@ -130,7 +130,10 @@ export const accountsModule = defineModule({
        * request.
        */
       sessionsSince: z.int().min(0),
-      /** The same for the link that verifies the address. */
+      /**
+       * For `account.verification-requested`: the account's `sessionsSince`. Absent if its sessions were
+       * revoked after the request.
+       */
       verificationSince: z.int().min(0),
     },
     load: ({ accounts, emailChanges }, { type, subject, subjectVersion }) => {

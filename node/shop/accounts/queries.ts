@@ -18,7 +18,7 @@ export const accountById = query('account-by-id', {
   request: z.object({ user: userIdSchema }),
   response: accountRecordSchema.nullable(),
 })
-/** Finds the account of a reset link, or the one with which a reset has replaced it. */
+/** Finds an account by its id. If a password reset has replaced that account, returns the replacement. */
 export const accountOrSuccessor = query('account-or-successor', {
   level: 1,
   request: z.object({ user: userIdSchema }),

@@ -11,8 +11,8 @@ import { revocationsMemberList, revocationChanges } from './messages.ts'
  */
 const accountsPerPageMax = 500
 /**
- * Most linked guests that are erased along with their account, newest first. The account's erasure job lists
- * them all.
+ * Most linked guests that a page of revocations lists along with their erased account, newest first. Any
+ * further guests are listed later, as the account's erasure job reaches them.
  */
 const guestsPerAccountMax = 50
 /** Most token revocation entries in one page of revocations. With up to 100 tokens each, that is 350 kB. */
@@ -78,8 +78,8 @@ function readPage({ shop }: Stores, afterIndex: LogIndex): Page {
     { rows: erased, limit: accountsPerPageMax },
     { rows: revoked, limit: revokedPerPageMax },
   ])
-  // Leave later rows to their own page, or each page of a long list would repeat the start of the other
-  // lists.
+  // Drop the rows after `throughIndex`, which a later page will contain. Otherwise, while one long list is
+  // being paged through, every page would repeat the first rows of the other lists.
   const inPage = <Row extends { readonly index: LogIndex }>(rows: readonly Row[]): Row[] =>
     rows.filter(({ index }) => index <= throughIndex)
   const erasedAccounts = inPage(erased).flatMap(({ index, user: account }) => {

@@ -1,4 +1,8 @@
-/** Searches the audit log. It reads only the tail, and the ranges whose summary allows a match. */
+/**
+ * Searches the audit log. The log is indexed in ranges of entries, each with a summary in `audit_ranges`. A
+ * search reads only the ranges whose summary allows a match, and the tail: the newest entries, which belong
+ * to no range yet.
+ */
 
 import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
 import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
@@ -7,9 +11,12 @@ import type { AuditEntry, AuditPage, AuditQuery } from './entry.ts'
 
 /** One step examines at most this many summaries (about 10 ms). */
 const rangesPerStep = 250
-/** With a longer tail, the index counts as being built. */
+/** If more entries than this are not yet in a range, the response reports that the index is being built. */
 const tailLengthMax = 10_000
-/** A page ends at this size, so that it fits into one RPC response. A step ends once it has read as much. */
+/**
+ * A page ends at this size, so that it fits into one RPC response. A step of the search also yields after it
+ * has read this many bytes.
+ */
 const sizeBytesMax = 1_000_000
 const cursorList = 'audit-log'
 
@@ -26,7 +33,10 @@ function matches({ words, type, from, to }: Filter, entry: AuditEntry): boolean 
   return words.every((word) => text.includes(word))
 }
 
-/** Returns the next entries below the id `before` that may match. It is empty if it has only skipped some. */
+/**
+ * Returns the next range of ids below `before` whose entries may match the filter. If none of the examined
+ * summaries allows a match, returns an empty range at the position where the search should continue.
+ */
 function findCandidates(reader: Reader, { words, type, from, to }: Filter, before: number): IdRange {
   const tail = measureTail(reader)
   if (before > tail.first) return { first: tail.first, last: Math.min(before - 1, tail.last) }
@@ -41,7 +51,11 @@ function findCandidates(reader: Reader, { words, type, from, to }: Filter, befor
   return found ?? { first: after + 1, last: after }
 }
 
-/** @throws `invalid-request` for a cursor of another list */
+/**
+ * Reads one page of matching entries, newest first, and yields between steps.
+ *
+ * @throws `invalid-request` for a cursor of another list
+ */
 function* readPage(reader: Reader, query: AuditQuery): Steps<AuditPage> {
   const { q = '', type = '', from = '', to = '~', cursor, limit } = query
   const filter = { words: q.toLowerCase().match(/\S+/g) ?? [], type, from, to }

@@ -7,12 +7,16 @@ import type { AuditEntry } from './entry.ts'
 /** The ids from `first` through `last`. It is empty if `last` is lower. */
 export type IdRange = { readonly first: number; readonly last: number }
 
-/** Returns an entry that exists. An entry can be as large as a theme, so they are read one by one. */
+/**
+ * Returns the entry with this id, which must exist, and its size. Entries are read one at a time, because a
+ * single entry can contain a whole theme.
+ */
 export function readEntry(reader: Reader, id: number): { entry: AuditEntry; sizeBytes: number } {
   const sql = 'SELECT json, octet_length(json) AS sizeBytes FROM audit_log WHERE id = ?'
   const { json, sizeBytes } = reader.one<{ json: string; sizeBytes: number }>(sql, id)!
   const entry = JSON.parse(json) as Omit<AuditEntry, 'actor'> & { actor: Partial<Actor> }
-  // Release 1.0.0-rc.1 has recorded imports of redirects without the name of their author.
+  // Fill in a default actor, because release 1.0.0-rc.1 recorded imports of redirects without the name of
+  // their author.
   return { entry: { ...entry, actor: { kind: 'job', name: 'unknown', ...entry.actor } }, sizeBytes }
 }
 
@@ -23,7 +27,7 @@ export function measureTail(reader: Reader): IdRange {
   return { first: through + 1, last }
 }
 
-/** Returns `order` for the action `order.refunded`. */
+/** Returns the part of the entry's action before the last dot, such as `order` for `order.refunded`. */
 export function getNoun({ action }: AuditEntry): string {
   return action.slice(0, action.lastIndexOf('.'))
 }

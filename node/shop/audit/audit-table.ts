@@ -2,10 +2,16 @@ import type { Connection } from '#node/core/sqlite/connection.ts'
 import { getNoun, measureTail, readEntry, toSearchText } from './audit-rows.ts'
 import type { AuditEntry } from './entry.ts'
 
-/** A range ends at this many entries, or once it has this much text. A search reads it in about 2 ms. */
+/**
+ * A range of audit entries ends at this many entries, or at `rangeTextLengthMax` characters of text. A search
+ * reads one range in about 2 ms.
+ */
 export const rangeLengthMax = 200
 const rangeTextLengthMax = 24_000
-/** A range with more, such as a large theme, stores no words, and every search for a word reads it. */
+/**
+ * Most characters in a range's list of distinct words. A range with more (for example, because it contains a
+ * large theme) stores no list, so every search for a word has to read its entries.
+ */
 const wordsLengthMax = 200_000
 
 /** The tables `audit_log`, from which nothing is deleted, and `audit_ranges`, which summarizes it. */
@@ -26,7 +32,10 @@ export class AuditTable {
     return last - first + 1 >= rangeLengthMax
   }
 
-  /** Summarizes the entries that follow the last range, if that is due. */
+  /**
+   * Adds a row to `audit_ranges` that summarizes the entries after the last range, if there are enough of
+   * them.
+   */
   addRange(): void {
     if (!this.isRangeDue()) return
     const { first } = measureTail(this.#connection)

@@ -12,7 +12,7 @@ export type AuditEntry = z.infer<typeof auditEntrySchema>
 export const auditQuerySchema = z.object({
   /** Words that must each be part of the actor's name, the action, the subject or a change, ignoring case. */
   q: text().max(200).optional(),
-  /** The noun of the action. */
+  /** The kind of thing that the action applies to, such as `order` for `order.refunded`. */
   type: text().max(40).optional(),
   /** Bounds on `at` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */
   from: text().max(40).optional(),

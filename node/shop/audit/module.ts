@@ -22,7 +22,8 @@ const recordAction = command('audit.record', {
     subject: text().max(200),
     changes: z.array(fieldChangeSchema).max(10).optional(),
   }),
-  // Otherwise the record of a backup would make that backup outdated.
+  // Mark the command as housekeeping, so that it does not make a backup count as outdated. Otherwise
+  // recording that a backup was taken would itself make that backup outdated.
   isHousekeeping: () => true,
   apply: () => succeeded(null),
   audit:
@@ -30,13 +31,15 @@ const recordAction = command('audit.record', {
     () => [{ action, subject, changes }],
 })
 
-/** Summarizes the next range of entries. */
+/** Indexes the next range of audit entries for searching. */
 const indexEntries = command('audit.index', {
   level: 1,
   body: z.object({}),
-  // A restored shop indexes what its backup lacks.
+  // Indexing does not make a backup outdated, because a restored shop simply indexes the remaining entries
+  // itself.
   isHousekeeping: () => true,
-  // A repeat only adds the next range, so no result is stored.
+  // Store no result for deduplicating retries. Running the command twice is harmless: it only indexes the
+  // next range, if one is due.
   derive: () => null,
   apply: ({ audit }: AuditRows) => {
     audit.addRange()
@@ -64,6 +67,7 @@ class AuditService {
 
   /**
    * Returns a page of entries, newest first.
+   *
    * @throws `invalid-request` for a cursor of another list, `no-primary`, `overloaded`
    */
   async list(request: AuditQuery): Promise<AuditPage> {
@@ -79,12 +83,15 @@ class AuditService {
   }
 }
 
-/** Returns who is behind a command. An import outlasts its request, so its commands name their author. */
+/**
+ * Returns who caused a command. An import keeps running after its HTTP request has ended, so its commands
+ * name their author in the body, and are recorded as a job.
+ */
 function findActor({ actor }: Command, author: string | undefined): Actor | undefined {
   return author === undefined || actor?.name === author ? actor : { kind: 'job', name: author }
 }
 
-/** The audit log. The log entry that makes a change also records it. */
+/** The audit log. Each change is recorded by the same log entry that makes the change. */
 export const auditModule = defineModule({
   name: 'audit',
   tables: { audit_log: 'voters', audit_ranges: 'voters' },
@@ -99,7 +106,8 @@ export const auditModule = defineModule({
       },
     ],
   },
-  // A recovery gives the orders in the latest entries new numbers.
+  // When an audit entry is rewritten, drop the search index from that entry on, so that it is rebuilt. That
+  // happens when a recovery renumbers the orders that the latest entries mention.
   triggers: [
     { after: 'UPDATE OF json ON audit_log', run: 'DELETE FROM audit_ranges WHERE last_id >= old.id' },
   ],

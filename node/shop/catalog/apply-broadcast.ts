@@ -5,8 +5,9 @@ import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 
 /**
- * What to do with a broadcast or pulled version. Raft terms are irrelevant, because a committed version is
- * immutable.
+ * What to do with a broadcast or pulled catalog version. Raft terms are irrelevant, because a committed
+ * version is immutable.
+ *
  * - `apply`: it is the next version, and this node does not apply the log.
  * - `agrees`: it is the current version, with the same digest.
  * - `stale`: it is older than the current version.

@@ -33,20 +33,23 @@ import { exceedsPriorPrice, formatVariantId, type Variant } from './variant.ts'
  */
 export const catalogVersionSizeBytesMax = 2 * 1024 * 1024
 
-/** The most handles that one command changes. Their redirects must fit one page of a change stream. */
+/**
+ * The most products that one command may rename. Each rename creates a redirect, and the redirects of one log
+ * entry must fit into one page when they are replicated.
+ */
 const renamesMax = 100
 
 type CatalogChange = {
   readonly changes: readonly ProductChange[]
   readonly by: string
   readonly node?: NodeName | undefined
-  /** If set, requests copies of the remote images of the products that the changes name. */
+  /** If set, the remote images of the changed products are queued to be copied into the cluster. */
   readonly copiesImages?: true | undefined
   /** New image copies, by the product that uses them. */
   readonly imageCopies?: ReadonlyMap<Handle, readonly ImageCopy[]>
   /**
-   * Called for each accepted upsert, with the ids of the variants that it names. Its result is added to the
-   * outcome.
+   * Called for each accepted upsert, with the ids of the variants that the upsert lists. Its result is added
+   * to the outcome.
    */
   readonly onAccepted?: (position: number, variants: readonly VariantId[]) => Partial<ProductOutcome>
 }
@@ -63,7 +66,10 @@ type Batch = {
   readonly currency: string
   readonly version: CatalogVersion
   readonly atMs: number
-  /** The calendar's time without a doubted jump, by which sales end and past prices age. */
+  /**
+   * The time that decides whether sales have ended and how old past prices are. It is the calendar time
+   * without any forward jump of the clock that an operator has yet to confirm.
+   */
   readonly trustedMs: number
   readonly updatedAt: string
   readonly body: CatalogChange
@@ -75,7 +81,7 @@ type Batch = {
   >
   /** The products whose remote images are to be copied. */
   readonly toCopy: Set<Handle>
-  /** The variants that each accepted upsert names. */
+  /** The variants that each accepted upsert lists. */
   readonly accepted: Map<ProductChange, readonly Variant[]>
   sizeBytes: number
   /** The number of variant ids generated so far. */
@@ -99,7 +105,10 @@ function checkIfMatch(change: ProductChange, before: Product | null): Rejection 
   )
 }
 
-/** Rejects a product that has a field of a newer release, which `encodeProduct` would drop. */
+/**
+ * Refuses to change a product that has a field written by a newer release, because `encodeProduct` would drop
+ * that field.
+ */
 function checkKnownFields({ product, stored }: Row): Rejection | null {
   const field = findMissingField(
     stored,
@@ -138,8 +147,8 @@ function remove(batch: Batch, handle: Handle, before: Row | null): ProductOutcom
 }
 
 /**
- * Deletes a product under its previous handle. Returns false, and does nothing, if the version has no space
- * for the new one.
+ * Deletes a renamed product's row under its old handle. Returns false, and does nothing, if the renamed
+ * product would exceed the version's size limit or its limit on renames.
  */
 function removeRenamed(batch: Batch, before: Row, after: Row): boolean {
   const { handle } = before.product
@@ -151,7 +160,8 @@ function removeRenamed(batch: Batch, before: Row, after: Row): boolean {
 }
 
 /**
- * Returns an unused variant id, and adds it to `created`. Only an id that a client chose can be in the way.
+ * Returns an unused variant id, and adds it to `created`. Generated ids never collide with each other, so the
+ * loop only skips ids that a client has chosen itself.
  */
 function createVariantId(batch: Batch, created: Set<VariantId>): VariantId {
   for (;;) {
@@ -163,7 +173,10 @@ function createVariantId(batch: Batch, created: Set<VariantId>): VariantId {
   }
 }
 
-/** Returns what staff may not expect of a change, for its outcome. */
+/**
+ * Returns the warnings for a change's outcome: variants that became tax-exempt, and reductions whose
+ * compare-at price exceeds the lowest price of the last 30 days.
+ */
 function describeSurprises(before: Product | null, { variants }: Product): Partial<ProductOutcome> {
   const notable = variants.filter((variant) => !variant.taxable || exceedsPriorPrice(variant))
   if (notable.length === 0) return {}
@@ -258,8 +271,9 @@ function applyChange(batch: Batch, change: ProductChange): ProductOutcome {
 }
 
 /**
- * Tells other modules what the batch has done. It runs after all changes, because a variant may move between
- * products.
+ * Notifies other modules of the changed products, and returns the outcomes with the additions of
+ * `onAccepted`. It runs after all changes are applied, because a variant may move between products within one
+ * batch.
  */
 function notify(
   { tables, touched, accepted, body }: Batch,

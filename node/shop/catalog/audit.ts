@@ -1,10 +1,16 @@
 import { describeBatch, type Audited } from '#util/audit.ts'
 import type { CatalogRows } from './rows.ts'
 
-/** A command that creates more products is recorded as one import. */
+/**
+ * If a command creates more products than this, the audit log gets one entry for an import instead of one per
+ * product.
+ */
 const createdListedMax = 10
 
-/** Returns the function that describes the changes of products from now on, for the audit log. */
+/**
+ * Call this before a command is applied. The returned function then gives the audit log entries for the
+ * products that the command changed.
+ */
 export function watchProducts({ history }: CatalogRows): () => Audited[] {
   const listAppended = history.watch()
   return () => {

@@ -64,15 +64,15 @@ type CatalogOptions = Core<CatalogRows> & {
 export class CatalogService {
   readonly #options: CatalogOptions
   readonly #version = trackValue(() => this.#options.replicator.state().version)
-  readonly #generation = trackValue(() => this.#options.shop.products.generation)
+  readonly #changeCount = trackValue(() => this.#options.shop.products.changeCount)
   readonly #currency = trackValue(() => this.#options.currency())
   readonly #productJson = trackReads({
-    version: () => this.#options.shop.products.generation,
+    version: () => this.#options.shop.products.changeCount,
     read: (handle: Handle) => this.#options.shop.products.text(handle),
     fingerprint: (json) => json && hash('sha256', json, 'base64'),
   })
   readonly #rangeFingerprint = trackReads({
-    version: () => this.#options.shop.products.generation,
+    version: () => this.#options.shop.products.changeCount,
     read: (range: [after: string, count: number]) => this.#options.shop.products.fingerprint(...range),
   })
 
@@ -85,9 +85,12 @@ export class CatalogService {
     return this.#version()
   }
 
-  /** Returns a counter that increases whenever results that were derived from the products become invalid. */
-  generation(): number {
-    return this.#generation()
+  /**
+   * Returns a local counter that increases whenever the products may have changed. Use it to invalidate
+   * cached data that is derived from products.
+   */
+  changeCount(): number {
+    return this.#changeCount()
   }
 
   /** Returns the shop's currency and its number of decimal digits. */
@@ -133,7 +136,10 @@ export class CatalogService {
     for (const text of this.#options.shop.products.texts(after)) yield parseProduct(text)
   }
 
-  /** Adds the first `count` products of `allProducts(after)` to the `ReadSet` that is being recorded. */
+  /**
+   * Makes the response that is being rendered depend on the first `count` products of `allProducts(after)`,
+   * so that its cache entry is invalidated when they change.
+   */
   trackProducts(after: string, count: number): void {
     this.#rangeFingerprint([after, count])
   }

@@ -57,14 +57,18 @@ function formatFields(variant: Variant): Map<string, string | null> {
   ])
 }
 
-/** Formats a variant that was added or deleted. Its other attributes would not fit. */
+/**
+ * Formats a variant that was added or deleted, for the change history. It shows only the title, options and
+ * price, because the value's length is limited.
+ */
 function formatVariant({ title, options, price }: Variant): string {
   return JSON.stringify({ title, options: JSON.stringify(options), price: formatValue(price) })
 }
 
 /**
- * Returns the name of each variant id in a field path: the SKU if no other variant has it, or else a
- * description.
+ * Returns a function that gives each variant's name for a field path such as `variants.NAME.price`. The name
+ * is the SKU. If the SKU is missing or not unique, the variant's options, title or id are used instead or in
+ * addition.
  */
 function nameVariants(variants: ReadonlyMap<VariantId, Variant>): (id: VariantId) => string {
   const bySku = Map.groupBy(variants.values(), ({ sku }) => sku)
@@ -117,7 +121,7 @@ export function* compareProducts(before: ProductFields, after: ProductFields): G
   yield* variantChanges(before, after)
 }
 
-/** Lists the first changed fields of two canonical products. */
+/** Lists the changed fields of two canonical products, up to `fieldChangesMax`. */
 export function diffProducts(before: ProductFields, after: ProductFields): FieldChange[] {
   return limitChanges([...compareProducts(before, after).take(fieldChangesMax + 1)])
 }

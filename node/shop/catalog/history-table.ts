@@ -30,7 +30,11 @@ export class HistoryTable {
     this.#appendEvent = appendEvent
   }
 
-  /** Appends the entries of one command. `listComplete` returns them with all their fields, for `watch`. */
+  /**
+   * Appends the history entries of one command, and an event for each. The stored `entries` may list only
+   * some of the changed fields. `listComplete` returns the same entries with all changed fields, and is what
+   * `watch` reports.
+   */
   append(entries: readonly CatalogHistoryEntry[], listComplete = () => entries): void {
     this.#listAppended = listComplete
     const sql = 'INSERT INTO catalog_history (handle, json) VALUES (?, ?)'
@@ -42,7 +46,10 @@ export class HistoryTable {
     this.#connection.run(trimSql, historyEntriesMax)
   }
 
-  /** Returns a function that lists the entries of the command that is applied next, with all their fields. */
+  /**
+   * Starts watching for history entries. Call it before a command is applied. The returned function then
+   * lists the entries that the command appended, with all their changed fields.
+   */
   watch(): () => readonly CatalogHistoryEntry[] {
     this.#listAppended = () => []
     return () => this.#listAppended()

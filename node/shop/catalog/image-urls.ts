@@ -62,8 +62,8 @@ function* findImageTags(html: string): Generator<Attribute[]> {
 }
 
 /**
- * Returns the URL that an `<img>` shows, or an empty string. A lazy-loading script puts a placeholder into
- * `src`.
+ * Returns the URL that an `<img>` shows, or an empty string. It tries `src`, `data-src` and `srcset` in turn,
+ * because lazy-loading scripts put only a placeholder into `src`.
  */
 function getShownUrl(attributes: readonly Attribute[]): string {
   const urls = sourceNames.map((wanted) => {
@@ -105,7 +105,8 @@ export function hashImageUrl(url: string): string {
 }
 
 /**
- * Leaves a copied image only its new `src`. Returns the description unchanged if it would become too long.
+ * Rewrites each `<img>` whose image has a local copy: `src` points to the copy, and `data-src` and `srcset`
+ * are removed. Returns the description unchanged if the result would be too long.
  */
 function replaceInDescription(description: string, findCopy: (src: string) => string | undefined): string {
   let replaced = ''
@@ -130,8 +131,10 @@ function createLookup(copies: ReadonlyMap<string, string>): (src: string) => str
 }
 
 /**
- * Replaces each remote image that has a copy: one that the product has `remembered`, or a new one. Returns
- * the new fields, and the copies that they use, oldest first.
+ * Replaces the URL of each remote image with the URL of its copy in the cluster, if there is a copy.
+ * `remembered` lists the copies that are already stored with the product, and `added` lists new copies.
+ *
+ * Returns the new fields, and the copies that those fields use, oldest first.
  */
 export function applyImageCopies(
   before: ProductFields,
@@ -142,7 +145,9 @@ export function applyImageCopies(
   const known = new Map([...remembered, ...added])
   const findCopy = createLookup(known)
   const findRemembered = createLookup(new Map(remembered))
-  // A client that adds an image unless the product has its URL can't know that the product has its copy.
+  // Drop a remote URL if the product already has the copy of that image. An API client may add a URL whenever
+  // it is missing from the product, without knowing that we replaced the URL with its copy. The image would
+  // then appear twice.
   const present = new Set<string | undefined>(before.images.map(({ src }) => src))
   const images = before.images.filter(({ src }) => !present.has(findRemembered(src)))
   const fields = {

@@ -8,7 +8,11 @@ import { importJobsRpc, importPreviewedRpc } from './messages.ts'
 const requestTimeoutMs = 2_000
 
 type FindImports = (id: string | null) => readonly object[]
-/** Who continues a preview. With a `choice` of columns, the file is previewed again, and not imported. */
+/**
+ * A request to import a file that was uploaded for a preview. `by` and `role` identify the staff member. If
+ * `choice` is set (a different mapping of columns, for example), the file is previewed again instead of
+ * imported.
+ */
 type PreviewRequest = {
   readonly by: string
   readonly role: string
@@ -49,7 +53,8 @@ export class ImportFinder {
     if (own !== null) return own
     const responses = await this.#requestAll(importPreviewedRpc, { id, ...importer })
     const jobId = responses.find((response) => (response?.id ?? null) !== null)?.id ?? null
-    // A node that did not respond may have started the import.
+    // Don't report "not found" if a node did not respond: that node may have the file and may have started
+    // the import.
     if (jobId === null && responses.includes(null))
       throw new SoukError('outcome-unknown', 'a node did not respond, and may have started the import')
     return jobId
@@ -61,7 +66,8 @@ export class ImportFinder {
     if (id !== null && own.length > 0) return [...own]
     const found = await this.#requestAll(importJobsRpc, { id })
     const all = [...own, ...found.flatMap((response) => response?.imports ?? [])]
-    // A node that did not respond may have the job.
+    // Don't report "not found" if a node did not respond: that node may have the job. Ask the client to retry
+    // instead.
     if (id !== null && all.length === 0 && found.includes(null))
       throw overloaded('a node that may have the import did not respond')
     return all

@@ -12,7 +12,10 @@ import { findVariantName, variantDefaults, type Variant, type VariantPatch, vari
 type Options = ProductFields['options']
 type Upsert = Exclude<ProductChange, { op: 'delete' }>
 
-/** A product's new variants. `others` are its earlier variants that the change did not name. */
+/**
+ * A product's variants after a change. `named` are those that the change lists, and `others` are the
+ * product's earlier variants that the change does not list.
+ */
 type MergedVariants = {
   readonly variants: Variant[]
   readonly named: readonly Variant[]
@@ -20,8 +23,8 @@ type MergedVariants = {
 }
 
 /**
- * A product's new fields, its variants in the order in which the change named them, and the number of earlier
- * ones that it did not name.
+ * The result of applying a change to a product: its new `fields`, the variants that the change lists
+ * (`named`, in the order of the change), and the number of earlier variants that the change does not list.
  */
 export type Merged = {
   readonly fields: ProductFields
@@ -61,7 +64,9 @@ function describeOptions(names: string): MessageValue {
 }
 
 /**
- * Rejects a patch that would leave variants with different options, between which shoppers could not choose.
+ * Rejects a variant patch whose option names differ from those of `other`, a variant that the product keeps.
+ * Shoppers could not choose between a variant that has only a size and one that has only a color, for
+ * example.
  */
 function checkFits(patch: VariantPatch, match: Variant | undefined, other: Variant): Rejection | null {
   if (patch.options === undefined && match !== undefined) return null
@@ -85,7 +90,10 @@ function checkFits(patch: VariantPatch, match: Variant | undefined, other: Varia
 
 const newVariant = { sku: null, options: {}, ...variantDefaults }
 
-/** Names each field, because spreading objects of many shapes is several times slower. */
+/**
+ * Returns `base` with the patch applied. The fields are copied one by one, because spreading objects of many
+ * different shapes is several times slower.
+ */
 function patchVariant(
   base: Omit<Variant, 'id' | 'title' | 'price'>,
   patch: VariantPatch,
@@ -145,7 +153,9 @@ function mergeVariants(
       )
     const id = patch.id ?? match?.id ?? createId()
     const title = patch.title ?? base?.title ?? variantTitle(patch.options ?? {})
-    // Even a replacement keeps the end, because a file can't name it. `sales.ts` drops it with the reduction.
+    // Keep the sale's end date unless the patch sets it, even if the change replaces the whole product,
+    // because an import file has no column for that date. `sales.ts` removes the date once the price is no
+    // longer reduced.
     const { saleEndsAt = match?.saleEndsAt ?? null } = patch
     const variant = patchVariant(base ?? newVariant, patch, { id, title, price, saleEndsAt })
     const { scheduledSale = match?.scheduledSale } = patch

@@ -30,7 +30,8 @@ export const catalogModule = defineModule({
     // itself, so the other columns may differ from the voters'.
     products: { scope: 'every-node', catalog: 'source', scrub: ['handle', 'json'] },
     variants: { scope: 'every-node', catalog: 'derived' },
-    // No command reads these labels, so a damaged one is no reason to halt a node.
+    // The scrubber skips this table. It only holds labels that no command reads, so a damaged row is no
+    // reason to halt a node.
     former_variants: { scope: 'every-node', catalog: 'derived', scrub: false },
     catalog_history: 'voters',
     image_copy_requests: 'voters',
@@ -106,7 +107,8 @@ export const catalogModule = defineModule({
     catalog_pulls_total: 'Times that this node pulled missing catalog versions.',
     catalog_divergences_total: 'Catalog digest mismatches.',
   },
-  // A renamed product keeps the id by which records name it, so that it stays in its collections.
+  // When a product's handle changes, keep the id by which records refer to the product. That way a renamed
+  // product stays in its collections.
   observe: ({ records }, command) =>
     observeProductRenames(command, (from, to, index) => keepProductId(records, from, to, index)),
   create: (core, { currency }) => {

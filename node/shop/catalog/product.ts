@@ -27,7 +27,10 @@ export const descriptionLengthMax = 100_000
  * variants.
  */
 export const productMetadataSizeBytesMax = 512 * 1024
-/** Maximum image copies that one product remembers. It exceeds the images that fit in a product. */
+/**
+ * Maximum image copies that are stored with one product. The limit is higher than the number of images that
+ * fit in a product.
+ */
 export const imageCopiesMax = 5_000
 
 /** The publication status of a product. Only active products are visible to shoppers. */
@@ -83,7 +86,8 @@ const storedVariantSchema = variantSchema
 const storedProductSchema = productFieldsSchema.partial({ seoTitle: true, seoDescription: true }).extend({
   variants: z.array(storedVariantSchema).min(1).max(variantsMax),
   /**
-   * Every change is translated by these, so that importing a file again does not bring its remote URLs back.
+   * The remote images of this product that were copied into the cluster. Every later change has its remote
+   * URLs replaced by these copies, so importing the same file again does not bring the remote URLs back.
    */
   imageCopies: z.array(imageCopySchema).max(imageCopiesMax).optional(),
   handle: handleSchema,
@@ -113,13 +117,19 @@ export const productChangeSchema = z.discriminatedUnion('op', [
     op: z.literal('merge'),
     handle: handleSchema,
     fields: productPatchSchema,
-    /** If a product has this handle, it gets `handle` instead. `ifMatch` is then about that product. */
+    /**
+     * Renames a product: if a product has this handle, its handle becomes `handle`. `ifMatch` then applies to
+     * that product.
+     */
     previousHandle: handleSchema.optional(),
     /**
      * If set, the variants that `fields.variants` does not name stay as they are. Otherwise they are deleted.
      */
     keepsOtherVariants: z.literal(true).optional(),
-    /** If set, a new product was sold at its compare-at prices in another shop. */
+    /**
+     * If set, a new product's compare-at prices are accepted as the prices at which it was last sold. Imports
+     * set this, because the product's price history is in the previous shop.
+     */
     trustsCompareAtPrices: z.literal(true).optional(),
     ifMatch: ifMatchSchema,
   }),
@@ -152,11 +162,14 @@ export type ProductOutcome = {
   /** How many variants the change did not name, and therefore deleted or kept. Absent if 0. */
   variantsDeleted?: number
   variantsKept?: number
-  /** How many variants are new without tax, or were taxed before. Absent if 0. */
+  /** How many variants the change made tax-exempt, including new tax-exempt variants. Absent if 0. */
   variantsUntaxed?: number
-  /** Set if the change starts or alters a reduction whose compare-at price exceeds its prior price. */
+  /**
+   * Set if the change starts or alters a price reduction whose compare-at price is higher than the variant's
+   * prior price (its lowest price in the preceding 30 days).
+   */
   exceedsPriorPrice?: true
-  /** How many variants got other stock from an import. Absent if 0. */
+  /** How many variants had their stock changed by an import. Absent if 0. */
   stockUpdated?: number
 }
 /**

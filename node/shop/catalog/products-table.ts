@@ -12,8 +12,8 @@ import type { VariantTable } from './variants-table.ts'
 const textsPageSize = 10
 
 /**
- * The SQL condition for a product with a variant that needs no shipping. No text can match, because JSON
- * escapes its quotes.
+ * The SQL condition for a product with a variant that needs no shipping. A title or description that contains
+ * the same characters can't match, because JSON escapes the quotes inside strings.
  */
 export const needsNoShipping = `instr(json, '"requiresShipping":false') > 0`
 
@@ -24,8 +24,8 @@ export type ProductRow = Pick<Product, 'category' | 'vendor' | 'status'> &
   Readonly<Record<'handle' | 'title' | 'tags' | 'json', string>> & { readonly price: number }
 
 /**
- * Returns the `row_hash` of a product: 48 bits of a SHA-256. It covers the derived columns, which may be
- * damaged alone.
+ * Returns the `row_hash` of a product: 48 bits of a SHA-256. The hash also covers the columns that are
+ * derived from the JSON, because they can be corrupted while the JSON is intact.
  */
 export function hashProductRow(row: ProductRow): number {
   const { handle, title, category, vendor, status, price, tags, json } = row
@@ -37,9 +37,12 @@ export function hashProductRow(row: ProductRow): number {
 export class ProductTable {
   readonly #connection: Connection
   readonly #variants: VariantTable
-  /** Emitted when a product's row must be read again later. The transaction may still roll back. */
+  /**
+   * Emitted with a product's row id when the row is written or deleted. The transaction may still roll back,
+   * so listeners should only note the id and read the row later.
+   */
   readonly written = new Emitter<[id: number]>()
-  #generation = 0
+  #changeCount = 0
 
   constructor(connection: Connection, variants: VariantTable) {
     this.#variants = variants
@@ -48,14 +51,17 @@ export class ProductTable {
     connection.onStoring('products', (row) => this.written.emit((row as { id: number }).id))
   }
 
-  /** Increases whenever product rows may have changed. What is derived from them is valid for one value. */
-  get generation(): number {
-    return this.#generation
+  /**
+   * A counter that increases whenever product rows may have changed. Caches of data derived from products are
+   * valid only while it stays the same. It is local to this process, unlike the catalog version.
+   */
+  get changeCount(): number {
+    return this.#changeCount
   }
 
-  /** Begins a new generation. */
+  /** Increments `changeCount`, which invalidates all caches of product data. */
   invalidate(): void {
-    this.#generation += 1
+    this.#changeCount += 1
   }
 
   /** Returns the stored JSON, which omits defaults. */
@@ -94,7 +100,8 @@ export class ProductTable {
     const title = titleKey(product.title)
     const tags = JSON.stringify(product.tags)
     const price = Math.min(...product.variants.map((variant) => variant.price.amount))
-    // `sale_ends_at` is when a price next changes by itself, which the start of a sale does too.
+    // Despite its name, the column `sale_ends_at` holds the next time at which any sale of the product starts
+    // or ends.
     const [dueAt = null] = product.variants
       .flatMap(({ saleEndsAt, scheduledSale }) => [saleEndsAt ?? [], scheduledSale?.startsAt ?? []].flat())
       .sort()
@@ -133,8 +140,9 @@ export class ProductTable {
   }
 
   /**
-   * Returns the first products with a sale that starts or ends by the instant `now`, up to the one that
-   * reaches a limit.
+   * Returns the handles of products with a sale that starts or ends at or before `now`, earliest first. The
+   * list stops at `countMax` products, or with the product at which their total JSON size reaches
+   * `sizeBytesMax`.
    */
   listDueSales(now: string, limits: Readonly<Record<'countMax' | 'sizeBytesMax', number>>): Handle[] {
     const sql = `SELECT handle, octet_length(json) AS sizeBytes FROM products WHERE sale_ends_at <= ?

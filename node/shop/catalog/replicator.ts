@@ -17,18 +17,22 @@ import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 
 /**
- * Maximum size of the catalog versions in one pull, unless it has only one. They are applied in one turn:
- * about 200 products.
+ * Maximum total size of the catalog versions in one pull response, unless it has only one version. The
+ * response is applied without yielding to the event loop, so it is limited to about 200 products.
  */
 const pullSizeBytesMax = 128 * 1024
 /**
- * A node without a catalog gets a snapshot instead of more versions than this. Threads install a snapshot,
- * whereas the versions of 100,000 products occupy the event loop for half a minute.
+ * If a node has no catalog yet and the retained versions are larger than this, it gets a snapshot instead of
+ * replaying them. Worker threads install a snapshot, whereas replaying 100,000 products occupies the event
+ * loop for half a minute.
  */
 export const replayedSizeBytesMax = 4 * 1024 * 1024
 const pullOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 const pullRetryDelayMs = 150
-/** Each attempt at a snapshot fills the disk again for a moment. */
+/**
+ * Delay before retrying a snapshot that failed for lack of disk space. It is long, because each attempt
+ * briefly fills the disk again.
+ */
 const fullDiskRetryDelayMs = 5_000
 /**
  * How long to wait before pulling a catalog version that a peer says it has. Its broadcast may still be in
@@ -45,9 +49,12 @@ const announcementTtlMs = 10_000
  * writes.
  */
 const behindAfterMs = 2_000
-/** A new node pulls a catalog of at most this many versions at once, because that costs little. */
+/**
+ * If the catalog has at most this many versions, a new node pulls it immediately instead of waiting for a
+ * full snapshot, because that costs little.
+ */
 const smallCatalogVersionsMax = 10
-/** The longest that a new node waits for a full snapshot before it pulls the catalog after all. */
+/** How long a new node waits for a full snapshot before it gives up and pulls the catalog separately. */
 export const fullSnapshotWaitMsMax = 60_000
 
 /**
@@ -63,7 +70,10 @@ export class CatalogReplicator {
   #lag: { readonly version: CatalogVersion; readonly sinceMs: number } | null = null
   /** True while a pull is scheduled or running. */
   #isPulling = false
-  /** Once a snapshot has failed for lack of space, the primary is a source like any other. */
+  /**
+   * Set once a snapshot has failed for lack of disk space. From then on, `#pickSource` no longer avoids the
+   * primary.
+   */
   #hasMetFullDisk = false
   #waitingSinceMs: number | null = null
 
@@ -162,7 +172,8 @@ export class CatalogReplicator {
       case 'stale':
         return 'ignore'
       case 'gap':
-        // The log will deliver this version to a voter, which lets gossip forward the broadcast meanwhile.
+        // A node that follows the log will get this version from the log, so it need not pull. Accept the
+        // broadcast, so that gossipsub still forwards it to other nodes.
         if (feed === 'log') return 'accept'
         this.#schedulePull(0)
         return 'ignore'
@@ -189,10 +200,12 @@ export class CatalogReplicator {
   }
 
   /**
-   * Stores the next version, and returns whether that has succeeded. A broadcast that does not fit the local
-   * catalog is dropped, and the version is pulled later. If the pulled version does not fit either, the local
-   * catalog is replaced. The scrubber would not notice this damage, because it can't compare a catalog that
-   * stays behind the voters'.
+   * Stores the next catalog version, and returns whether that succeeded.
+   *
+   * If a broadcast version does not match the local catalog's digest, it is dropped and pulled later. If the
+   * pulled version does not match either, the local catalog is considered damaged and is replaced. The
+   * scrubber would not find this damage on its own, because it can't compare a catalog that is stuck at an
+   * older version than the voters'.
    */
   #apply(record: CatalogVersionRecord, via: 'broadcast' | 'pull'): boolean {
     const { shop, logger, metrics, scrubber, fatal } = this.#options
@@ -248,8 +261,10 @@ export class CatalogReplicator {
   }
 
   /**
-   * Returns whether this node is new and has joined a sole voter, whose full snapshot will bring the catalog.
-   * Pulling that meanwhile would delay the second copy of the orders.
+   * Returns whether this node should wait for a full snapshot instead of pulling the catalog. A new node that
+   * joins a cluster with a single voter is about to get a full snapshot, which includes the catalog. Pulling
+   * the catalog in parallel would slow that snapshot down, and the orders have only one copy until it is
+   * installed.
    */
   #expectsFullSnapshot(): boolean {
     const { clock, members, primaryTracker, selfId } = this.#options

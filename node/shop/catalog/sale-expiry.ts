@@ -7,14 +7,15 @@ import { writeCatalog } from './commands.ts'
 import type { CatalogRows } from './rows.ts'
 
 const pollIntervalMs = 1_000
-/** The products of one log entry, as in an import. */
+/** Limits on the products that one log entry changes. An import uses batches of the same size. */
 const batchLimits = { countMax: 100, sizeBytesMax: 256 * 1024 }
-/** The author that the history names. */
+/** The author that the catalog's change history shows for these changes. */
 const author = 'Sale schedule'
 
 /**
- * While this node is the primary, sends an empty change for each product whose sale is due. The state machine
- * starts or ends the sale from the product as it then is, so a change that is late or repeated does no harm.
+ * Starts a background task that starts and ends scheduled sales while this node is the primary. It proposes
+ * an empty change for each product whose sale is due. The state machine then starts or ends the sale based on
+ * the product's current state, so a late or repeated change does no harm.
  */
 export function endDueSales(context: Core<CatalogRows>): void {
   const { clusterTime, log, shop } = context
@@ -23,12 +24,13 @@ export function endDueSales(context: Core<CatalogRows>): void {
       const due = shop.products.listDueSales(formatInstant(getTrustedMs(clusterTime)), batchLimits)
       if (due.length === 0) return
       const changes = due.map((handle) => ({ op: 'merge', handle, fields: {}, ifMatch: '*' }) as const)
-      // The body names no node, so that `CrashGuard` recognizes it on every primary.
+      // Leave this node's name out of the command, so that the command is identical on every primary. If it
+      // crashes the process, `CrashGuard` can then recognize it on the next primary and refuse it.
       const { outcomes } = await log.submit(writeCatalog, { changes, by: author })
       if (!outcomes.some(({ outcome }) => outcome === 'updated')) return
     }
   }
-  // The next poll repeats a command that failed for lack of a primary or of disk space.
+  // Ignore expected errors, such as no primary or a full disk: the next poll retries the command.
   const poll = () => endDue().catch(ignoreExpected)
   repeatingTask(context, pollIntervalMs, poll, 'failed to end sales; retrying')
 }

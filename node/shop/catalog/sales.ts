@@ -1,5 +1,6 @@
 /**
- * The state machine's rules for reduced prices: when a sale starts and ends, and what the price was before it
+ * The state machine's rules for reduced prices: when a sale starts and ends, and what a variant's prior price
+ * is. The prior price is the lowest price in the 30 days before a reduction, which shops in the EU must show
  * (Directive 98/6/EC, article 6a).
  */
 
@@ -20,16 +21,22 @@ import {
 
 /** How far a price history reaches back from its newest entry. */
 const periodSeconds = (30 * dayMs) / 1_000
-/** A compare-at price that is entered this soon after the price belongs to the same reduction. */
+/**
+ * If a compare-at price is entered within this time after the price changed, both edits count as one
+ * reduction.
+ */
 const sameReductionSeconds = dayMs / 1_000
 
 /** The price histories of a product's variants. A variant that has had only one price has none. */
 export type PriceHistories = ReadonlyMap<VariantId, PriceHistory>
 
 /**
- * Adds a price that was offered until `nowSeconds`. It keeps only the prices that are or can become the
- * lowest of the period, so the amounts ascend (a monotonic queue). Beyond `pastPricesMax`, the two nearest in
- * time merge into the lower price, which errs toward the shopper.
+ * Returns the price history with a price added that was offered until `nowSeconds`.
+ *
+ * The history retains only prices that are, or can become, the lowest of the last 30 days, so its amounts
+ * ascend (a monotonic queue). For example, adding $8 to [$5, $9] gives [$5, $8]. If more than `pastPricesMax`
+ * entries remain, the two that are closest in time are merged and keep the lower price, which errs in the
+ * shopper's favor.
  */
 export function addPastPrice(history: PriceHistory, amount: number, nowSeconds: number): PriceHistory {
   const kept = history.filter(([past, until]) => past < amount && until >= nowSeconds - periodSeconds)
@@ -41,8 +48,9 @@ export function addPastPrice(history: PriceHistory, amount: number, nowSeconds: 
 }
 
 /**
- * Starts a scheduled sale that is due, in place of a running one. It drops one that a new regular price has
- * made no reduction.
+ * Starts the variant's scheduled sale if it is due, replacing any running sale. If the regular price has been
+ * lowered to the scheduled price or below, the scheduled sale is dropped. A newly entered sale that is not
+ * below the regular price is rejected.
  */
 function startSale(variant: Variant, before: Variant | undefined, nowMs: number): Variant | Rejection {
   if (variant.scheduledSale === undefined) return variant
@@ -60,7 +68,10 @@ function startSale(variant: Variant, before: Variant | undefined, nowMs: number)
   return { ...unscheduled, price, compareAtPrice: regular, saleEndsAt: endsAt }
 }
 
-/** Ends a sale that is due, and drops the end of one whose price is no longer reduced. */
+/**
+ * Ends the variant's sale if its end date has passed, by restoring the regular price. If the price is no
+ * longer reduced, removes the leftover end date, or rejects the change if it sets a new end date.
+ */
 function settleSale(variant: Variant, before: Variant | undefined, nowMs: number): Variant | Rejection {
   const { saleEndsAt } = variant
   if (saleEndsAt === null) return variant
@@ -76,8 +87,8 @@ function settleSale(variant: Variant, before: Variant | undefined, nowMs: number
 }
 
 /**
- * Returns the prior price of a reduced variant. `history` includes the price of `before`, if this change has
- * ended it.
+ * Returns the prior price of a reduced variant: its lowest price in the 30 days before the reduction. If this
+ * change replaces the price of `before`, `history` must already include that price.
  */
 function findPriorAmount(
   { price }: Variant,
@@ -87,7 +98,9 @@ function findPriorAmount(
 ): number | undefined {
   if (price.amount !== before.price.amount) return history[0]?.[0]
   if (findFormerPrice(before) !== null) return before.priorPrice?.amount
-  // Only the compare-at price is new. Unless the price is new too, it is itself one of the period.
+  // The change adds a compare-at price but keeps the price. If the price was set within the last day, both
+  // edits are one reduction, and only the prices before it count. Otherwise the current price also counts as
+  // a price of the last 30 days.
   const newest = history.at(-1)
   if (newest === undefined) return undefined
   const isPriceNew = nowSeconds - newest[1] <= sameReductionSeconds
@@ -98,9 +111,11 @@ function findPriorAmount(
 type Earlier = { readonly product: ProductFields; readonly histories: PriceHistories }
 
 /**
- * Returns the variants of a changed product with their sales settled and their prior prices, and their price
- * histories. Only the prices of an active product count as offered. With `trustsCompareAtPrices`, a new
- * product's are its prior prices.
+ * Applies the sale rules to a changed product: starts and ends due sales, and sets the prior price of each
+ * reduced variant. Returns the variants and their updated price histories, or a rejection.
+ *
+ * A price enters the history only if the product was active. With `trustsCompareAtPrices`, the compare-at
+ * prices of a new product are used as its prior prices.
  */
 export function applySaleRules(
   { variants, status }: ProductFields,

@@ -39,8 +39,8 @@ export const unitNames = Object.keys(units) as Unit[]
 export type Measure = { readonly value: number; readonly unit: Unit }
 
 /**
- * The largest value of a measure, and the largest ratio of reference to quantity. It keeps unit prices safe
- * integers.
+ * The largest allowed quantity or reference value, and the largest ratio of reference to quantity. The limit
+ * keeps unit prices within the safe integer range.
  */
 const valueMax = 1_000_000
 
@@ -69,7 +69,10 @@ export const measurementShape = {
  */
 export type Measurement = z.infer<z.ZodObject<typeof measurementShape>>
 
-/** Reports a reference that can't be compared with the quantity. */
+/**
+ * Adds a validation issue if the reference has a different kind of unit than the quantity (such as liters and
+ * grams), or is more than a million times as large.
+ */
 export function checkMeasurement(measurement: Measurement, context: z.RefinementCtx): void {
   if (context.issues.length > 0) return
   const { quantityValue, quantityUnit, referenceValue, referenceUnit } = measurement
@@ -109,8 +112,8 @@ const usualReferences: { readonly [unit in Unit]?: Unit } = {
 }
 
 /**
- * Joins a quantity and a reference. The default reference is 1 kg, 1 l or 1 m, or else one of the quantity's
- * unit.
+ * Builds a measurement from a quantity and a reference amount. The reference defaults to 1 kg, 1 l or 1 m for
+ * metric quantities, and otherwise to 1 of the quantity's own unit.
  */
 export function toMeasurement(
   quantity: Measure,

@@ -18,7 +18,8 @@ function getWholeKey(variant: VariantPatch): string {
 }
 
 /**
- * The rules for a patch without an id, strongest first. Only the first may pair variants that share a key.
+ * The rules that match a patch without an id to an existing variant, strongest first. With `mustBeUnique`, a
+ * rule is skipped for a key that several patches or several variants share.
  */
 const rules: readonly { readonly getKey: Key; readonly mustBeUnique: boolean }[] = [
   { getKey: getWholeKey, mustBeUnique: false },
@@ -28,10 +29,18 @@ const rules: readonly { readonly getKey: Key; readonly mustBeUnique: boolean }[]
 ]
 
 /**
- * Returns, for each patch, the existing variant that it changes, or undefined if it adds one. A patch with an
- * `id` matches only by it. Any other matches by SKU and options together, or else by its options, by its SKU,
- * or by having no options. The last three count only if no other patch and no other variant has the same
- * value. Options outrank the SKU, so that renumbering SKUs puts no other size into a shopper's cart.
+ * Returns, for each patch, the existing variant that it changes, or undefined if it adds a variant.
+ *
+ * A patch with an `id` matches only by that id. Any other patch is matched by the first of these rules that
+ * applies:
+ *
+ * 1. The same SKU and the same options.
+ * 2. The same options.
+ * 3. The same SKU.
+ * 4. Neither the patch nor the variant has options.
+ *
+ * Rules 2 to 4 apply only if the match is unambiguous. Options outrank the SKU, so that renumbering SKUs
+ * can't turn the size in a shopper's cart into another size.
  */
 export function matchVariants(
   patches: readonly VariantPatch[],

@@ -16,8 +16,8 @@ const priceSchema = z.object({ amount: z.int().min(0).max(priceAmountMax), curre
 export const pastPricesMax = 8
 export const priceHistorySchema = z.array(z.tuple([priceSchema.shape.amount, z.int()])).max(pastPricesMax)
 /**
- * A variant's past prices in minor units, each with the Unix time until which it was offered, oldest and
- * lowest first.
+ * A variant's past prices in minor units, each with the Unix time until which it was offered. Both the times
+ * and the prices ascend.
  */
 export type PriceHistory = [amount: number, untilSeconds: number][]
 
@@ -40,7 +40,7 @@ export const variantSchema = z.object({
   price: priceSchema,
   /** The former price. Pages show it only if it is higher than `price`. */
   compareAtPrice: priceSchema.nullable(),
-  /** When the compare-at price becomes the price again, in UTC. */
+  /** When the sale ends, in UTC. The compare-at price then becomes the price again. */
   saleEndsAt: instantSchema.nullable(),
   /** The URL of the variant's own image. It need not be among the product's images. */
   image: text().min(1).max(2_000).nullable(),
@@ -92,7 +92,10 @@ export function findFormerPrice({ price, compareAtPrice }: Variant): Money | nul
   return compareAtPrice !== null && compareAtPrice.amount > price.amount ? compareAtPrice : null
 }
 
-/** Returns whether a variant is reduced from a compare-at price that its prior price does not bear out. */
+/**
+ * Returns whether a variant is reduced and its compare-at price is higher than its prior price (the lowest
+ * price in the 30 days before the reduction), or it has no prior price.
+ */
 export function exceedsPriorPrice(variant: Variant): boolean {
   return (findFormerPrice(variant)?.amount ?? 0) > (variant.priorPrice?.amount ?? 0)
 }
@@ -122,9 +125,11 @@ export function variantTitle(options: Variant['options']): string {
 }
 
 /**
- * Returns the `count`th id of a catalog version that was proposed at `atMs`. Ids ascend, which keeps index
- * writes sequential. The time keeps them apart from the ids of another shop's export, and from those that a
- * restore has undone.
+ * Returns the id of the `count`th variant that a catalog version creates. `atMs` is when the version was
+ * proposed.
+ *
+ * Ids ascend, which keeps index writes sequential. They contain the time so that they can't collide with ids
+ * imported from another shop, or with ids that were issued before a restore to an older backup.
  */
 export function formatVariantId(atMs: number, version: number, count: number): VariantId {
   const time = Math.floor(atMs).toString(36).padStart(9, '0')

@@ -7,13 +7,16 @@ import type { VariantInfo, VariantLabel } from './queries.ts'
 
 /** Capacity of the variant cache (a few megabytes). */
 const cachedMax = 10_000
-/** The number of former variants that are retained for the carts that still have them (about 35 MB). */
+/**
+ * How many former variants are retained (about 35 MB), so that carts that still contain them can show their
+ * names.
+ */
 const formerVariantsMax = 250_000
 const infoColumns = 'id, sku, handle, title, variant_title AS variantTitle, image, price, status'
 
 /**
- * The `variants` table, an index of the products by variant, and `former_variants`, which has what a variant
- * was before it was deleted or got another SKU.
+ * Two tables: `variants` indexes the products by variant, and `former_variants` stores the SKU and title that
+ * a variant had before it was deleted or its SKU changed.
  */
 export class VariantTable {
   readonly #connection: Connection
@@ -69,8 +72,8 @@ export class VariantTable {
   }
 
   /**
-   * Returns a variant's SKU and full title, even if it was deleted. Not for commands, since it reads
-   * `former_variants`.
+   * Returns a variant's SKU and full title, even if it was deleted. Commands must not call this, because it
+   * reads `former_variants`, which the scrubber does not check for damage.
    */
   getLabel(id: VariantId): VariantLabel {
     const info = this.get(id)
@@ -79,7 +82,10 @@ export class VariantTable {
     return this.#connection.one<VariantLabel>(sql, id) ?? { sku: null, title: '' }
   }
 
-  /** Records the variants of `before` that `after` lacks, or has with another SKU. */
+  /**
+   * Adds to `former_variants` each variant of `before` that is missing from `after` or has a different SKU
+   * there.
+   */
   recordFormer(before: Product | null, after: Product | null): void {
     if (before === null) return
     const skus = new Map(after?.variants.map(({ id, sku }) => [id, sku]))

@@ -15,7 +15,7 @@ import { getRevision } from '#util/revisions.ts'
 
 /** The maximum number of collections. */
 export const collectionsMax = 1_000
-/** The maximum number of chosen products in a collection. A filter may match any number. */
+/** The maximum number of hand-picked products in a collection. A filter may match any number. */
 export const chosenProductsMax = 1_000
 /** The maximum number of categories, of tags and of vendors in a filter. */
 export const filterValuesMax = 20
@@ -59,8 +59,8 @@ export const bodySchemas = defineSchemas(z.strictObject as typeof z.object)
 const stored = defineSchemas(z.object)
 
 /**
- * A stored collection. Its handle is not validated again, because an older Unicode version may lack its
- * letters.
+ * The schema of a stored collection. It does not check the handle's characters again, because a node with an
+ * older Unicode version might not recognize them as letters.
  */
 export const collectionSchema = stored.collection.extend({ handle: text() })
 /** A named list of products: those that match a filter, or chosen ones. */
@@ -97,10 +97,16 @@ export function toCollectionQuery(collection: Collection, limit: number): Produc
 
 type Normalize = (name: string) => string
 
-/** The lists of filters, as each function normalizes them. */
+/**
+ * Caches the normalized form of each list in a filter (categories, vendors or tags), per normalization
+ * function.
+ */
 const normalizedLists = new WeakMap<Normalize, WeakMap<readonly string[], readonly string[]>>()
 
-/** Returns a function that says whether the query of a filter finds an active product. */
+/**
+ * Returns a function that tests whether a collection's filter matches `product`. It does not check the
+ * product's status.
+ */
 export function createFilterTest(
   product: Product,
   fold: Normalize = normalize,
@@ -130,7 +136,10 @@ export function requireFound(collection: Collection | null): Collection {
   return collection
 }
 
-/** Lists the handles that are repeated or do not exist. `what` names their kind. */
+/**
+ * Returns a field error for each handle that is listed twice or does not exist. `what` is the noun for the
+ * error message, such as `product`.
+ */
 export function checkHandles(
   field: string,
   handles: readonly string[],

@@ -37,7 +37,10 @@ export class CollectionService {
     return this.#published.getOrInsertComputed(all, () => all.filter(({ published }) => published))
   }
 
-  /** Returns the published collections that show an active product, in menu order. */
+  /**
+   * Returns the published collections that contain the product, in menu order. The product is assumed to be
+   * active.
+   */
   listShowing(product: Product): CollectionSummary[] {
     const chosen = new Set(this.#records.listIdsWithProduct(collectionRecords, product.handle))
     const matches = createFilterTest(product)
@@ -48,20 +51,30 @@ export class CollectionService {
     return this.#records.find(collectionRecords, handle)?.value ?? null
   }
 
-  /** @throws `not-found` */
+  /**
+   * Returns the collection with this handle.
+   *
+   * @throws `not-found`
+   */
   require(handle: string | undefined): Collection {
     return requireFound(this.find(handle))
   }
 
-  /** @throws `not-found`, also for a collection that is not published */
+  /**
+   * Returns the published collection with this handle.
+   *
+   * @throws `not-found`, also for a collection that is not published
+   */
   requirePublished(handle: string | undefined): Collection {
     const collection = this.find(handle)
     return requireFound(collection?.published === true ? collection : null)
   }
 
   /**
-   * Stores what `change` makes of the current collection, which is null if there is none. It may change the
-   * handle. `position` counts from 1.
+   * Creates or updates a collection. `change` receives the current collection (null if there is none) and
+   * returns the new one, which may have a different handle. `position` is the place in the menu, counted from
+   * 1.
+   *
    * @throws `invalid-request`, `conflict`, and the errors of `change` and of `RecordService.write`
    */
   async put(
@@ -111,7 +124,8 @@ export class CollectionService {
         'products',
         withValues('a collection can have at most {count} chosen products', { count: chosenProductsMax }),
       )
-    // A deleted product keeps its place, so that it returns with the next import.
+    // Accept handles that are already in the collection even if their product was deleted. The product then
+    // reappears in the same position if it is imported again.
     const kept = new Set(current?.products)
     const exists = (handle: string): boolean => kept.has(handle) || this.#catalog.hasProduct(handle as Handle)
     requireValid(checkHandles('products', products, exists, 'product'))

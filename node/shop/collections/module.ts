@@ -4,7 +4,7 @@ import { recordsModule } from '#node/shop/records/module.ts'
 import { searchModule } from '#node/shop/search/module.ts'
 import { CollectionService } from './collections.ts'
 
-/** Collections of products, and the home page. */
+/** Collections of products. */
 export const collectionsModule = defineModule({
   name: 'collections',
   needs: [recordsModule, catalogModule, searchModule],

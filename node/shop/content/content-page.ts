@@ -14,7 +14,8 @@ const contentLengthMax = 60_000
 /** Validates a new content page. */
 export const contentPageSchema = z.strictObject({
   name: text()
-    // Not a pattern, because the regular expressions of many clients lack Unicode properties.
+    // Use `refine` instead of `regex`, which would publish the pattern in the API schema. The regular
+    // expressions of many API clients don't support Unicode properties.
     .refine((name) => /^[\p{L}\p{N}][\p{L}\p{N}-]{0,99}$/u.test(name), 'expected letters, digits and hyphens')
     .meta({
       description: 'The last segment of its URL: `/pages/imprint`. Up to 100 letters, digits and hyphens',
@@ -42,7 +43,8 @@ export type ContentPageSummary = Omit<ContentPage, 'text'>
 export const pageRecords = defineRecords({
   name: 'pages',
   noun: 'page',
-  // A stored name is not validated again, because an older Unicode version may lack its letters.
+  // Don't check the characters of a stored name again: a node with an older Unicode version might not
+  // recognize them as letters.
   schema: z.object({ ...contentPageSchema.shape, name: text() }),
   idField: 'name',
   countMax: contentPagesMax,

@@ -10,10 +10,16 @@ import { legalSetting, type LegalPageKind, legalPageKinds, type Legal } from './
 
 const footerPagesMax = 20
 
-/** Every page asks, and the rates can name thousands of countries. */
+/**
+ * Caches the result of `sellsInEea` per version of the checkout settings. Every page render needs the result,
+ * and the shipping rates can list thousands of countries.
+ */
 const eeaSellers = new WeakMap<CheckoutSettings, boolean>()
 
-/** Says which legal texts the shop needs and has, and whether it offers the withdrawal function. */
+/**
+ * Manages the content pages. It also determines which legal texts the shop needs and has, and whether the
+ * shop offers the withdrawal function (the online form with which EU consumers withdraw from a purchase).
+ */
 export class ContentService {
   readonly #records: RecordService
   readonly #settings: SettingsService
@@ -67,7 +73,9 @@ export class ContentService {
   }
 
   /**
-   * Stores a page. With `legalKind`, the same log entry makes it that legal text.
+   * Stores a page. With `legalKind`, the same log entry also selects the page as that legal text, such as the
+   * privacy policy.
+   *
    * @throws `invalid-request`, and like `RecordService.write`
    */
   async putPage(page: ContentPage, options: PutOptions, legalKind?: LegalPageKind): Promise<void> {
@@ -82,8 +90,9 @@ export class ContentService {
   }
 
   /**
-   * Replaces all pages, and returns their revision. A new page succeeds one that is gone if it has its title,
-   * or else its text.
+   * Replaces all pages, and returns their new revision. If an added page has the same title (or else the same
+   * text) as a removed page, it is treated as a rename of that page, so references to the page follow it.
+   *
    * @throws like `RecordService.write`
    */
   async replacePages(pages: readonly ContentPage[], revision: number | null): Promise<number> {

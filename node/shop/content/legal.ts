@@ -4,9 +4,9 @@ import { z } from 'zod'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import { text } from '#util/id-schemas.ts'
 
-/** The legal texts that have a place in the shop, in the order of their links. */
+/** The kinds of legal text that the storefront links to, in the order of their links. */
 export const legalPageKinds = ['imprint', 'terms', 'privacy', 'withdrawal', 'shipping', 'guarantee'] as const
-/** A legal text that has a place in the shop. */
+/** A kind of legal text that the storefront links to. */
 export type LegalPageKind = (typeof legalPageKinds)[number]
 
 export const legalSchema = z.object({

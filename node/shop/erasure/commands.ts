@@ -22,8 +22,11 @@ function eraseOrder(tables: OrderRows, order: OrderHead): void {
 }
 
 /**
- * Erases the next batch of orders of the job's account, and of the guests who later logged in to it. The
- * account that it has replaced gets the next job. Returns the users visited.
+ * Erases the next batch of orders of the job's account, and of the guests who later logged in to that
+ * account. When the job is finished and the account had replaced an older account in a password reset, a new
+ * job is created for the older account.
+ *
+ * Returns the guests, and the replaced account, that this batch reached.
  */
 function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
   const { account } = job
@@ -113,7 +116,10 @@ export const erasePreviousEmails = command('previous-emails.erase', {
   audit: () => named('customer.erased', 'previous-emails'),
 })
 
-/** Erases personal records by their erasure ids. Without any, it only starts the purge of deleted ones. */
+/**
+ * Erases personal records by their erasure ids. It also makes every node purge deleted data from its files.
+ * With an empty list, that purge is its only effect.
+ */
 export const eraseRecords = command('records.erase', {
   level: 1,
   body: z.object({ ids: z.array(orderIdSchema).max(personalPageLength) }),
@@ -127,9 +133,11 @@ export const eraseRecords = command('records.erase', {
 })
 
 /**
- * Deletes the next batch of erased buyers whose retention period is over, and returns whether there were any.
- * The primary computes `issuedBefore` from the checkout settings of `revision`, because voters may differ in
- * their time zone data.
+ * Deletes the next batch of buyers' names and addresses that were erased from their orders but had to stay on
+ * invoices, once the legal retention period is over. Returns whether it deleted any.
+ *
+ * The primary computes `issuedBefore` from the checkout settings at `revision` and passes it in, because
+ * voters may have different time zone data.
  */
 export const expireBuyers = command('invoice-buyers.expire', {
   level: 1,
@@ -144,8 +152,11 @@ export const expireBuyers = command('invoice-buyers.expire', {
 })
 
 /**
- * Erases users, orders, personal records and the `personalData` of `modules` from a restored backup in one
- * pass, and completes the backup's unfinished erasures. `orders` also has the ids of those other rows.
+ * Repeats erasures in a restored backup, which may still contain the erased data. In one pass, it erases the
+ * given users and orders, and completes the erasures that were unfinished in the backup.
+ *
+ * Besides order ids, `orders` also contains the ids of erased personal records and of rows in the
+ * `personalData` of `modules`.
  */
 export function eraseRestored(
   tables: OrderRows & RecordRows,

@@ -3,8 +3,8 @@ import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
 
 /**
- * Maximum orders erased by one command. Marking an open order puts its personal data into the log entry, and
- * that can be 120 kB.
+ * Maximum orders erased by one command. An open order is only marked for later erasure, which rewrites its
+ * row, so the log entry contains its personal data: up to 120 kB per order.
  */
 export const ordersPerCommandMax = 25
 /** Maximum buyers of invoices that one command deletes. */
@@ -14,7 +14,7 @@ export const previousEmailsPerCommandMax = 500
 /** Maximum open orders listed in an `ErasureReport`. */
 export const openOrdersListedMax = 100
 
-/** The changes of accounts away from an e-mail address. */
+/** Identifies the e-mail changes in which accounts gave up a certain address. */
 export const emailChangesSchema = z
   .array(z.object({ account: userIdSchema, number: z.int() }))
   .max(previousEmailsPerCommandMax)
@@ -32,7 +32,10 @@ export const foundOrderSchema = z.object({
 export type ErasureReport = {
   /** The account with the e-mail address, if any. */
   account: UserId | null
-  /** The accounts that had the address before. They stay, because they may belong to somebody else. */
+  /**
+   * The accounts that previously used this e-mail address. They are not erased, because they may belong to
+   * somebody else.
+   */
   formerAccounts: UserId[]
   /** The number of orders that are erased immediately. */
   closedOrders: number
@@ -47,7 +50,8 @@ export type ErasureReport = {
   /** The number of invoices and credit notes of these orders. */
   invoices: number
   /**
-   * The last day on which one of them keeps the name and address, or null if they are erased with the orders.
+   * The last day on which one of those invoices must retain the buyer's name and address. Null if they are
+   * erased together with the orders.
    */
   invoicesRetainedUntil: string | null
 }

@@ -41,7 +41,10 @@ const ordersOfPerson = query('orders-of-person', {
   request: z.object({ email: text().max(254), account: userIdSchema.nullable(), afterIndex: z.int().min(0) }),
   response: z.object({ orders: z.array(foundOrderSchema), next: z.int().nullable() }),
 })
-/** Finds some of the guests' orders that an account owns because it has verified their address. */
+/**
+ * Finds a batch of the guest orders that were placed with an account's e-mail address. The account owns those
+ * orders only if it has verified the address; otherwise the result is empty.
+ */
 const claimedOrders = query('claimed-orders', {
   level: 1,
   request: z.object({ user: userIdSchema }),
@@ -100,7 +103,8 @@ export class ErasureService {
     try {
       for (let orders; (orders = await log.query(claimedOrders, { user })).length > 0; hasErased = true)
         await log.submit(eraseOrders, { orders })
-      // Anybody can register any address, so only a verified address erases the rows that have it.
+      // Erase the other data that is stored under this e-mail address only if the account has verified the
+      // address. Otherwise anybody could register with a stranger's address and erase the stranger's data.
       if (account.isEmailVerified === true) {
         await this.#visitModules(account.email, async (data, ids) => {
           if (!data.isErasedWithAccount) return
@@ -157,7 +161,8 @@ export class ErasureService {
   async #visitRecords(email: string, visit?: Visitor): Promise<number> {
     for (let count = 0, afterId = ''; ;) {
       const { items, needsPurge } = await this.#records.listPersonal(email, afterId)
-      // A record that was deleted earlier may have been this person's.
+      // Also call `visit` with an empty page if deleted records have not been purged from the files yet. One
+      // of those records may have belonged to this person.
       if (items.length > 0 || needsPurge) await visit?.(items.map(({ id }) => id))
       if (items.length === 0) return count
       count += items.length
@@ -165,7 +170,10 @@ export class ErasureService {
     }
   }
 
-  /** A purge reads all files, so deleted personal records share one a day. */
+  /**
+   * Makes the nodes purge deleted personal records from their files, at most once a day, because a purge
+   * reads all database files.
+   */
   async #purgeDeletedRecords(): Promise<void> {
     const { clock, log, shop } = this.#context
     if (clock.monotonicMs() - this.#purgedAtMs < dayMs) return
@@ -258,7 +266,8 @@ export class ErasureService {
 
   async #expireBuyers(): Promise<void> {
     const { log, shop, clusterTime } = this.#context
-    // After a restore, the retention period may be shorter than the one that staff had set.
+    // Delete nothing while staff are still reviewing a restore. The restored settings may have a shorter
+    // retention period than the one that staff had set since the backup.
     while (log.mayRunJobs() && shop.orders.review.throughIndex() === null) {
       const { value, revision } = shop.pricing.settings()
       const issuedBefore = getRetentionCutoff(getTrustedMs(clusterTime), value)

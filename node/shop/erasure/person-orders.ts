@@ -2,9 +2,9 @@ import type { Report } from '#node/core/state/reports/report.ts'
 import { toComparableEmail } from '#util/email.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
 
-/** Order contacts per step (about 20 ms). */
+/** How many order contacts one step of the search examines (about 20 ms). */
 export const contactsPerStep = 10_000
-/** Steps per page, so that the time for a page does not grow with the orders. */
+/** Most steps per page, so that the time to produce a page does not grow with the number of orders. */
 const stepsMax = 10
 
 type Request = { email: string; account: UserId | null; afterIndex: LogIndex; limit: number }

@@ -78,7 +78,9 @@ export class Purger {
     // snapshot.
     if (primaryTracker.voters().includes(selfId)) return false
     if (!this.#compactFormerLog(index)) return false
-    // A non-voter learns of an erasure and of its deleted records by different streams.
+    // On a node that has never applied the log, wait until its records are up to date. Such a node pulls
+    // erasures and record changes separately, so it may know of the erasure but still store the erased
+    // records.
     if (stores.shop.applied().index === 0)
       return (await this.#records.catchUp().catch(ignoreExpected)) === true
     // A former voter still has orders and accounts, but no longer applies erasures to them. Installing a

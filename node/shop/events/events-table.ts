@@ -10,7 +10,7 @@ const eventsMax = 2_000_000
 /** The `shop.db` tables available to the event feed. */
 export type FeedRows = { readonly events: EventTable }
 
-/** A row of `shop_events`. `atMs` is by the calendar. */
+/** A row of `shop_events`. `atMs` is calendar time: the date that people see, as opposed to cluster time. */
 export type EventRow = StoredEvent & { readonly atMs: number }
 
 /**
@@ -36,7 +36,8 @@ export class EventTable {
     this.#rows = rows
     this.#declared = new Set(declarations.flatMap(({ types }) => types))
     rows.members.created.on(() => {
-      // The first event of a restored shop's new cluster is `shop.restored`.
+      // Append `shop.opened` only for a brand-new shop. When a restore creates the cluster, its first event
+      // is `shop.restored` instead.
       if (rows.timelines.current() === null) this.#insert(this.newest() + 1, 'shop.opened', 'shop')
     })
   }

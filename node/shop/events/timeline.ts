@@ -2,8 +2,8 @@ import type { Timeline } from '#node/core/cluster/timelines/timeline.ts'
 import { sumBy } from '#util/lists.ts'
 
 /**
- * A timeline (the history that begins with a restore or recovery), with the order and event numbers at which
- * it branched from the original cluster.
+ * A timeline (the life of one cluster id) that a restore or recovery began, with the order and event numbers
+ * at which it branched from the original cluster.
  */
 export type ShopTimeline = Timeline & {
   /** The last order number that the restored cluster shares with the original one, or 0. */
@@ -15,8 +15,9 @@ export type ShopTimeline = Timeline & {
 }
 
 /**
- * A feed cursor less than this far past the last event that a restore kept is taken to name a lost event. No
- * cluster writes that many events, and a restored cluster's event numbers jump ahead by 10¹² or more.
+ * A feed cursor counts as pointing to an event that was lost in a restore if it is less than this far past
+ * the last restored event. No cluster writes that many events, and a restored cluster's event numbers jump
+ * ahead by 10¹² or more.
  */
 const lostEventsMax = 1e9
 

@@ -13,10 +13,14 @@ import { tryParseJson } from '#util/json.ts'
 const lengthSizeBytes = 4
 /** Maximum size of an image file's JSON header, which takes about 90 bytes per resolution. */
 const headerSizeBytesMax = 1_020
-/** A generous estimate of what a square photo takes with its smaller resolutions, for each of its pixels. */
+/**
+ * A generous estimate of the bytes per pixel that one resolution of a square photo takes together with all
+ * its smaller resolutions.
+ */
 const bytesPerPixelGuess = 0.3
 /**
- * The most that is read by that estimate. Beyond it, a second read costs less than copying what nobody wants.
+ * Upper limit on the first, estimated read of an image file. Beyond this size, a second read costs less than
+ * reading bytes that may not be needed.
  */
 const firstReadSizeBytesMax = 128 * 1024
 
@@ -75,7 +79,8 @@ function readHeader(name: ImageName, start: Uint8Array): { head: Header; endsAt:
  * Reads the smallest resolution at least `width` wide, else the largest. Returns null if missing or corrupt.
  */
 export async function readSize(name: ImageName, width: number, read: ReadRange): Promise<ImageSize | null> {
-  // The resolutions are stored smallest first, so one read usually has the header and the wanted one.
+  // Read the header together with an estimate of the bytes up to the wanted resolution. Resolutions are
+  // stored smallest first, so this one read is usually enough.
   const guessBytes = Math.min(Math.floor(width * width * bytesPerPixelGuess), firstReadSizeBytesMax)
   const start = await read(0, lengthSizeBytes + headerSizeBytesMax + guessBytes)
   const found = start === null ? null : readHeader(name, start)

@@ -9,7 +9,10 @@ import type { ImageContext, ImageInventory } from './inventory.ts'
 import { imageStoreRpc } from './messages.ts'
 import { ImageTransfers } from './transfers.ts'
 
-/** After this time, an upload or a fetch tries no further member. A transfer that advances continues. */
+/**
+ * After this time, an upload or a fetch stops trying further members. A transfer that is still making
+ * progress continues.
+ */
 const operationTimeoutMs = 15_000
 /**
  * An upload is copied to at least this many nodes, even with `--cart-acks 1`. A member that is removed does
@@ -48,7 +51,9 @@ export class ImageService {
       const own = await this.readLocal(name)
       const file = own ?? (await this.fetch(name, nowMs, from)).file
       if (file === null) throw new SoukError('not-found', 'the image could not be downloaded')
-      // A known image is needed anew, and a fetch ignores a write that fails.
+      // Write the file in two cases. If this node already had the image, writing renews the time at which it
+      // was last needed. If `fetch` failed to store the image, it ignored the error, but the uploader must
+      // learn of that error.
       if (own !== null || !inventory.has(name)) await inventory.write(name, file, nowMs)
       return {}
     })
@@ -103,8 +108,8 @@ export class ImageService {
   }
 
   /**
-   * Returns the smallest resolution at least `width` wide, or else the largest. Null if no member has the
-   * image.
+   * Returns the smallest resolution at least `width` wide, or else the largest. Returns null if no member has
+   * the image.
    */
   async size(name: ImageName, width: number): Promise<ImageSize | null> {
     const { imageStorage } = this.#context

@@ -6,7 +6,10 @@ import type { ImageContext } from './inventory.ts'
 /** Most products searched for image references before yielding to the event loop. */
 const productsPerTick = 200
 
-/** A reference to an image. `readOwner` returns a product's handle, a setting's name, or `KIND/ID`. */
+/**
+ * A reference to an image. `readOwner` returns what contains the reference: a product's handle, a setting's
+ * name, or `KIND/ID` for any other record.
+ */
 export type ImageReference = { readonly name: ImageName; readonly readOwner: () => string }
 
 /** Yields every image reference in the records and the catalog, without blocking the event loop. */

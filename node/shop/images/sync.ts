@@ -32,8 +32,8 @@ const reviewIntervalMs = 5_000
 const productsLoggedMax = 20
 
 /**
- * How far a peer's image list has been read (`cursor`), and the list's end in its heartbeat when reading
- * began.
+ * Progress in reading a peer's image list. `cursor` is how far the list has been read. `announced` is the end
+ * of the list that the peer's heartbeat reported when the last complete read began.
  */
 type Listing = { readonly cursor: string | null; readonly announced: string | undefined }
 
@@ -48,7 +48,8 @@ export class ImageSync {
   readonly #rounds: CoalescedTask
   readonly #listings = new Map<MemberId, Listing>()
   /**
-   * The images to fetch. If one is queued again during its fetch, a "not found" result does not remove it.
+   * The images to fetch. If an image is queued again while it is being fetched, a "not found" result does not
+   * remove it from the queue.
    */
   readonly #wanted = new Map<ImageName, StoredImage>()
   /** Images that every live member has reported missing. */

@@ -10,15 +10,18 @@ import { chunkSizeBytesMax, imageGetRpc, imageStoreRpc } from './messages.ts'
 const requestOptions = { timeoutMs: 10_000, lane: 'bulk' } as const
 const chunkSizeBytesMin = 16 * 1024
 /**
- * Chunks double while they arrive within this time, and halve otherwise. It is short, because orders wait
- * behind a chunk on the same connection.
+ * The chunk size doubles while chunks arrive within this time, and halves otherwise. The time is short,
+ * because messages about orders have to wait behind a chunk on the same connection.
  */
 const quickChunkMs = 500
 /** The most interrupted downloads that are kept in memory. */
 const partialFilesMax = 16
 const peersMax = 1_000
 
-/** Copies image files between members in chunks. A download continues where it stopped, at any member. */
+/**
+ * Copies image files between members in chunks. An interrupted download resumes where it stopped, even if it
+ * continues from a different member.
+ */
 export class ImageTransfers {
   readonly #context: ImageContext
   readonly #partialFiles = new LruMap<ImageName, Buffer[]>(partialFilesMax)
@@ -40,7 +43,9 @@ export class ImageTransfers {
   }
 
   /**
-   * Makes a member download and store an image, and waits for as long as the download advances.
+   * Asks a member to download an image from this node and store it. The request is repeated after a timeout
+   * for as long as the download makes progress.
+   *
    * @throws like `Transport.request`
    */
   async push(member: MemberId, name: ImageName): Promise<void> {
@@ -92,7 +97,8 @@ export class ImageTransfers {
     this.#partialFiles.delete(name)
     const file = Buffer.concat(chunks)
     if (isValidImageFile(name, file)) return file
-    // The wrong bytes may have come from another member.
+    // If the download was resumed, start over before blaming this member: the corrupt bytes may have come
+    // from the member that sent the first part.
     if (isResumed) return await this.download(member, name)
     logger.warn({ member, image: name }, 'a member sent a corrupt image')
     return 'absent'

@@ -28,13 +28,17 @@ import { findQueuedMail, type QueuedMail } from './queued.ts'
 import { mailReaders, toAudience, toReader } from './readers.ts'
 import { failedMailsMax, type MailDelivery, type MailResult } from './status.ts'
 
-/** How e-mails are scheduled. The readers also share the connections that the SMTP server allows. */
+/**
+ * How e-mails are scheduled in each reader's queue. In addition, all readers together must stay within the
+ * SMTP server's connection limit.
+ */
 export const mailPolicy: QueuePolicy = {
   connectionsMax: 12,
   receiverBackoff: { minMs: 200, maxMs: 200_000 },
   droppedEventsMax: failedMailsMax,
   outlastsOutages: true,
-  // A password reset must not wait for a notice to the account's previous address.
+  // Only e-mails about orders are sent in order. For accounts, a password reset must not have to wait behind
+  // a failing notice to the account's previous address.
   isOrdered: (type) => type.startsWith('order.'),
 }
 
@@ -48,7 +52,10 @@ export type MailContext = Core<
     readonly records: RecordService
   }
 
-/** Connects the audiences to a dispatcher: renders each e-mail, and hands it to the SMTP server. */
+/**
+ * The delivery channel for e-mail. It renders each e-mail that the dispatcher schedules, and hands it to the
+ * SMTP server.
+ */
 export class MailChannel implements Channel<MailResult> {
   readonly name = 'mail'
   readonly policy = mailPolicy
@@ -59,8 +66,9 @@ export class MailChannel implements Channel<MailResult> {
   readonly history = new DeliveryHistory<MailDelivery>()
   readonly #context: MailContext
   /**
-   * Each kind has its own, so that orders never hold up a password reset, nor resets that others request for
-   * more than an hour.
+   * Rate limiters, one per kind of e-mail, so that a flood of orders never holds up a password reset. The
+   * argument is the window of the per-address limit. For accounts it is an hour, so resets that a stranger
+   * requests delay the owner's own reset by at most that long.
    */
   readonly #limiters = {
     order: new MailLimiter(dayMs),
@@ -82,7 +90,7 @@ export class MailChannel implements Channel<MailResult> {
     return mailReaders.flatMap<Reader>((name) => {
       const audience = toAudience(name)
       const types = this.#context.mailedEvents[audience].filter((type) => toReader(audience, type) === name)
-      // An empty filter would match every event.
+      // Leave out a reader that has no event types, because an empty filter would match every event.
       return types.length === 0 ? [] : { name, run, types, mode: 'on' }
     })
   }
@@ -95,7 +103,10 @@ export class MailChannel implements Channel<MailResult> {
     return this.#context.log.submit(saveMailProgress, checkpoint, { waitLocal: true })
   }
 
-  /** A provider's limit holds for slow e-mails too. Without one, they must not delay the others. */
+  /**
+   * Returns the limit on concurrent SMTP connections. If the provider's limit is configured, slow
+   * transmissions count toward it too. Otherwise they don't count, so that they can't delay other e-mails.
+   */
   connectionLimit() {
     const given = this.#context.smtp()?.connectionsMax ?? null
     return { connectionsMax: given ?? smtpConnections.standard, countsSlow: given !== null }
@@ -108,8 +119,8 @@ export class MailChannel implements Channel<MailResult> {
   async prepare(reader: string, event: FeedEvent): Promise<Prepared<MailResult> | MailResult | 'skipped'> {
     const { composeMail, settings, logger } = this.#context
     const audience = toAudience(reader)
-    // The run's id is random, and a restored shop numbers its new events differently, so no other e-mail has
-    // this key.
+    // The Message-ID is derived from this key. The key is unique: the run's id is random, and a restored shop
+    // never reuses an event number.
     const key = `${settings.read(mailRunSetting).value?.id} ${event.number} ${audience}`
     try {
       const mail = await composeMail(event, audience)
@@ -123,8 +134,11 @@ export class MailChannel implements Channel<MailResult> {
   }
 
   /**
-   * Refuses an e-mail that is free to cause and exceeds a limit. The receipts of withdrawals have limits of
-   * their own, and an invoice takes a payment or staff.
+   * Applies the rate limits to e-mails that an anonymous visitor can trigger for free. Returns null to allow
+   * the e-mail, or a `limit` result to hold it back.
+   *
+   * E-mails about paid, shipped or staff-created orders are exempt. So are invoices, which require a payment
+   * or staff, and the receipts of withdrawals, which have limits of their own.
    */
   admit(reader: string, event: FeedEvent, to: string): MailResult | null {
     const { settings, clock } = this.#context
@@ -136,12 +150,14 @@ export class MailChannel implements Channel<MailResult> {
         ? !isCopy && matchesTypeFilter(['withdrawal', 'invoice'], event.type)
         : isPaidOrShipped(order) || isByStaff(order) || event.type === 'order.payment-requested'
     if (isExempt) {
-      // It was a customer's order after all, so a sale does not use up the limits.
+      // The order has turned out to be genuine, so stop counting its earlier e-mails. Otherwise real orders
+      // during a sale would use up the limits.
       if (order !== null)
         for (const kind of ['order', 'orderCopy'] as const) this.#limiters[kind].release(order.id, to)
       return null
     }
-    // The merchant's copies all go to one address, and use up the same quota at the provider.
+    // Don't apply the per-address limit to the merchant's copies, because they all go to one address. The
+    // hourly limit still applies, because the copies use up the same quota at the SMTP provider.
     const limits = {
       ...settings.read(mailSetting).value,
       ...(isCopy && { unverifiedPerAddressMax: Infinity }),
@@ -157,14 +173,17 @@ export class MailChannel implements Channel<MailResult> {
     if (delivery.problem === null) return 'accepted'
     const { limiter, id } = this.#findLimiter(reader, event)
     if (recipient !== null) limiter.release(id, recipient)
-    // Some servers refuse a host with the same reply as an address, so another member tries too.
+    // Retry instead of giving up if the reply might be aimed at this sender's host. Without an enhanced
+    // status code, some servers refuse a host with the same reply as a bad address, so another member should
+    // try too.
     if (delivery.problem === 'recipient' && !isConclusive && findEnhancedCode(delivery.answer) === undefined)
       return 'rejected'
-    // The rest of a flood would otherwise use up the limits for days.
+    // Drop a rate-limited e-mail if its order was canceled or refused. Otherwise the backlog from a flood of
+    // fake orders would use up the limits for days.
     return delivery.problem === 'limit' && this.#isVoidOrder(event) ? 'skipped' : outcomes[delivery.problem]
   }
 
-  /** Sends an e-mail that belongs to no event, once. */
+  /** Makes one attempt to send a test e-mail, and adds the attempt to the delivery history. */
   async sendTest(mail: Mail): Promise<MailDelivery> {
     const { clock, nodeConfig } = this.#context
     const startedAtMs = clock.monotonicMs()
@@ -210,7 +229,10 @@ export class MailChannel implements Channel<MailResult> {
     return order !== null && !isSale(order.status)
   }
 
-  /** Returns the client that caused an e-mail, if it is known. A canceled order has none. */
+  /**
+   * Returns the id of the client (the visitor) whose request caused an e-mail, or null if it is unknown, as
+   * it is for a canceled order.
+   */
   #findClient({ type, subject }: FeedEvent): string | null {
     const { shop } = this.#context.stores
     if (type === 'mail.queued') return this.#findQueued({ type, subject })?.client ?? null
@@ -221,7 +243,10 @@ export class MailChannel implements Channel<MailResult> {
     return declared?.findClient?.(shop, { type, subject }) ?? null
   }
 
-  /** Returns the limiter that may count an e-mail, and the id under which it does. */
+  /**
+   * Returns the rate limiter that is responsible for an e-mail, and the id under which that limiter counts
+   * the e-mail.
+   */
   #findLimiter(reader: string, { type, subject, number }: FeedEvent): { limiter: MailLimiter; id: string } {
     const { order, account, subscription, orderCopy, withdrawalCopy } = this.#limiters
     if (reader === 'subscribers') return { limiter: subscription, id: String(number) }
@@ -236,8 +261,9 @@ export class MailChannel implements Channel<MailResult> {
   }
 
   /**
-   * Renders an e-mail's documents, and derives its Message-ID from `key`. That is a hash, so it does not
-   * reveal the shop's volume.
+   * Prepares an e-mail for transmission: renders its documents as attachments, and adds the sender address
+   * and the Message-ID. The Message-ID is a hash of `key`, so it does not reveal the event number, and with
+   * it the shop's volume.
    */
   async #complete(
     { documents = [], ...mail }: Mail,

@@ -2,7 +2,7 @@ import type { DeliveryOutcome } from '#node/shop/events/delivery/queue.ts'
 import type { SmtpResponse } from './port.ts'
 import type { MailProblem } from './status.ts'
 
-/** What each problem means for the queue. */
+/** Maps each reason for a failed attempt to the outcome that the delivery queue acts on. */
 export const outcomes: { readonly [problem in MailProblem]: DeliveryOutcome } = {
   'no-smtp': 'unavailable',
   'no-sender': 'unavailable',
@@ -18,15 +18,18 @@ export const outcomes: { readonly [problem in MailProblem]: DeliveryOutcome } = 
   copy: 'undeliverable',
 }
 
-/** Reply codes (RFC 5321, RFC 4954) that concern the session, at whichever command they arrive. */
+/**
+ * SMTP reply codes (RFC 5321, RFC 4954) that indicate a problem with the whole session, whichever command
+ * they answer.
+ */
 const sessionProblems: { readonly [status: number]: MailProblem } = { 421: 'connection', 530: 'login' }
 /** The reply codes for a bad recipient, from a server without enhanced status codes. */
 const badRecipientStatuses: ReadonlySet<number> = new Set([501, 550, 551, 552, 553])
 /** The enhanced status codes (RFC 3463) for a bad address or mailbox. 5.1.7 and 5.1.8 concern the sender. */
 const badRecipientCode = /^5\.(1\.([0-46]|10)|2\.[0-2]|6\.7)$/
 /**
- * Many servers report a refused sender, a missing login or a used-up quota only in their reply to the
- * recipient.
+ * Matches replies that blame the sender. Many servers report a refused sender, a missing login or an
+ * exhausted quota only in their reply to the `RCPT TO` command, where it looks like a bad recipient.
  */
 const blamesSender =
   /sender|sending|relay(?! recipient table)|authenticat|authoriz|\bauth\b|log ?in|spam|block|limit|verif/i
@@ -54,7 +57,8 @@ function isBadRecipient(status: number, text: string): boolean {
 export function classifyResponse({ failedAt, status, text }: SmtpResponse): MailProblem | null {
   if (failedAt === null || failedAt === 'copy' || failedAt === 'connection' || failedAt === 'tls')
     return failedAt
-  // RFC 3207 and RFC 4954: the server wants TLS first, whatever the password is.
+  // These replies mean that the server requires TLS before it accepts a login (RFC 3207, RFC 4954). Report a
+  // TLS problem, because the password is not the cause.
   if (status === 538 || (status === 530 && /STARTTLS/i.test(text))) return 'tls'
   const sessionProblem = sessionProblems[status ?? 0]
   if (sessionProblem !== undefined) return sessionProblem
@@ -62,6 +66,7 @@ export function classifyResponse({ failedAt, status, text }: SmtpResponse): Mail
   if (failedAt === 'login' || failedAt === 'sender') return isTemporary ? 'connection' : failedAt
   if (isTemporary) return 'deferred'
   if (failedAt === 'message') return 'policy'
-  // Without a reply code, the client found the address malformed.
+  // If there is no reply code, our own SMTP client rejected the address as malformed, which also counts as a
+  // bad recipient.
   return status === null || isBadRecipient(status, text) ? 'recipient' : 'policy'
 }

@@ -22,7 +22,8 @@ export const saveMailProgress = command('mail.checkpoint', {
   level: 1,
   body: createCheckpointSchema(mailReaders.length, failedMailsMax),
   result: z.boolean(),
-  // An e-mail that waits is checkpointed every second, and a restore discards this progress.
+  // Mark the command as housekeeping, so that it does not make a backup outdated. A waiting e-mail causes a
+  // checkpoint every second, and a restore discards this progress anyway.
   isHousekeeping: () => true,
   apply: ({ mail }: { readonly mail: ProgressTable }, checkpoint) => succeeded(mail.put(checkpoint)),
 })
@@ -32,7 +33,10 @@ const expiredPerCommandMax = 500
 type Rows = RecordRows &
   Pick<CoreRows, 'calendarMs'> & { readonly appendMailEvent: AppendEvent<typeof queuedEventTypes> }
 
-/** Queues an e-mail, unless one with this `id` is kept. `owner` comes from `toComparableEmail`. */
+/**
+ * Queues an e-mail of an extension, unless an e-mail with this `id` is already stored. `owner` is the
+ * recipient's address, normalized by `toComparableEmail`.
+ */
 export const queueMail = command('mail.queue', {
   level: 1,
   body: z.object({ id: text().min(1).max(64), owner: text().min(1).max(1_000), mail: queuedMailSchema }),
@@ -41,7 +45,8 @@ export const queueMail = command('mail.queue', {
     if (records.getHead(queuedKind, id) !== null) return succeeded(null)
     if (records.count(queuedKind) >= queuedCountsMax[mail.cause])
       return failed('conflict', 'extensions have queued too many emails in the last seven days')
-    // With escaped slashes, a stranger's text can't name an image, which a restore would then miss.
+    // Escape the slashes in the JSON, so that a stranger's text can't look like the URL of an image. Stored
+    // records are scanned for such URLs, and a restore would report the made-up image as missing.
     const json = JSON.stringify({ ...mail, queuedAtMs: rows.calendarMs() }).replaceAll('/', String.raw`\/`)
     const place = records.set({ kind: queuedKind, id, json }, position.index)
     appendMailEvent('mail.queued', records.personal.assign(place, owner, position))

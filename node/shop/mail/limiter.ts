@@ -5,8 +5,8 @@ import { LruMap } from '#util/lru.ts'
 import { defaultMailLimits, type MailSettings } from './mail.ts'
 
 /**
- * The most mailboxes, and clients, that are counted, at about 300 bytes each. The default limits reach 4,800
- * in a day.
+ * The most mailboxes, and the most clients, that a limiter tracks, at about 300 bytes each. With the default
+ * limits, at most 4,800 mailboxes get an e-mail in a day.
  */
 const mailboxesMax = 50_000
 
@@ -14,8 +14,8 @@ const mailboxesMax = 50_000
 type SlidingLog = Map<string, number>
 
 /**
- * Returns a key that is equal for the aliases of a mailbox, which differ in dots or after a `+`. It holds no
- * address.
+ * Returns a key that is the same for all aliases of a mailbox, such as `j.doe+shop@example.com` and
+ * `jdoe@example.com`. The key is a hash, so it contains no address.
  */
 function toMailboxKey(address: string): string {
   const email = toComparableEmail(address)
@@ -34,9 +34,11 @@ function hasCapacity(log: SlidingLog, startMs: number, max: number): boolean {
 }
 
 /**
- * Limits e-mails that an anonymous client can cause for free: for each mailbox, and per hour in all. Beyond
- * the hourly limit, as many again are reserved for clients that have none among the counted ones, so that one
- * client can't delay everybody else.
+ * Limits the e-mails that an anonymous client can trigger for free. There is a limit per mailbox, and an
+ * hourly limit on the total.
+ *
+ * Once the hourly limit is reached, a reserve of the same size remains for clients that have caused no e-mail
+ * in the last hour. So one client that floods the shop can't delay everybody else's e-mails.
  */
 export class MailLimiter {
   readonly #mailboxWindowMs: number

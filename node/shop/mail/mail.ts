@@ -5,8 +5,8 @@ import type { Setting } from '#node/shop/settings/setting.ts'
 import { text } from '#util/id-schemas.ts'
 
 /**
- * Who an e-mail is for. Each audience reads the event feed on its own, so one's failure never repeats the
- * other's e-mail.
+ * Who an e-mail is for. Each audience reads the event feed separately, so retrying the merchant's e-mail
+ * never repeats the customer's, and vice versa.
  */
 export const audiences = ['customer', 'merchant'] as const
 /** Who an e-mail is for. */
@@ -40,7 +40,8 @@ export type Mail = {
   readonly attachments: readonly Attachment[]
   readonly documents?: readonly MailDocument[]
   /**
-   * Set on the alert that tells the owners that the shop was replaced or is on hold, and sends nothing else.
+   * Set on the alert that tells the owners that this cluster was replaced (by a restore or recovery) or is on
+   * hold (waiting for `souk recover`). In those states the cluster sends no other e-mail.
    */
   readonly isSentDespite?: 'replaced' | 'on-hold'
 }
@@ -57,7 +58,7 @@ const mailAddressLengthMax = 254
 
 /** The limits on e-mails to unverified addresses, unless the merchant sets others. */
 export const defaultMailLimits = { unverifiedPerAddressMax: 10, unverifiedPerHourMax: 100 } as const
-/** The highest such limit. It bounds the limiter's memory. */
+/** The highest value that the merchant may set for those limits. It bounds the limiter's memory. */
 export const mailLimitMax = 100_000
 const limitSchema = z.int().min(1).max(mailLimitMax).optional()
 
@@ -73,8 +74,8 @@ const mailSettingsSchema = z.object({
 export type MailSettings = z.infer<typeof mailSettingsSchema>
 
 /**
- * The setting that stores the merchant's e-mail addresses. The SMTP server is a flag, because its URL holds a
- * password.
+ * The setting that stores the merchant's e-mail addresses. The SMTP server is a command-line flag instead,
+ * because its URL contains a password, and settings end up in backups.
  */
 export const mailSetting: Setting<MailSettings> = {
   name: 'mail',
@@ -82,7 +83,10 @@ export const mailSetting: Setting<MailSettings> = {
   initial: { senderAddress: null, merchantAddress: null },
 }
 
-/** The run of both audiences, or null while e-mail is off. As a setting it is known to every node. */
+/**
+ * The current period of e-mail delivery (its id, and the event after which it began), or null while e-mail is
+ * off. It is stored as a setting so that every node knows it.
+ */
 export const mailRunSetting: Setting<Run | null> = {
   name: 'mail-run',
   isAudited: false,

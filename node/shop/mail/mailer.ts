@@ -25,7 +25,7 @@ import { watchMail } from './troubles.ts'
 const resendTimeoutMs = 5_000
 const testText = 'This is a test email from your shop. Its SMTP server and sender address work.'
 
-/** Sends the shop's e-mails when the primary says so, and reports on them from any node. */
+/** Sends the shop's e-mails, as scheduled by the primary, and reports their status from any node. */
 export class MailService {
   readonly previews: MailPreviews
   readonly #context: MailContext
@@ -63,8 +63,10 @@ export class MailService {
   }
 
   /**
-   * Queues an e-mail, once for each `key` and recipient within seven days.
-   * @throws `conflict` if too many are kept, `no-primary`, `outcome-unknown`
+   * Queues an extension's e-mail. Further calls with the same `key` and recipient within seven days have no
+   * effect.
+   *
+   * @throws `conflict` if too many e-mails are stored, `no-primary`, `outcome-unknown`
    */
   async queue(key: string, mail: QueuedMail): Promise<void> {
     const owner = toComparableEmail(mail.to)
@@ -90,8 +92,8 @@ export class MailService {
   }
 
   /**
-   * Returns true if new events get their e-mails: at once, or as soon as the SMTP server works. It reads no
-   * other node.
+   * Returns true if e-mail is switched on, so that new events get their e-mails, either immediately or as
+   * soon as the SMTP server works. It reads only local data.
    */
   isOn(): boolean {
     return this.#context.settings.read(mailRunSetting).value !== null
@@ -103,15 +105,15 @@ export class MailService {
   }
 
   /**
-   * Returns true if this node has an SMTP server and a sender address. Unlike `isOn`, that takes no log
-   * entry.
+   * Returns true if this node has an SMTP server and a sender address. Unlike `isOn`, this does not depend on
+   * a log entry having switched e-mail on.
    */
   canSend(): boolean {
     const { smtp, settings } = this.#context
     return smtp() !== null && settings.read(mailSetting).value.senderAddress !== null
   }
 
-  /** Asks all members about e-mail. */
+  /** Returns the state of e-mail in the whole cluster, collected from all live members. */
   async status(): Promise<MailStatus> {
     const reports = [this.#report(), ...(await collectReports(this.#context, mailReportRpc, {}))]
     const isOn = this.isOn()
@@ -136,8 +138,8 @@ export class MailService {
   }
 
   /**
-   * Makes one attempt to send an e-mail from this node, and returns whether it was accepted. No queue or
-   * preview has it.
+   * Makes one attempt to send an e-mail from this node, and returns whether it was accepted. The e-mail
+   * bypasses the queue, so it is not retried and can't be previewed.
    */
   async sendOnce(mail: Mail): Promise<boolean> {
     const { problem, answer } = await this.#channel.sendOnce(mail)
@@ -183,7 +185,10 @@ export class MailService {
     return { id: random.bytes(16).toHex(), after: next }
   }
 
-  /** Starts the run at the end of the feed, if this node has an SMTP server. */
+  /**
+   * Switches e-mail on if it is off and this node has an SMTP server. Delivery starts at the current end of
+   * the event feed, so older events get no e-mail.
+   */
   #switchOn(): void {
     const { smtp, members, settings, logger } = this.#context
     if (this.#isSwitchingOn || smtp() === null || this.isOn() || !members.selfIsMember()) return
@@ -208,7 +213,8 @@ export class MailService {
     if (primary === null || (this.#configuration?.smtp === smtp && this.#configuration.revision === revision))
       return
     this.#configuration = { smtp, revision }
-    // If the request is lost, the backoff ends by itself.
+    // Ask the primary to retry the failed e-mails now, with the new configuration. A lost request does no
+    // harm: the e-mails are then retried when their backoff ends.
     if (smtp !== null) void rpc.tryRequest(primary.id, retryMailRpc, {}, { timeoutMs: resendTimeoutMs })
   }
 

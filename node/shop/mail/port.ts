@@ -5,7 +5,10 @@ export type OutgoingMail = Omit<Mail, 'documents'> & { readonly from: string; re
 
 /** How an SMTP transaction ended. */
 export type SmtpResponse = {
-  /** The step that failed, or null if the server accepted the e-mail. A copy of the shop takes no step. */
+  /**
+   * The step that failed, or null if the server accepted the e-mail. `copy` means that nothing was attempted,
+   * because this cluster is a restored copy of the shop, which must not send e-mail.
+   */
   readonly failedAt: 'copy' | 'connection' | 'tls' | 'login' | 'sender' | 'recipient' | 'message' | null
   /** The SMTP reply code, or null if there was no reply. */
   readonly status: number | null
@@ -13,7 +16,10 @@ export type SmtpResponse = {
   readonly text: string
 }
 
-/** The time limit for one e-mail, which also ends a server that keeps sending a byte at a time. */
+/**
+ * The total time limit for sending one e-mail. It also cuts off a server that keeps the connection alive by
+ * sending a byte at a time.
+ */
 export const sendTimeoutMs = 60_000
 /** How many connections the whole cluster uses by default, and at most. Postmark allows ten. */
 export const smtpConnections = { standard: 9, max: 30 } as const

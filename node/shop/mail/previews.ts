@@ -7,7 +7,10 @@ import { defineMailEventsQuery, eventsPerQuery } from './messages.ts'
 
 /** Feed rows that one query scans, which takes a few milliseconds. */
 const rowsPerQuery = 2_000
-/** A page ends after this many queries, even if a large import has left no e-mail among their rows. */
+/**
+ * A page ends after this many queries, even if it is still empty. That happens when a large import has filled
+ * the feed with events that have no e-mail.
+ */
 const queriesPerPageMax = 25
 /** A page ends once it has this many e-mails. */
 const mailsPerPageMin = 15
@@ -30,7 +33,9 @@ export class MailPreviews {
   }
 
   /**
-   * Returns the e-mails of the events before a number, newest first. `next` continues.
+   * Returns the e-mails of the events before the number `before`, newest first. Pass the result's `next` to
+   * get the following page.
+   *
    * @throws SoukError `no-primary`
    */
   async list(before = Number.MAX_SAFE_INTEGER): Promise<Page<Preview>> {

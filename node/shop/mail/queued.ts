@@ -1,6 +1,7 @@
 /**
- * The e-mails that extensions queue. No event of Souk's describes them, so each is stored as a personal
- * record of its recipient, which is exported and erased like any other. The event `mail.queued` names it.
+ * The e-mails that extensions queue. Unlike Souk's own e-mails, they can't be rendered from an event, so
+ * their content is stored. Each is a personal record of its recipient, which is exported and erased like
+ * other personal data. The event `mail.queued` refers to that record.
  */
 
 import { z } from 'zod'
@@ -8,14 +9,27 @@ import type { RecordsTable } from '#node/shop/records/records-table.ts'
 import { dayMs } from '#util/durations.ts'
 import { text } from '#util/id-schemas.ts'
 
-/** The dot keeps `records.write` from changing it, and with the colon, no cache of settings follows it. */
+/**
+ * The record kind of queued e-mails. `records.write` rejects kinds with a dot, so only this module's commands
+ * can change them. The colon marks the kind as not built-in, so queuing an e-mail invalidates nothing that
+ * depends on the settings.
+ */
 export const queuedKind = 'souk.mail:queued'
-/** How long an e-mail is kept, and so how long its id is remembered. */
+/**
+ * How long a queued e-mail is stored. During that time, another e-mail with the same id is ignored as a
+ * duplicate.
+ */
 export const queuedLifetimeMs = 7 * dayMs
-/** An e-mail is refused while this many are kept. So a flood leaves room for those of a better cause. */
+/**
+ * A new e-mail is refused if this many e-mails (of any cause) are stored. The limit depends on the new
+ * e-mail's cause, so a flood caused by visitors leaves room for e-mails about purchases.
+ */
 export const queuedCountsMax = { visitor: 10_000, shop: 30_000, purchase: 50_000 }
 
-/** The subject of `mail.queued` is the erasure id of the e-mail's record. */
+/**
+ * The event type for a queued e-mail. Its subject is the erasure id of the e-mail's record: an opaque id that
+ * reveals nothing about the recipient.
+ */
 export const queuedEventTypes = ['mail.queued'] as const
 
 /** An e-mail without the shop's header and footer. */
@@ -38,7 +52,7 @@ export function findQueuedMail(records: RecordsTable, subject: string): QueuedMa
   return JSON.parse(records.personal.get(subject)?.json ?? 'null') as StoredMail | null
 }
 
-/** Returns the ids of the oldest e-mails, as far as they have expired at `nowMs`. */
+/** Returns the ids of the e-mails that have expired at `nowMs`, among the `limit` oldest. */
 export function listExpiredMails(records: RecordsTable, nowMs: number, limit: number): string[] {
   const isExpired = (id: string): boolean =>
     (JSON.parse(records.getJson(queuedKind, id)!) as StoredMail).queuedAtMs + queuedLifetimeMs <= nowMs

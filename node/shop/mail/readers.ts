@@ -1,6 +1,7 @@
 /**
- * The readers of the feed. Customers have five, so that no e-mail waits behind a backlog of PDFs or of
- * requests to subscribe or of an extension's e-mails, and no password reset behind a sale.
+ * The readers of the event feed that send e-mail. Each reader has its own queue. E-mails to customers are
+ * split among five readers, so that a backlog of one kind (invoice PDFs, subscription requests, an
+ * extension's e-mails, or the orders of a sale) does not delay the others, such as password resets.
  */
 
 import type { ReaderState } from '#node/shop/events/delivery/delivery.ts'
@@ -23,7 +24,7 @@ export function toAudience(reader: string): Audience {
   return reader === 'merchant' ? 'merchant' : 'customer'
 }
 
-/** Returns the states of two readers as that of one queue. */
+/** Combines the delivery states of two readers into one, for display as a single queue. */
 export function mergeStates(one: ReaderState, other: ReaderState): ReaderState {
   const earliest = (field: 'oldestAt' | 'failingSince'): string | null =>
     [one[field], other[field]].filter((at) => at !== null).toSorted()[0] ?? null

@@ -38,7 +38,7 @@ export type MailDelivery = z.infer<typeof mailDeliverySchema>
 
 /** The state of e-mail in the whole cluster. */
 export type MailStatus = {
-  /** True from the first start of a node with an SMTP server. Later events get their e-mails. */
+  /** True once any node has started with an SMTP server. Only events after that moment get e-mails. */
   readonly isOn: boolean
   /** The nodes that responded, and whether each has an SMTP server. */
   readonly nodes: readonly { readonly node: string; readonly hasSmtp: boolean }[]

@@ -7,14 +7,19 @@ import { outcomes } from './classify.ts'
 import { toAudience } from './readers.ts'
 import type { MailProblem } from './status.ts'
 
-/** How long a former primary reports the cause that it knew. By then the next one knows it too. */
+/**
+ * How long a former primary keeps reporting the cause of failure that it last saw. By then the new primary
+ * has made its own attempts, and reports the cause itself.
+ */
 const handOverMs = minuteMs
-/** A server that refuses this many e-mails by its policy, and accepts none, has blocked the shop. */
+/**
+ * If the server refuses this many e-mails by policy and accepts none, it is assumed to have blocked the shop.
+ */
 const refusedMailsMin = 3
 
 /**
- * Returns why a reader's e-mails fail, or null if that may be due to their recipients. Anybody can order with
- * an address that the server defers, and must not raise an alert that way.
+ * Returns why a reader's e-mails fail, or null if the recipients may be the cause. Otherwise anybody could
+ * raise an alert by ordering with an address that the SMTP server defers.
  */
 function findCause(channel: MailChannel, { name, active, deferredCount }: Progress): MailProblem | null {
   const audience = toAudience(name)

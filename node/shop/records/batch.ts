@@ -10,18 +10,27 @@ import { productIdsKind, toProductId } from './product-ids.ts'
 import type { RecordsTable } from './records-table.ts'
 import type { Replica } from './replica.ts'
 
-/** Is told that a record gets another id, or is deleted if `to` is null. It may add changes to the batch. */
+/**
+ * A callback for when a record's id changes from `from` to `to`, or the record is deleted (`to` is null). It
+ * may add changes to the batch, to update references to the record.
+ */
 export type Follower = (batch: Batch, from: string, to: string | null) => void
 
-/** How a put relates to what is stored. */
+/** Options for `Batch.put`. */
 export type PutOptions = {
-  /** The record's id until now, if the put may change it. */
+  /** The record's current id, if the put may rename the record. */
   readonly previousId?: string | undefined
-  /** The revision that the record must have, or null for any. A put that is already in effect succeeds. */
+  /**
+   * The revision that the record must have, or null for any. The check is skipped if the record already has
+   * the new value, so a retry succeeds.
+   */
   readonly revision?: number | null | undefined
   /** Refuses to replace a different record with this id. */
   readonly isNew?: boolean | undefined
-  /** Moves the record to this place, from 1. Without it, the record stays in its place, or goes last. */
+  /**
+   * Moves the record to this position in its list, counted from 1. By default, an existing record keeps its
+   * position, and a new record goes last.
+   */
   readonly position?: number | undefined
 }
 
@@ -52,8 +61,11 @@ function validate<Value>({ schema }: Codec<Value>, value: Value): Value {
 }
 
 /**
- * The changes of one log entry, and the revisions on which they depend. Its methods change nothing yet.
- * They throw `invalid-request` for a value that its schema rejects, and `precondition-failed`.
+ * Collects changes to records that are committed together as one log entry, and the revisions on which they
+ * depend. Its methods only stage changes; `RecordService.write` commits them.
+ *
+ * They throw `invalid-request` for a value that its schema rejects, and `precondition-failed` for an outdated
+ * revision.
  */
 export class Batch {
   readonly #context: BatchContext
@@ -65,7 +77,9 @@ export class Batch {
     this.#context = context
   }
 
-  /** Returns a value with the changes of this batch, or undefined. */
+  /**
+   * Returns a record's value including the changes staged in this batch, or undefined if it does not exist.
+   */
   get<Value>(codec: Codec<Value>, id: string): Value | undefined {
     const pending = this.#pending.get(`${codec.kind}/${id}`) as Pending<Value> | undefined
     return pending === undefined ? this.#context.getReplica(codec).read(id).value : pending.after
@@ -100,7 +114,8 @@ export class Batch {
   }
 
   /**
-   * Deletes a record if it has `revision`, or whatever its revision if that is null. Returns if it exists.
+   * Deletes a record, and returns whether it existed. If `revision` is not null, the record must have that
+   * revision.
    */
   delete<Value>(kind: RecordKind<Value>, id: string, revision: number | null = null): boolean {
     const current = this.#context.getReplica(kind).read(id)
@@ -112,8 +127,10 @@ export class Batch {
   }
 
   /**
-   * Makes `values` the records of a kind, in this order. Only those that differ are written. `revision` is
-   * that of the kind, as in `PutOptions`. `previousIds` has the former id of each record that gets a new one.
+   * Replaces all records of a kind with `values`, in this order. Only the records that differ are written.
+   *
+   * `revision` is the expected revision of the whole kind, or null for any. `previousIds` maps the new id of
+   * each renamed record to its old id.
    */
   replaceAll<Value>(
     kind: RecordKind<Value>,
@@ -125,7 +142,8 @@ export class Batch {
     const wanted = values.map((value) => previousIds.get(getId(kind, value)) ?? getId(kind, value))
     const stored = new Set(this.#context.table.list(kind.kind).map(({ id }) => id))
     for (const id of stored.difference(new Set(wanted))) this.delete(kind, id)
-    // The stored records that have no place yet. They follow those that have, in their old order.
+    // The remaining stored records that the loop below has not reached yet, in their old order. A record
+    // needs an explicit position only if it is not the first of these, so unmoved records are not rewritten.
     const unplaced = new Set(
       [...stored].filter((id) => this.#pending.get(`${kind.kind}/${id}`) === undefined),
     )
@@ -143,7 +161,10 @@ export class Batch {
     return this.#newestRead
   }
 
-  /** Makes the batch depend on a revision. Every read while the batch is being built calls it. */
+  /**
+   * Adds a precondition: the batch commits only if this revision is still current. Every read of a record
+   * calls this while the batch is being built.
+   */
   require(condition: Condition, readRevision = 0): void {
     this.#newestRead = Math.max(this.#newestRead, readRevision)
     const { kind, id, naming } = condition
@@ -166,7 +187,8 @@ export class Batch {
         'too-large',
         withValues('one request can change at most {count} URLs', { count: renamesMax }),
       )
-    // The revision of a kind covers its records.
+    // Omit the conditions on single records if the batch also has a condition on their whole kind, which
+    // implies them.
     const isNeeded = ({ kind, id, naming }: Condition): boolean =>
       (id ?? naming) === undefined || !this.#conditions.has(kind)
     return {
@@ -206,7 +228,8 @@ export class Batch {
     if (products.size > 0)
       this.require({ kind: productIdsKind, revision: table.kindRevision(productIdsKind) })
     const whole = JSON.stringify(stored)
-    // A value that shrinks is never refused, so that a deletion can always take its references along.
+    // Check the size limit only if the value is new or grows. A value that shrinks is always accepted, so
+    // that deleting a record can always remove the references to it from other records.
     if (before === undefined || JSON.stringify(after).length > JSON.stringify(before).length)
       requireFits({ name: countMax === undefined ? id : `${plural}/${id}`, isLarge: codec.isLarge }, whole)
     const pick = (isDetail: boolean): string => {

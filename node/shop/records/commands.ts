@@ -11,20 +11,23 @@ import type { RecordRows, RecordsTable } from './records-table.ts'
 
 /** The kind of the rows that hold settings. */
 export const settingsKind = 'settings'
-/** The most changed ids of one command that leave redirects. They must fit one page of that change stream. */
+/**
+ * The most records with a public URL that one command may rename. Each rename creates a redirect, and the
+ * redirects of one log entry must fit into one page when they are replicated.
+ */
 export const renamesMax = 100
 
 const namePattern = /^[a-z][a-z-]{0,39}$/
-/** The kind of an extension is its name, a colon, and the name of its list. */
+/** The valid names of a kind. An extension's kinds have the form `EXTENSION:LIST`. */
 const kindPattern = /^(?=.{1,40}$)[a-z][a-z0-9-]*(:[a-z][a-z0-9-]*)?$/
 const idSchema = text().min(1).max(255)
 const jsonSchema = text().max(largeSettingSizeBytesMax)
 
 const conditionSchema = z.object({
   kind: text().max(40),
-  /** Without it, `revision` is that of the kind. */
+  /** The record that must have `revision`. Without an id, the condition applies to the whole kind. */
   id: text().optional(),
-  /** Narrows a kind to the records that name this product id. See `describeNaming`. */
+  /** Narrows the condition to the records of the kind that refer to this product id. See `describeNaming`. */
   naming: z.object({ product: text(), count: z.int().min(0) }).optional(),
   /** 0 for a record that must not exist. */
   revision: z.int().min(0),
@@ -36,20 +39,25 @@ const changeSchema = z
   .object({
     kind: text().regex(kindPattern),
     id: idSchema,
-    /** The record's id until now, if that was another. */
+    /** The record's old id, if this change renames it. */
     previousId: idSchema.optional(),
     /** Null deletes the record. */
     json: jsonSchema.nullable(),
     details: jsonSchema.optional(),
     products: z.array(text()).optional(),
-    /** The address of the person whose record it is, from `toComparableEmail`. */
+    /**
+     * For a personal record: the e-mail address of the person that it belongs to, normalized by
+     * `toComparableEmail`.
+     */
     owner: text().min(1).max(1_000).optional(),
     /** The record's new place, from 1, after the earlier changes of the command. */
     position: z.int().min(1).optional(),
-    /** The most records of the kind, and what the error calls them. */
+    /** The maximum number of records of the kind, and the plural noun for the error message. */
     limit: z.object({ countMax: z.int().min(1), plural: text().max(60) }).optional(),
   })
-  // The state machine trusts the settings that have a dot in their names. Each has a command of its own.
+  // Reject setting names that contain a dot, and renames of settings. The state machine relies on the
+  // contents of settings with a dot in their name, so each of them can be changed only by its own, validating
+  // command.
   .refine(
     ({ kind, id, previousId = id }) => kind !== settingsKind || (namePattern.test(id) && previousId === id),
     'not the name of a setting',
@@ -60,7 +68,9 @@ export type Change = z.infer<typeof changeSchema>
 const bodySchema = z.object({
   conditions: z.array(conditionSchema).max(2 * changesMax),
   changes: z.array(changeSchema).max(changesMax),
-  /** The pages that have moved, for the module `redirects`. */
+  /**
+   * The records with a public URL whose id has changed. The `redirects` module creates a redirect for each.
+   */
   renames: z.array(z.object({ prefix: text().max(100), from: idSchema, to: idSchema })).max(renamesMax),
   audit: z.array(auditedSchema).max(changesMax),
   isHousekeeping: z.boolean(),
@@ -79,7 +89,8 @@ function isMet(records: RecordsTable, { kind, id, naming, revision }: Condition)
 }
 
 /**
- * Returns why the changes of one kind can't be applied, or null. Changes that add no record meet any limit.
+ * Returns why the changes of one kind can't be applied (duplicate ids, or too many records), or null. The
+ * limit on the number of records is checked only if the changes increase that number.
  */
 function checkKind(records: RecordsTable, kind: string, changes: Change[]): ApplyOutcome<never> | null {
   const has = (id: string): boolean => records.getHead(kind, id) !== null

@@ -1,4 +1,7 @@
-/** The declaration of a kind of records. */
+/**
+ * Declares kinds of records. A record is one item in a list that the merchant maintains, such as a collection
+ * or a page. Its kind describes the list.
+ */
 
 import type { z } from 'zod'
 import { describeChange, type Audited, type SecretFields } from '#util/audit.ts'
@@ -12,13 +15,19 @@ export type Codec<Value> = {
   readonly isDivisible?: boolean | undefined
   /** Raises the size limit to `largeSettingSizeBytesMax`. */
   readonly isLarge?: boolean | undefined
-  /** Set if an idle shop changes it too. Such a change does not make a backup outdated. */
+  /**
+   * Set if the value also changes in an idle shop, without anybody's action. Such changes don't make a backup
+   * count as outdated.
+   */
   readonly isHousekeeping?: boolean | undefined
   readonly detailFields?: readonly string[]
   readonly countMax?: number
   readonly plural?: string
   readonly urlPrefix?: string | undefined
-  /** Returns the e-mail address of the person whose record it is. It is then erased with that person. */
+  /**
+   * Returns the e-mail address of the person that the record belongs to. If this is set, erasing that
+   * person's data also deletes the record.
+   */
   getOwner?(this: void, value: Value): string
   /** Returns `value` with `map` applied to each product handle in it. It must change nothing else. */
   mapProducts?(this: void, value: Value, map: (handle: string) => string): Value
@@ -52,21 +61,28 @@ type Definition<Value, Detail, Fields> = {
   /** The field that identifies a record. A write may change it. */
   readonly idField: TextField<Value>
   readonly countMax: number
-  /** The fields of which the audit log says only that they have changed. */
+  /** The fields whose values are left out of the audit log, which only says that they have changed. */
   readonly secretFields: SecretFields<Field<NoInfer<Fields>>>
-  /** The large fields. They are stored apart, and `list` does not read them. */
+  /**
+   * Large fields, such as a page's text. They are stored in a separate column, and `list` does not read them.
+   */
   readonly detailFields?: readonly Detail[]
   /**
-   * The field with the handle or the handles of products. They are stored by id, so they follow a changed
-   * handle. Like the `detailFields`, it is not part of a summary.
+   * The field that holds a product handle or a list of handles. The products are stored by id, so the field
+   * stays correct when a product's handle changes. Like the `detailFields`, this field is not part of a
+   * summary.
    */
   readonly productsField?: Detail
   /** Set if each record has a page at `PREFIX/ID`. A changed id then leaves a redirect. */
   readonly urlPrefix?: string
-  /** Set if an idle shop changes the records too. They are not audited, and make no backup outdated. */
+  /**
+   * Set if the records also change in an idle shop, without anybody's action. Such changes are not audited,
+   * and don't make a backup count as outdated.
+   */
   readonly isHousekeeping?: boolean
   /**
-   * Returns what the audit log calls a record, and the fields that it compares. By default, its id and all.
+   * Returns the record's name in the audit log, and the fields whose changes are logged. The defaults are the
+   * record's id and all its fields.
    */
   readonly toAudited?: (value: Value) => { readonly subject: string; readonly fields: Fields }
 }

@@ -8,20 +8,20 @@ export const changesMax = 2_000
 const rowSchema = z.object({
   kind: text(),
   slot: z.int().min(0),
-  /** Null in a tombstone, whose texts are empty. */
+  /** Null in a tombstone (the row of a deleted record), which has no content. */
   id: text().nullable(),
   revision: z.int().min(0),
   position: text(),
   json: text(),
   /** The JSON of the `detailFields`, or empty. */
   details: text(),
-  /** The ids of the products that the record names. */
+  /** The ids of the products that the record refers to. */
   products: z.array(text()),
 })
 /** A row of the table `records`, with its references. */
 export type RecordRow = z.infer<typeof rowSchema>
 
-/** Replicates records and settings to non-voters. Operators know them all as settings. */
+/** Replicates records and settings to non-voters. Status output calls both of them "settings". */
 export const recordChanges = tableChanges({
   kind: 'settings',
   label: 'settings and API keys',

@@ -10,7 +10,8 @@ export const recordsModule = defineModule({
   tables: { records: 'every-node', record_products: 'every-node', personal_records: 'voters' },
   migrations: {
     shop: [
-      // Without rowids, SQLite would read a large row whole whenever it compares that row's key.
+      // `records` is deliberately not a WITHOUT ROWID table: SQLite would then read a whole large row
+      // whenever it compares that row's key.
       `CREATE TABLE records (
         kind TEXT NOT NULL,
         slot INTEGER NOT NULL,

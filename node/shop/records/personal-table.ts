@@ -8,7 +8,10 @@ import { personalPageLength } from './messages.ts'
 
 /** A page ends with the record that reaches this many characters. */
 const pageTextLengthMax = 500_000
-/** The id of the row that says that a record has left its owner since the last purge. */
+/**
+ * The id of a marker row. It exists if a personal record has been deleted or has changed its owner since the
+ * database files were last purged of deleted data.
+ */
 const unpurgedId = 'unpurged'
 
 /** A record that belongs to a person. `id` is its erasure id, and `json` has all of its fields. */
@@ -24,9 +27,11 @@ const select = `SELECT personal_records.id, kind, records.id AS recordId,
   FROM personal_records CROSS JOIN records USING (kind, slot)`
 
 /**
- * The table `personal_records`, which says whose a record is. So an erasure finds it without its declaration.
- * Each has an erasure id, which says nothing about the person. It has the form of an order's id, with which a
- * restore repeats an erasure.
+ * The table `personal_records`, which maps e-mail addresses to the records that belong to that person. An
+ * erasure can therefore find a record even if the extension that declared its kind has been removed.
+ *
+ * Each personal record has an erasure id, which reveals nothing about the person. It has the format of an
+ * order id, so it can be listed with the erased orders, whose erasure is repeated after a restore.
  */
 export class PersonalTable {
   readonly #connection: Connection
@@ -35,7 +40,10 @@ export class PersonalTable {
     this.#connection = connection
   }
 
-  /** Gives a record to an address from `toComparableEmail`, and returns its erasure id. */
+  /**
+   * Records that the record at `place` belongs to `emailKey` (an address normalized by `toComparableEmail`),
+   * and returns the record's erasure id.
+   */
   assign(place: Place, emailKey: string, { index, atMs }: EntryPosition): OrderId {
     const { kind, slot } = place
     const before = this.#find(place)
@@ -46,7 +54,10 @@ export class PersonalTable {
     return id as OrderId
   }
 
-  /** Forgets the owner of a record, if it has one. */
+  /**
+   * Removes the link between a record and its owner, if there is one, and notes that the database files need
+   * a purge.
+   */
   release(place: Place): void {
     const before = this.#find(place)
     if (before === undefined) return
@@ -63,7 +74,10 @@ export class PersonalTable {
     return this.#connection.one<Row>(`${select} WHERE personal_records.id = ?`, id) ?? null
   }
 
-  /** Returns the next records of an address, by erasure id. Only the page after the last is empty. */
+  /**
+   * Returns the next page of an address's records, ordered by erasure id. A page may be short; an empty page
+   * marks the end.
+   */
   page(emailKey: string, afterId: string): PersonalRecord[] {
     const sql = 'SELECT id FROM personal_records WHERE email_key = ? AND id > ? ORDER BY id LIMIT ?'
     const page: PersonalRecord[] = []
@@ -78,12 +92,15 @@ export class PersonalTable {
     return page
   }
 
-  /** Returns whether the files may still have the bytes of a deleted record, which no erasure would find. */
+  /**
+   * Returns whether the database files may still contain the bytes of a deleted personal record. An erasure
+   * can't find such a record by its owner any more.
+   */
   needsPurge(): boolean {
     return this.#connection.numbers('SELECT 1 FROM personal_records WHERE id = ?', unpurgedId).length > 0
   }
 
-  /** Call it in a command that starts a purge. */
+  /** Clears the flag that `needsPurge` reads. Call it in a command that starts a purge. */
   markPurged(): void {
     this.#connection.run('DELETE FROM personal_records WHERE id = ?', unpurgedId)
   }

@@ -1,13 +1,19 @@
 /**
- * The ids by which records name products. A handle is its own id until a rename, which swaps the ids of the
- * two handles. So each handle has exactly one id, also before its product exists and after it was deleted.
+ * The stable ids by which records refer to products. A handle is its own id until a product is renamed, which
+ * swaps the ids of the old and the new handle. For example, after `mug` is renamed to `cup`, the handle `cup`
+ * has the id `mug`, and the handle `mug` has the id `cup`.
+ *
+ * So each handle always has exactly one id, even before its product exists and after it was deleted.
  */
 
 import type { LogIndex } from '#util/ids.ts'
 import type { Stored } from './kind.ts'
 import type { RecordsTable, NamingRecord } from './records-table.ts'
 
-/** The kind with the ids of renamed handles. The dot keeps `records.write` from changing it. */
+/**
+ * The record kind that maps renamed handles to their ids. `records.write` rejects kinds with a dot, so it
+ * can't change these rows.
+ */
 export const productIdsKind = 'products.ids'
 const productHandlesKind = 'products.handles'
 
@@ -27,14 +33,18 @@ export function findProductHandle(table: RecordsTable, id: string): Stored<strin
 }
 
 /**
- * Lets a product keep its id under a new handle, in a command. It changes four rows. A product that no record
- * names instead takes the place of a deleted one with that handle.
+ * Moves a product's id from its old handle to its new handle, so that records keep referring to the product.
+ * Call it in a command. It writes four rows.
+ *
+ * There is one exception: if no record refers to the renamed product, but records still refer to a deleted
+ * product that had the new handle, the renamed product takes the deleted product's place in those records.
  */
 export function keepProductId(table: RecordsTable, from: string, to: string, index: LogIndex): void {
   const own = toProductId(table, from)
   const other = toProductId(table, to)
   const isReplacement = table.isNamed(other) && !table.isNamed(own)
-  // Unchanged ids are written too, so that a concurrent write that names the old handle runs again.
+  // Write the rows even if the ids stay the same. That raises their revision, so a concurrent write that
+  // still uses the old handle fails its precondition and is rebuilt.
   const pairs = [
     [to, isReplacement ? other : own],
     [from, isReplacement ? own : other],
@@ -46,8 +56,9 @@ export function keepProductId(table: RecordsTable, from: string, to: string, ind
 }
 
 /**
- * Returns what identifies a state of the records that name a product. Adding or changing one raises the
- * newest revision, and anything else lowers the count.
+ * Summarizes the records that refer to a product as their newest revision and their count. Any change to that
+ * set changes the summary: adding or editing a record raises the revision, and removing a record lowers the
+ * count.
  */
 export function describeNaming(records: readonly NamingRecord[]): { revision: LogIndex; count: number } {
   return {

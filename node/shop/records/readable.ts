@@ -1,4 +1,7 @@
-/** Reads a value that another release has written, as far as this one can. */
+/**
+ * Parses a value that another release of Souk has written, keeping as much of it as this release's schema
+ * accepts.
+ */
 
 import type { z } from 'zod'
 
@@ -11,7 +14,8 @@ function listRejected(issue: z.core.$ZodIssue): Path[] {
 }
 
 /**
- * Returns `value` without the parts at `paths`. A path to a missing field rejects the object that lacks it.
+ * Returns `value` without the parts at `paths`. If a path names a missing field, the whole object that lacks
+ * the field is removed.
  */
 function omit(value: unknown, paths: readonly Path[]): unknown {
   if (paths.length === 0) return value
@@ -24,8 +28,8 @@ function omit(value: unknown, paths: readonly Path[]): unknown {
 }
 
 /**
- * Parses JSON without the smallest parts that `schema` rejects: a field if it is optional, or else the item
- * of a list that has it. Returns undefined if nothing is left.
+ * Parses `value`, and drops the smallest parts that `schema` rejects: an invalid field if it is optional, and
+ * otherwise the list item that contains the field. Returns undefined if nothing is left.
  */
 export function parseReadable<Value>(schema: z.ZodType<Value>, value: unknown): Value | undefined {
   if (value === undefined) return undefined

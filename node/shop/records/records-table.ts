@@ -6,7 +6,7 @@ import type { RecordRow } from './messages.ts'
 import { PersonalTable } from './personal-table.ts'
 import { findPositionBetween } from './positions.ts'
 
-/** A page of the change stream ends with the log entry that reaches one of these limits. */
+/** A page of changed rows for non-voters ends with the log entry that reaches one of these limits. */
 const pageLimits = { rows: 100, sizeBytes: 256 * 1024 }
 /** The rows that `texts` reads at a time. */
 const textsPageSize = 10
@@ -16,10 +16,12 @@ export type RecordRows = ClusterRows & { readonly records: RecordsTable }
 
 /** Where a record is stored, and when it last changed. */
 type Head = Pick<RecordRow, 'slot' | 'revision' | 'position'>
-/** A record that names a product. */
+/** A record that refers to a product. */
 export type NamingRecord = Omit<Head, 'slot'> & { readonly id: string }
 
-/** What a command stores. `previousId` is the id until now. `position` counts from 1. */
+/**
+ * The input of `RecordsTable.set`. `previousId` is the old id of a renamed record. `position` counts from 1.
+ */
 type Write = Pick<RecordRow, 'kind' | 'json'> & {
   readonly id: string
   readonly previousId?: string | undefined
@@ -29,8 +31,9 @@ type Write = Pick<RecordRow, 'kind' | 'json'> & {
 }
 
 /**
- * The tables `records` and `record_products`. Non-voters copy rows by kind and slot. A deletion leaves a
- * tombstone in its slot, and the kind's next new record takes that slot. So tombstones need no expiry.
+ * The tables `records` and `record_products`. Each row occupies a numbered slot within its kind, and
+ * non-voters copy rows by kind and slot. A deletion leaves a tombstone in its slot, and the kind's next new
+ * record reuses that slot. So tombstones don't pile up, and need no expiry.
  */
 export class RecordsTable {
   readonly personal: PersonalTable
@@ -85,14 +88,14 @@ export class RecordsTable {
     return head && this.#connection.numbers(sql, kind, head.position)[0]!
   }
 
-  /** Returns the records that name a product, in the order of their slots. */
+  /** Returns the records of a kind that refer to a product, in the order of their slots. */
   listNaming(kind: string, productId: string): NamingRecord[] {
     const sql = `SELECT id, revision, position FROM record_products CROSS JOIN records USING (kind, slot)
       WHERE product = ? AND kind = ? AND id IS NOT NULL ORDER BY record_products.slot`
     return this.#connection.all(sql, productId, kind)
   }
 
-  /** Returns whether a record of any kind names a product. */
+  /** Returns whether a record of any kind refers to a product. */
   isNamed(productId: string): boolean {
     const sql = 'SELECT 1 FROM record_products WHERE product = ? LIMIT 1'
     return this.#connection.numbers(sql, productId).length > 0
@@ -105,7 +108,8 @@ export class RecordsTable {
   }
 
   /**
-   * Creates or replaces a record, in a command. Without a `position`, it stays in its place, or goes last.
+   * Creates or replaces a record. Call it only in a command. Without a `position`, an existing record keeps
+   * its position, and a new record goes last.
    */
   set({ kind, id, previousId = id, json, details = '', products = [], position }: Write, revision: LogIndex) {
     const head = this.getHead(kind, previousId)
@@ -115,16 +119,17 @@ export class RecordsTable {
     return { kind, slot }
   }
 
-  /** Deletes a record, in a command. */
+  /** Replaces a record with a tombstone. Call it only in a command. */
   delete(kind: string, id: string, revision: LogIndex): void {
     const slot = this.getHead(kind, id)?.slot
     if (slot === undefined) return
     this.personal.release({ kind, slot })
-    // A database whose column `json` holds anything but JSON counts as damaged.
+    // Store the JSON `null` in the tombstone, not an empty string. The integrity check treats a `json` column
+    // that holds invalid JSON as corruption.
     this.put({ kind, slot, id: null, revision, position: '', json: 'null', details: '', products: [] })
   }
 
-  /** Deletes the personal record with an erasure id, if there is one, in a command. */
+  /** Deletes the personal record with this erasure id, if there is one. Call it only in a command. */
   erase(erasureId: string, revision: LogIndex): void {
     const found = this.personal.get(erasureId)
     if (found !== null) this.delete(found.kind, found.recordId, revision)
@@ -148,7 +153,10 @@ export class RecordsTable {
     return findPositionBetween(before ?? read(`${others} ORDER BY position DESC LIMIT 1`)[0], after)
   }
 
-  /** Stores a row as it is. On a non-voter, it also replaces an outdated row with its id in another slot. */
+  /**
+   * Stores a row unchanged. On a non-voter, an outdated row with the same id may still exist in another slot,
+   * and is then removed.
+   */
   put({ kind, slot, id, revision, position, json, details, products }: RecordRow): void {
     const sql = `INSERT OR REPLACE INTO records (kind, slot, id, revision, position, json, details)
       VALUES (?, ?, ?, ?, ?, ?, ?)`
@@ -173,7 +181,7 @@ export class RecordsTable {
     return this.#newestBuiltIn.get()
   }
 
-  /** Returns the rows that the next log entries have changed, in log order. */
+  /** Returns the rows that were changed by the next log entries after `afterIndex`, in log order. */
   since(afterIndex: LogIndex, limit: number): RecordRow[] {
     const sizes = this.#connection.all<{ revision: LogIndex; sizeBytes: number }>(
       `SELECT revision, octet_length(json) + octet_length(details) AS sizeBytes FROM records

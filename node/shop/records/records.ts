@@ -18,7 +18,7 @@ import { Replica } from './replica.ts'
 
 /** How long to wait for a committed change to reach the local replica. */
 const localWaitMs = 2_000
-/** The most attempts at a write. An attempt is repeated if another writer came first. */
+/** The most attempts at a write. A write is retried if another write changed the records that it had read. */
 export const attemptsMax = 8
 /** The records that `readAll` parses in one turn of the event loop. */
 const recordsPerTick = 20
@@ -36,21 +36,22 @@ const personalQuery = query('records-of-person', {
 })
 
 /**
- * Reads records from the local replica, which normally lags by under a second, and changes them by the log.
+ * Reads records from the local replica, which normally lags by under a second, and writes them through the
+ * Raft log.
  */
 export class RecordService {
   /**
-   * Emitted in the caller's async context when a write of this node has committed, or may have. Housekeeping
-   * is left out.
+   * Emitted in the caller's async context when a write that this node proposed has committed, or may have. It
+   * is not emitted for housekeeping changes, which happen without anybody's action.
    */
   readonly written = new Emitter<[write: RecordsWrite]>()
   readonly #core: Core<RecordRows>
   readonly #changed = new Emitter()
   readonly #replicas = new WeakMap<object, Replica<unknown>>()
   readonly #followers = new Map<string, Follower[]>()
-  /** The batch that is being built. It depends on every read. */
+  /** The batch that is being built, if any. Every read in the meantime becomes one of its preconditions. */
   #batch: Batch | null = null
-  /** How often the local replica has changed. */
+  /** Counts the changes to the local replica. */
   #version = 0
   readonly #newest: Watermark
   readonly #puller: ChangePuller
@@ -86,7 +87,8 @@ export class RecordService {
   }
 
   /**
-   * Like `find`, but also has the revision of a row that this release can't parse. That is 0 without a row.
+   * Like `find`, but also returns the revision of a row that this release can't parse. If there is no row,
+   * the revision is 0.
    */
   read<Value>(codec: Codec<Value>, id: string): Stored<Value | undefined> {
     return this.#getReplica(codec).read(id)
@@ -103,7 +105,8 @@ export class RecordService {
   }
 
   /**
-   * Returns the ids of the records whose `productsField` has a handle, from an index. They are not sorted.
+   * Returns the ids of the records whose `productsField` contains this handle. They come from an index, and
+   * are not sorted.
    */
   listIdsWithProduct(kind: RecordKind<unknown>, handle: string): readonly string[] {
     return this.#getReplica(kind)
@@ -111,13 +114,15 @@ export class RecordService {
       .map(({ id }) => id)
   }
 
-  /** Like `list`, for the records whose `productsField` has a handle. */
+  /** Like `list`, but returns only the records whose `productsField` contains this handle. */
   listWithProduct<Summary>(kind: RecordKind<unknown, Summary>, handle: string): readonly Summary[] {
     return this.#getReplica(kind).listNamingSummaries(handle) as Summary[]
   }
 
   /**
-   * Returns the next personal records of any spelling of an address, of all kinds. See `PersonalTable`.
+   * Returns the next page of the personal records, of all kinds, that belong to an e-mail address. The
+   * address is normalized first. See `PersonalTable`.
+   *
    * @throws `no-primary`
    */
   async listPersonal(email: string, afterId = ''): Promise<{ items: PersonalRecord[]; needsPurge: boolean }> {
@@ -135,8 +140,9 @@ export class RecordService {
   }
 
   /**
-   * Returns all records with their details, over several turns of the event loop. The revision is the kind's
-   * at the start, so a write that names it fails if anything has changed since.
+   * Returns all records of a kind with their details, yielding to the event loop in between. The returned
+   * revision is the kind's revision at the start, so a write that requires it fails if anything has changed
+   * since.
    */
   async readAll<Value>(kind: RecordKind<Value>): Promise<Stored<Value[]>> {
     const revision = this.revision(kind)
@@ -204,7 +210,8 @@ export class RecordService {
   }
 
   /**
-   * A client may have seen a record or a revision at another node. So this one catches up before it refuses.
+   * Builds the batch. If that fails with an outdated revision or a missing record, catches up with the
+   * primary and tries once more. The client may have seen a newer state at another node.
    */
   async #buildCurrent<Result>(build: (batch: Batch) => Result) {
     try {
@@ -241,7 +248,7 @@ export class RecordService {
     return this.#core.stores.shop.records.newestIndex()
   }
 
-  /** Like `newestRevision`, without the records of extensions, on which nothing of Souk's own depends. */
+  /** Like `newestRevision`, but ignores the records of extensions, on which no built-in feature depends. */
   newestBuiltInRevision(): LogIndex {
     return this.#core.stores.shop.records.newestBuiltInIndex()
   }
@@ -253,7 +260,8 @@ export class RecordService {
   }
 
   /**
-   * Returns whether the local replica matched the primary's in the last 10 seconds, or the node is that new.
+   * Returns whether the local replica was known to match the primary's within the last 10 seconds. It is also
+   * true for the first 10 seconds after the node starts.
    */
   isCurrent(): boolean {
     return this.#core.clock.monotonicMs() - this.#confirmedAtMs <= confirmationTtlMs

@@ -19,7 +19,9 @@ const cacheLengthMax = 8_000_000
 export type Entry<Value> = Stored<Value | undefined> & {
   /** The log index of the row's last change. `revision` is newer if a product in it was renamed since. */
   readonly rowRevision: number
-  /** The revision of the product ids with which its handles were resolved. */
+  /**
+   * The revision of the product id table at the time when this row's product ids were translated to handles.
+   */
   readonly idsRevision: number
 }
 const absent: Entry<never> = { value: undefined, revision: 0, rowRevision: 0, idsRevision: 0 }
@@ -30,7 +32,10 @@ export type ReplicaContext = {
   readonly logger: Logger
   /** Returns a number that changes whenever the table may have. */
   readonly version: () => number
-  /** Is told of each read: what a write must require of the table, and the revision that the reader saw. */
+  /**
+   * Called on each read, with the precondition that a write based on this read needs, and the revision that
+   * the reader saw.
+   */
   readonly onRead: (condition: Condition, revision: number) => void
 }
 
@@ -99,7 +104,10 @@ export class Replica<Value> {
     return [...this.#summaries].filter(([, { value }]) => value === undefined).map(([id]) => id)
   }
 
-  /** Returns the records that name a product. Neither a write nor a cached page depends on the others. */
+  /**
+   * Returns the records that refer to a product. A write or a cached page that calls this depends only on
+   * those records, not on the whole kind.
+   */
   listNaming(handle: string): NamingRecord[] {
     const { table, onRead } = this.#context
     const records = this.#readNaming(handle)
@@ -121,7 +129,11 @@ export class Replica<Value> {
     })
   }
 
-  /** Call it before a record is replaced. A refusal instead could keep staff from revoking a key. */
+  /**
+   * Logs a warning if the stored record has a field that this release doesn't know, and that replacing the
+   * record would lose. Call it before a record is replaced. It only warns, because refusing the write could
+   * keep staff from revoking an API key.
+   */
   warnOfUnknownField(id: string): void {
     const { kind, schema } = this.#codec
     const row = this.#context.table.get(kind, id)
@@ -147,12 +159,14 @@ export class Replica<Value> {
     }
     const row = table.get(kind, id)
     if (row === null) {
-      // Anybody can request any id, so an absent one counts as much as a small record.
+      // Cache the miss, and charge it the size of a small record. Anybody can request arbitrary ids, so
+      // misses must count toward the cache's limit.
       this.#entries.set(id, { entry: absent, version }, 1_000 + id.length)
       return absent
     }
     const { value, revision } = this.#decode(id, row)
-    // What is derived from a value stays valid when a product that it does not name is renamed.
+    // Reuse the cached object if its content is unchanged, as it is when an unrelated product was renamed.
+    // Other caches are keyed by that object's identity, and so stay valid.
     const isSame = known !== undefined && JSON.stringify(known.entry.value) === JSON.stringify(value)
     const entry = { value: isSame ? known.entry.value : value, revision, rowRevision, idsRevision }
     this.#entries.set(id, { entry, version }, 1_000 + row.json.length + row.details.length)
@@ -166,7 +180,8 @@ export class Replica<Value> {
     if (parsed === undefined || mapProducts === undefined) return { value: parsed, revision }
     const value = mapProducts(parsed, (product) => {
       const handle = findProductHandle(this.#context.table, product)
-      // A client that has the old handle must not write it back, because it no longer names this product.
+      // Renaming a product raises the revision of the records that refer to it. Otherwise a client that read
+      // the record earlier could write back the old handle, which no longer means this product.
       revision = Math.max(revision, handle.revision)
       return handle.value
     })

@@ -22,7 +22,7 @@ import { VariantColumns } from './variant-columns.ts'
 export const stepRows = 240
 /** A step also ends after this many characters of product JSON. */
 const stepLengthMax = 1024 * 1024
-/** Rows per query. Few, because a row may have a megabyte. */
+/** Rows per query. The number is small, because one row can be a megabyte. */
 const queryRows = 20
 /** Rows whose fingerprints are compared per step. */
 const checkedStepRows = 2_000
@@ -36,8 +36,8 @@ const statusCodes: { readonly [S in Product['status']]: number } = { active: 1, 
 const newNamesMax = 100_000
 
 /**
- * Calls `read` for the rows of one step, until it reports that it reached the end, or `isTimeUp`. Returns
- * whether rows may be left.
+ * Runs one loading step: calls `read` repeatedly until it reaches the end, the step's limits are reached, or
+ * `isTimeUp` returns true. Returns whether rows may be left.
  */
 function readStep(
   isTimeUp: () => boolean,
@@ -74,10 +74,10 @@ export class ProductColumns implements Cacheable {
   readonly cacheKey = ''
   loadedRows = 0
   /**
-   * The value of `ProductTable.generation` that the columns reflect. Row ids and codes may change when it
-   * does.
+   * The value of `ProductTable.changeCount` that the columns reflect. Row ids and the numeric codes of
+   * categories, vendors and tags may change when it does.
    */
-  generation = -1
+  changeCount = -1
   /** One more than the highest product row id in the columns. */
   end = 0
   status = new Uint8Array(0)
@@ -111,7 +111,10 @@ export class ProductColumns implements Cacheable {
     created: this.#orderBy((id) => this.created[id] ?? 0),
     handle: this.#orderBy(() => 0),
   }
-  /** The limit of the current step, for the generator of a full load. */
+  /**
+   * The `isTimeUp` callback of the current step. It is stored here so that the generator of a full load can
+   * read it.
+   */
   #isTimeUp = (): boolean => false
 
   constructor(connection: Connection, products: ProductTable, availability: AvailabilityTable) {
@@ -198,12 +201,14 @@ export class ProductColumns implements Cacheable {
   }
 
   /**
-   * Performs one step of a refresh, or of a rebuild that drops unused names. Returns false when up to date.
-   * The step ends early once `isTimeUp`, as when its rows must come from a busy disk.
+   * Performs one step of a refresh, or of a rebuild that drops unused names. Returns false when the columns
+   * are up to date. The step ends early once `isTimeUp` returns true, which happens for example when the disk
+   * is busy.
    */
   prepare(isTimeUp = (): boolean => false): boolean {
     if (this.#fullLoad === null && this.#countNames() > this.#namesMax) {
-      // Increment the generation to invalidate cached results, whose codes the rebuild changes.
+      // Invalidate all cached results, because the rebuild assigns new numeric codes to categories, vendors,
+      // tags and option values.
       this.#products.invalidate()
       this.#startFullLoad(this.#loadAll())
     }
@@ -220,14 +225,15 @@ export class ProductColumns implements Cacheable {
     if (this.#database !== this.#connection.database)
       this.#startFullLoad(this.#fullLoad === null && this.end > 0 ? this.#check() : this.#loadAll())
     if (this.#fullLoad !== null) {
-      // A generator that has thrown can't continue, so a failed step must start the load over.
+      // Unset `#database` during the step, so that the next step restarts the load if this step throws. A
+      // generator that has thrown can't be resumed.
       const database = this.#database
       this.#database = null
       if (this.#fullLoad.next().done === true) this.#fullLoad = null
       this.#database = database
       return true
     }
-    if (this.generation === this.#products.generation) return this.soldOut.step(this.variants, isTimeUp)
+    if (this.changeCount === this.#products.changeCount) return this.soldOut.step(this.variants, isTimeUp)
     const dirtyIds: number[] = []
     const changed: Row[] = []
     const hasMore = readStep(isTimeUp, () => {
@@ -240,12 +246,13 @@ export class ProductColumns implements Cacheable {
     })
     if (dirtyIds.length > 0) this.#reload(dirtyIds, changed)
     if (hasMore) return true
-    this.generation = this.#products.generation
+    this.changeCount = this.#products.changeCount
     return this.soldOut.step(this.variants, isTimeUp)
   }
 
   /**
-   * Returns the JSON of the products, in order, up to the one with which it reaches `lengthMax` characters.
+   * Returns the JSON of the products, in order. It stops after the product with which the total length
+   * reaches `lengthMax` characters.
    */
   getTexts(ids: readonly number[], lengthMax: number): string[] {
     if (this.#textsLength > textsLengthMax) {
@@ -271,12 +278,15 @@ export class ProductColumns implements Cacheable {
     return text
   }
 
-  /** Starts steps that cover all rows. Rows written meanwhile are reloaded afterwards. */
+  /**
+   * Starts a full load, which `steps` performs incrementally. Rows that are written in the meantime are
+   * reloaded afterward.
+   */
   #startFullLoad(steps: Generator<void, void>): void {
     this.#database = this.#connection.database
     this.#dirtyIds = new Set()
     this.#fullLoad = steps
-    this.generation = -1
+    this.changeCount = -1
     this.soldOut.clear()
   }
 
@@ -334,9 +344,13 @@ export class ProductColumns implements Cacheable {
     for (const order of Object.values(others)) yield* order.build(handle.ids, { isInHandleOrder: true })
   }
 
-  /** Loads the `rows` that remain of the changed or deleted products `dirtyIds`. */
+  /**
+   * Updates the columns for the changed or deleted products `dirtyIds`. `rows` are the current rows of those
+   * that still exist.
+   */
   #reload(dirtyIds: readonly number[], rows: readonly Row[]): void {
-    // A product created since the last refresh was never loaded.
+    // Remove only the rows that are in the columns. A product that was created since the last refresh was
+    // never loaded.
     const loaded = dirtyIds.filter((id) => id < this.end && this.status[id] !== 0)
     for (const order of Object.values(this.orders)) order.remove(loaded)
     for (const id of loaded) {

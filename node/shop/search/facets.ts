@@ -12,14 +12,20 @@ import { VariantFilter, filtersVariants, narrowsVariants, variantBits } from './
 
 /** Maximum values listed per facet. A shop may have thousands of tags. */
 const namesMax = 50
-/** `countBands` is written out for this number. */
+/** The number of price bands. `countBands` is unrolled for exactly this number, so change both together. */
 const bandsMax = 5
-/** How many products decide the bounds of the price bands when variants are filtered. */
+/**
+ * When a query filters variants, the bounds of the price bands are computed from a sample of this many
+ * products.
+ */
 const sampledProductsMax = 500
 /** Maximum facet results cached until the catalog changes. Each has at most about 600 values. */
 const cacheEntriesMax = 256
 
-/** The filters that each product fails, and the result of `selectFound` for them. */
+/**
+ * `misses` has, per row id, the bit mask of the filters that the product fails. `ids` are the products that
+ * can count toward a facet (see `selectFound`).
+ */
 type Found = { readonly misses: Uint8Array; readonly ids: Int32Array }
 
 /** Computes and caches the facets of product queries. */
@@ -27,7 +33,7 @@ export class ProductFacetCounts {
   readonly #columns: ProductColumns
   readonly #ranking: ProductRanking
   readonly #cache = new Map<string, ProductFacets | VariantFacets>()
-  #generation = -1
+  #changeCount = -1
 
   constructor(columns: ProductColumns, ranking: ProductRanking) {
     this.#columns = columns
@@ -39,7 +45,10 @@ export class ProductFacetCounts {
     return this.#getCached(query, null, () => this.#count(query))
   }
 
-  /** Is separate from `compute`, because it always depends on stock, and few callers need it. */
+  /**
+   * Returns the facets for option values and availability. They are separate from `compute`, because they
+   * always depend on stock levels, and few callers need them.
+   */
   computeForVariants(query: ProductQuery): VariantFacets {
     const columns = this.#columns
     columns.refresh()
@@ -54,9 +63,9 @@ export class ProductFacetCounts {
     stockVersion: number | null,
     compute: () => T,
   ): T {
-    if (this.#generation !== this.#columns.generation || this.#cache.size >= cacheEntriesMax) {
+    if (this.#changeCount !== this.#columns.changeCount || this.#cache.size >= cacheEntriesMax) {
       this.#cache.clear()
-      this.#generation = this.#columns.generation
+      this.#changeCount = this.#columns.changeCount
     }
     const key = JSON.stringify([stockVersion, this.#ranking.getKey(query), filtersKey(this.#columns, query)])
     return this.#cache.getOrInsertComputed(key, compute) as T
@@ -75,7 +84,10 @@ export class ProductFacetCounts {
       .sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** A match counts toward a facet if it passes all filters, or fails only that facet's own filter. */
+  /**
+   * Counts the products for each facet value. A product counts toward a facet if it passes all filters, or
+   * fails only that facet's own filter. So selecting one vendor still shows the counts of the other vendors.
+   */
   #count(query: ProductQuery): ProductFacets {
     const columns = this.#columns
     const { category, categories, vendor, vendors, tagNames } = columns
@@ -117,8 +129,8 @@ function countTags({ tags, tagNames }: ProductColumns, { misses, ids }: Found): 
 }
 
 /**
- * Moves the counts of names that differ only in case to the most frequent of them (ties by name), so that all
- * nodes agree.
+ * Merges the counts of names that differ only in case, such as "Acme" and "ACME". The most frequent spelling
+ * gets the total. Ties go by name, so that all nodes agree.
  */
 function mergeSpellings({ texts, spellings }: StringPool, counts: Int32Array): void {
   for (const codes of spellings.values()) {
@@ -197,8 +209,9 @@ function sampleLowestPrices({ starts, ends, values }: Prices, ids: Int32Array): 
 }
 
 /**
- * Returns the prices of the variants that pass the other filters. Each of `ids` has one, which stands in for
- * those that fail.
+ * Returns a copy of the price column that has, for each product in `ids`, only the prices of variants that
+ * pass the non-price filters. Each such product has at least one passing variant. To keep the column's
+ * layout, the prices of failing variants are overwritten with the price of a passing variant.
  */
 function selectPrices(columns: ProductColumns, ids: Int32Array, query: ProductQuery): Prices {
   const { prices, records } = columns.variants
@@ -223,8 +236,9 @@ function selectPrices(columns: ProductColumns, ids: Int32Array, query: ProductQu
 }
 
 /**
- * Counts the products by the set of bands that they have variants in, which is a bit mask. Also finds the
- * lowest and highest price.
+ * Counts the products by the price bands that their variants fall into. `counts` is indexed by a bit mask of
+ * bands: `counts[0b101]` is the number of products with prices in exactly the first and the third band. Also
+ * returns the lowest and the highest price.
  */
 function countBands({ starts, ends, values }: Prices, { misses, ids }: Found, bandStarts: Float64Array) {
   const counts = new Int32Array(1 << bandsMax)

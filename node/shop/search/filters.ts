@@ -61,8 +61,8 @@ function markSoldOut(misses: Uint8Array, { soldOut, variants }: ProductColumns):
 }
 
 /**
- * Marks the products without a variant that passes. One fails only `price` if another price range would find
- * it.
+ * Marks the products that have no variant that passes the filter. If some variant fails only the price range,
+ * the product gets just the `price` bit, so that it still counts toward the price facet.
  */
 function markVariants(misses: Uint8Array, filter: VariantFilter): void {
   const variantMisses = new Int32Array(variantsMax)
@@ -145,8 +145,8 @@ function markOutside(misses: Uint8Array, bit: number, column: ListColumn, min: n
 }
 
 /**
- * Returns the ids, in ascending order, that fail none of `bits`. Only those that pass `status` can count
- * toward a facet.
+ * Returns the row ids, in ascending order, of the products that fail none of the filters in `bits`. The
+ * default selects the products that can count toward a facet: those that pass `status`.
  */
 export function selectFound(misses: Uint8Array, bits: number = filterBits.status): Int32Array {
   const ids = new Int32Array(misses.length)
@@ -162,7 +162,8 @@ export function selectFound(misses: Uint8Array, bits: number = filterBits.status
 export function selectIds(ids: Int32Array, misses: Uint8Array, ignoredBit = 0): Int32Array {
   const selected = new Int32Array(ids.length)
   let count = 0
-  // Without a branch, which the CPU would often mispredict.
+  // Write every id, but advance `count` only for those that pass. This avoids an `if`, which the CPU would
+  // often mispredict.
   for (let at = 0; at < ids.length; at += 1) {
     const id = ids[at]!
     selected[count] = id
@@ -171,7 +172,7 @@ export function selectIds(ids: Int32Array, misses: Uint8Array, ignoredBit = 0): 
   return selected.subarray(0, count)
 }
 
-/** Returns the cache key of a set of filters, which holds for one generation of the columns. */
+/** Returns the cache key of a set of filters. It is valid only until the columns' `changeCount` changes. */
 export function filtersKey({ soldOut }: ProductColumns, filters: Filters): string {
   const { scope, status, category, tag, tagHandles, untaxed, vendor, minPrice, maxPrice } = filters
   const { options, available } = filters

@@ -2,7 +2,7 @@ import type { Connection } from '#node/core/sqlite/connection.ts'
 import { hashProductRow, type ProductRow } from '#node/shop/catalog/products-table.ts'
 import { ensureLength } from './arrays.ts'
 
-/** What a fingerprint covers. */
+/** The columns of a product's row that its fingerprint is computed from. */
 export type FingerprintedRow = ProductRow & { readonly id: number; readonly created: number }
 const rowSql = `SELECT id, status, category, vendor, price, created_version AS created, title_key AS title,
   handle, tags, json FROM products`
@@ -22,19 +22,23 @@ export function findRowsEnd(connection: Connection): number {
 }
 
 /**
- * Identifies the content of each product row that an in-memory structure was built from. Whatever has
- * happened to the database since, the structure is right for a row if and only if the row still has that
- * fingerprint.
+ * A hash of each product row that an in-memory structure was built from. Comparing these hashes with the
+ * database finds exactly the rows that must be reloaded, whatever has happened to the database in the
+ * meantime.
  */
 export class Fingerprints {
-  /** By row id, or 0 for no row. */
+  /** The fingerprints by row id. 0 means that there is no row. */
   values: Float64Array<ArrayBuffer>
 
   constructor(values = new Float64Array(0)) {
     this.values = values
   }
 
-  /** Hashes the row that was read. The stored hash would hide that a damaged row has been repaired. */
+  /**
+   * Records the fingerprint of a row that was just read. It hashes the row's content instead of copying
+   * `row_hash`. If the content is corrupt, the fingerprint then differs from `row_hash`, so the row is
+   * reloaded after a repair.
+   */
   set(row: FingerprintedRow): void {
     this.values = ensureLength(this.values, row.id + 1)
     this.values[row.id] = hashProductRow(row) + row.created

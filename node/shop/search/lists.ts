@@ -17,8 +17,8 @@ const cacheSizeBytesMax = 8 * 1024 * 1024
 const emptyListSizeBytes = 1_000
 
 /**
- * Results by relevance are selected from a list in handle order, so that handles break ties. So are those in
- * manual order.
+ * The sorted index and the direction that each sort order uses. Relevance and manual order have no index:
+ * their results are selected from a list in handle order, so that handles break ties.
  */
 const sorts = {
   relevance: { key: 'handle', isDescending: false },
@@ -29,7 +29,10 @@ const sorts = {
   newest: { key: 'created', isDescending: true },
 } as const satisfies { readonly [S in ProductSort]: object }
 
-/** Exceeds the length of any title key. */
+/**
+ * A multiplier above the length of any title key, so that the score always outweighs the title's length in a
+ * sort key.
+ */
 const titleSpan = 128
 
 /** Returns the sort key of a match: the best score first, and then the shortest title. */
@@ -54,8 +57,11 @@ function findSortKey(
 }
 
 /**
- * Returns the first `limit` of `ids` by their keys, after a cursor position. `ids` are in handle order.
- * `getBound` is cheaper than `getKey`, and returns a key that a product's own does not precede.
+ * Returns the first `limit` of `ids`, sorted by `getKey`, that come after the cursor position. `ids` must be
+ * in handle order, which breaks ties.
+ *
+ * `getBound` is an optional shortcut. It is cheaper than `getKey`, and returns the best key that the product
+ * could have, so products that can't make the page are skipped.
  */
 function selectFirst(
   columns: ProductColumns,
@@ -71,7 +77,8 @@ function selectFirst(
   const best = new TopK(limit, (a, b) => sign * (keys[a]! - keys[b]! || a - b))
   const afterKey = after === null ? -sign * Infinity : Number(after.key)
   for (let step = 0; step < ids.length; step += 1) {
-    // In this direction, a tie never displaces an earlier product.
+    // Visit the products in the direction of the sort order. A product with an equal key then never displaces
+    // one that was already selected.
     const at = isDescending ? ids.length - 1 - step : step
     const { threshold } = best
     if (getBound !== null && threshold !== null && sign * (getBound(ids[at]!) - keys[threshold]!) > 0)
@@ -90,7 +97,7 @@ export class ProductLists {
   /** Caches each query's full result for requests of its later pages, until the catalog changes. */
   readonly #lists = new Map<string, Int32Array>()
   #cacheSizeBytes = 0
-  #generation = -1
+  #changeCount = -1
 
   constructor(columns: ProductColumns, ranking: ProductRanking) {
     this.#columns = columns
@@ -108,14 +115,15 @@ export class ProductLists {
    */
   page(query: ProductQuery): ProductPage {
     const isSearch = query.q !== undefined && query.q.trim() !== ''
-    // Relevance is undefined without a search text.
+    // Sort by title if relevance is requested without a search text, because there are no scores then.
     const sort = query.sort === 'relevance' && !isSearch ? 'title' : query.sort
     const name = `${isSearch ? 'search' : 'list'}:${sort}`
     const keyType = sort === 'title' ? 'string' : 'number'
     const after = query.cursor === undefined ? null : decodeCursor(name, keyType, query.cursor)
     const columns = this.#columns
     const { key, isDescending } = sorts[sort]
-    // The index has the lowest price of all variants, which may be that of one that does not match.
+    // The price index can't be used if only some variants match, because it sorts by each product's cheapest
+    // variant, which may not be among them. The lowest matching price is then computed per product.
     const isByMatchingPrice = key === 'price' && (isSearch || narrowsVariants(query))
     const ids = this.#list(query, isByMatchingPrice ? 'handle' : key)
     const ranking = this.#ranking.search(query)
@@ -158,25 +166,28 @@ export class ProductLists {
     return Array.from(ids.subarray(first, first + count), (id) => this.#columns.getHandle(id))
   }
 
-  /** Returns the handles of related products, from what is loaded so far. */
+  /**
+   * Returns the handles of related products. It uses the columns as they are, without loading pending
+   * changes.
+   */
   related(product: RelatedQuery): string[] {
     return findRelated(this.#columns, product)
   }
 
-  /** Changes whenever loading may have changed a result of `related`. */
+  /** A value that changes whenever loading rows may have changed a result of `related`. */
   get relatedVersion(): string {
-    const { generation, isConsistent, soldOut } = this.#columns
-    return `${generation} ${isConsistent} ${soldOut.versions.products}`
+    const { changeCount, isConsistent, soldOut } = this.#columns
+    return `${changeCount} ${isConsistent} ${soldOut.versions.products}`
   }
 
   /** Returns all results of a query, in the order of an index. */
   #list(query: ProductQuery, order: keyof ProductColumns['orders']): Int32Array {
     const columns = this.#columns
     columns.refresh()
-    if (this.#generation !== columns.generation || this.#cacheSizeBytes > cacheSizeBytesMax) {
+    if (this.#changeCount !== columns.changeCount || this.#cacheSizeBytes > cacheSizeBytesMax) {
       this.#lists.clear()
       this.#cacheSizeBytes = 0
-      this.#generation = columns.generation
+      this.#changeCount = columns.changeCount
     }
     const key = JSON.stringify([order, this.#ranking.getKey(query), filtersKey(columns, query)])
     return this.#lists.getOrInsertComputed(key, () => {

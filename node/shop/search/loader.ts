@@ -9,11 +9,14 @@ import { loadLanguage, toLanguageCode } from './text/languages.ts'
 const indexWaitMs = 1_000
 
 /**
- * The limits of text indexing in one tick. A count alone would not do, because the first steps take several
- * times as long, until V8 has optimized their code.
+ * The limits on text indexing in one event loop tick. A step count alone is not enough, because the first
+ * steps take several times as long, until V8 has optimized their code.
  */
 const indexSlice = { stepsMax: 4, msMax: 8 }
-/** A step of the columns takes half of this, unless it waits for the disk. */
+/**
+ * Time limit for one step of loading the columns. A step normally takes half as long, and reaches the limit
+ * only when it waits for the disk.
+ */
 const listsStepMsMax = 20
 
 /** Runs `step` at most once per event loop tick, until it returns false. */
@@ -58,7 +61,8 @@ export class ProductLoader {
   #languageCode = 'en'
   #loadingLanguage: Promise<void> | null = null
   /**
-   * Resolve when all is loaded, and when that has happened or is overdue. Null while nothing is being loaded.
+   * The current load, or null. `done` resolves when everything is loaded. `doneOrOverdue` also resolves once
+   * the load has taken `indexWaitMs`.
    */
   #loading: { readonly done: Promise<void>; readonly doneOrOverdue: Promise<void> } | null = null
 
@@ -74,7 +78,7 @@ export class ProductLoader {
     this.#textIndexing = new SteppedTask(clock, () => this.#lists.running === null && this.#indexSlice())
   }
 
-  /** Returns false when the text index is up to date. */
+  /** Indexes text for one event loop tick. Returns false when the text index is up to date. */
   #indexSlice(): boolean {
     const endMs = this.#clock.monotonicMs() + indexSlice.msMax
     for (let steps = 1; this.#index.prepare(); steps += 1)
@@ -88,8 +92,8 @@ export class ProductLoader {
   }
 
   /**
-   * Starts to load what has changed. Returns null if that took one step, and otherwise a promise of being up
-   * to date.
+   * Starts loading the changed products. Returns null if they were all loaded immediately, and otherwise a
+   * promise that resolves when the load is complete.
    */
   load(): Promise<void> | null {
     const pending = this.#start()
@@ -107,14 +111,18 @@ export class ProductLoader {
   }
 
   /**
-   * Loads one step of what has changed in the columns, and the rest in the background. Returns a promise if
-   * there is a rest.
+   * Performs one step of loading the changed products into the columns, and continues in the background if
+   * more remains. Returns a promise for that remaining work, or null.
    */
   startLists(): Promise<void> | null {
     return this.#caches.columns.restore() ?? this.#lists.start()
   }
 
-  /** The text index is restored after the language has loaded, because its file must be for that language. */
+  /**
+   * Starts the next unfinished stage of loading, and returns a promise for it, or null if all are done. The
+   * text index is restored only after the language has loaded, because its cache file must match that
+   * language.
+   */
   #start(): Promise<void> | null {
     return (
       this.startLists() ?? this.#loadingLanguage ?? this.#caches.texts.restore() ?? this.#textIndexing.start()
@@ -136,7 +144,7 @@ export class ProductLoader {
     return { done, doneOrOverdue: Promise.race([done, overdue.promise]) }
   }
 
-  /** Loads the stemmer for a locale, and rebuilds the text index if its language is another. */
+  /** Loads the stemmer for a locale, and rebuilds the text index if the language has changed. */
   setLocale(locale: string): void {
     const code = toLanguageCode(locale)
     if (code === this.#languageCode) return

@@ -7,19 +7,22 @@ import { relationWeights } from './scoring.ts'
 import type { Ranking } from './text-search.ts'
 import { visitTerms } from './text/analyzer.ts'
 
-/** A code counts for more than any number of option values. */
+/** The weights of a matching SKU or barcode. They outweigh any number of matching option values. */
 const codeWeights = [
   ['full', 100],
   ['parts', 50],
 ] as const
 
-/** Tells which variants of a product a search names, by their option values, SKUs or barcodes. */
+/**
+ * Determines which variants of a product a search text refers to, by their option values, SKUs or barcodes.
+ * For example, "red shirt" refers to a shirt's red variants.
+ */
 export class VariantMatcher {
   readonly #ranking: Ranking
   readonly #dictionary: TermDictionary
   /** For each option value, how well it satisfies each clause. */
   readonly #weights = new Map<string, number[]>()
-  /** The same, by the value's code in the option pool. */
+  /** The same weights, indexed by the value's numeric code in the option pool. */
   readonly #weightsByCode: number[][] = []
 
   constructor(ranking: Ranking, dictionary: TermDictionary) {
@@ -27,7 +30,10 @@ export class VariantMatcher {
     this.#dictionary = dictionary
   }
 
-  /** Returns the variants that fit the search best. Those are all if it names none. */
+  /**
+   * Returns the variants that fit the search best. If the search refers to no particular variant, returns all
+   * of them.
+   */
   select(variants: readonly Variant[]): Variant[] {
     const hasCode = this.#weighCodes(variants) > 0
     const weights = variants.map((one) => this.#weighOptions(one) + (hasCode ? this.#weighCodes([one]) : 0))
@@ -35,7 +41,10 @@ export class VariantMatcher {
     return variants.filter((_, at) => weights[at] === highest)
   }
 
-  /** Returns how well a variant's option values fit. Their codes are at `start` up to `end` in `records`. */
+  /**
+   * Returns how well a variant's option values fit the search. The numeric codes of those values are in
+   * `records`, from `start` up to `end`.
+   */
   weighRecord(pool: OptionPool, records: ArrayLike<number>, start: number, end: number): number {
     let sum = 0
     for (let clause = 0; clause < this.#ranking.words.length; clause += 1) {
@@ -54,7 +63,8 @@ export class VariantMatcher {
     const patterns = this.#ranking.codes
     const found = codeWeights.find(([match]) => patterns.some((pattern) => pattern.test(codes, match)))
     if (found !== undefined) return found[1]
-    // A short substring is in many codes by chance, so it only breaks ties.
+    // Give a substring match only a tiny weight, which just breaks ties. A short substring occurs in many
+    // codes by chance.
     return patterns.some((one) => one.characters.length > 2 && one.test(codes, 'substring')) ? 0.001 : 0
   }
 
@@ -70,7 +80,8 @@ export class VariantMatcher {
     visitTerms(text, (term) => ids.push(this.#dictionary.find(term) ?? -1))
     return this.#ranking.words.map((match) => {
       const found = match.filter(([, terms]) => ids.some((id) => terms.includes(id)))
-      // "Black" fits the query "black" better than "Black Stripe" does.
+      // Subtract a little for each term in the value, so that shorter values win: "Black" fits the query
+      // "black" better than "Black Stripe" does.
       return Math.max(0, ...found.map(([relation]) => relationWeights[relation] - ids.length / 1_000))
     })
   }

@@ -9,7 +9,7 @@ import type { OptionValue } from './product-query.ts'
 export class OptionPool {
   /** By code, the name and the value as a JSON array. */
   readonly texts: string[] = []
-  /** By code. */
+  /** By code: the id that all spellings of the value share, and the id of its option. */
   readonly valueIds: number[] = []
   readonly optionIds: number[] = []
   readonly #codes = new Map<string, number>()

@@ -18,8 +18,8 @@ export type ScopeFilter = {
   readonly maxPrice: number | null
 }
 /**
- * The products that a query is confined to, including its facets. Results are cached by `key`, so it must
- * identify them.
+ * The set of products that a query and its facets are confined to, such as a collection. Results are cached
+ * by `key`, so the key must change whenever the handles or the filter do.
  */
 export type ProductScope = { readonly key: string } & (
   | { readonly handles: readonly string[] }
@@ -34,12 +34,12 @@ export type ProductQuery = {
   /** The search text. Empty matches all products. */
   q?: string
   /**
-   * If true, and no active product contains all words of `q`, returns near matches instead. It also accepts
-   * partial results.
+   * If true, and no active product contains all words of `q`, returns near matches instead. The query then
+   * also accepts partial results while the text index is being built.
    */
   nearest?: boolean
   scope?: ProductScope
-  /** These three ignore case. */
+  /** Filters by category, tag and vendor. All three ignore case. */
   category?: string
   tag?: string
   vendor?: string
@@ -54,8 +54,8 @@ export type ProductQuery = {
   minPrice?: number
   maxPrice?: number
   /**
-   * A variant must have one of the values of each option. They ignore case. The same variant must pass
-   * `available` and the price bounds.
+   * Filters by option values, ignoring case. For each option listed, a variant must have one of the listed
+   * values. The same variant must also pass `available` and the price bounds.
    */
   options?: readonly OptionValue[]
   /** Whether the variant must be available, or sold out. */

@@ -13,8 +13,8 @@ const tokensMax = 12
 /** The most words that synonyms add to a query. */
 const synonymWordsMax = 24
 /**
- * Only the longest words of a query match parts of other words, because each may match thousands. So does its
- * last word.
+ * How many words of a query may also match parts of other words. Only the longest words do, because each may
+ * match thousands of terms. The query's last word may always match as a prefix.
  */
 const partialWordsMax = 3
 /**
@@ -28,15 +28,21 @@ const prefixLengthMin = 3
  * token split in two.
  */
 export type Origin = 'token' | 'joinedLeft' | 'joinedRight' | 'synonym' | 'split'
-/** Words that a product must all have. */
+/** One way to satisfy a clause: a product must contain all of these words. */
 export type Alternative = { readonly origin: Origin; readonly words: readonly QueryWord[] }
-/** A product matches a query if it has an alternative of each clause. */
+/**
+ * One token of a query, with the alternatives that satisfy it. A product matches the query if it satisfies
+ * every clause through at least one alternative.
+ */
 export type Clause = { readonly token: Token; readonly alternatives: Alternative[] }
 
 /** A normalized search text and its tokens. */
 export type ParsedQuery = { readonly text: string; readonly tokens: readonly Token[] }
 
-/** Returns whether a token is an "and" between two words. A product may have "&" there, which is no term. */
+/**
+ * Returns whether a token is an "and" between two words. Such a token is dropped from the query, because the
+ * product may have "&" in that place, which is not indexed.
+ */
 function isConjunction({ text, isLinked }: Token, at: number, tokens: readonly Token[]): boolean {
   return ['and', 'und'].includes(text) && at > 0 && !isLinked && tokens[at + 1]?.isLinked === false
 }
@@ -49,8 +55,8 @@ export function parseQuery(typed: string): ParsedQuery {
 }
 
 /**
- * Returns whether the token at a position is a character with a neighbor. The index has such characters only
- * in pairs.
+ * Returns whether the token at a position is one of several adjacent characters of a script without spaces,
+ * such as Chinese. The index contains those characters only as pairs.
  */
 function isPaired(tokens: readonly Token[], at: number): boolean {
   const isPair = (token?: Token): boolean => token?.kind === 'character' && token.isLinked
@@ -58,8 +64,8 @@ function isPaired(tokens: readonly Token[], at: number): boolean {
 }
 
 /**
- * Returns whether two tokens mean nothing apart, as in "250 ml", "A4" and "4K". The "in" of "15 in blue" may
- * be a word.
+ * Returns whether two tokens form a size that must be matched as a whole, such as "250 ml", "A4" or "4K". The
+ * unit "in" does not count, because in "15 in blue" it may be an ordinary word.
  */
 function isSize(first?: Token, second?: Token): boolean {
   if (first === undefined || second?.isLinked !== true || first.kind === second.kind) return false
@@ -82,8 +88,9 @@ function isPrefix(tokens: readonly Token[], at: number, isLongest: boolean): boo
 }
 
 /**
- * Returns whether a separate word only looks like an ending. Joined, "shirt s" and "chair red" would find all
- * shirts and chairs.
+ * Returns whether `token` is a separate word that would look like an ending if it were joined to `before`.
+ * Such tokens must not be joined: "shirt s" would become "shirts" and "chair red" "chairred", which match all
+ * shirts and all chairs.
  */
 function isFalseEnding({ stem, inflect }: Language, before: Token, token: Token): boolean {
   if (token.isLinked || before.kind !== 'word' || token.kind !== 'word') return false
@@ -111,7 +118,10 @@ function addJoinedTokens(clauses: readonly Clause[], tokens: readonly Token[], l
   visitChains(tokens, (text, first, last) => add({ text }, first, last))
 }
 
-/** Returns the ways in which a product's text can have a phrase. */
+/**
+ * Returns the ways in which a synonym's phrase can appear in a product's text: as its separate words and, for
+ * a phrase of two words, also joined into one.
+ */
 function toPhrases(tokens: readonly Token[], isPart: boolean): QueryWord[][] {
   const words = tokens.flatMap((token, at): QueryWord[] => {
     if (!isPaired(tokens, at))

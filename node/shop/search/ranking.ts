@@ -26,8 +26,10 @@ export class ProductRanking {
   readonly #columns: ProductColumns
   readonly #index: TextIndex
   readonly #rankings = new LruMap<string, Ranking>(rankingsMax)
-  #generation = -1
-  /** The latest result of `filter`, because the list and the facets of a page need the same. */
+  #changeCount = -1
+  /**
+   * The latest result of `filter`. It is cached because a page's list and its facets need the same result.
+   */
   #filtered: { readonly key: string; readonly misses: Uint8Array } = { key: '', misses: new Uint8Array(0) }
   #synonyms: Synonyms = []
   #thesaurus: Thesaurus | null = null
@@ -38,13 +40,16 @@ export class ProductRanking {
     this.#index = index
   }
 
-  /** Replaces the synonyms. The caller must increment the product generation to invalidate cached results. */
+  /** Replaces the synonyms. The caller must call `ProductTable.invalidate` to discard cached results. */
   setSynonyms(synonyms: Synonyms): void {
     if (synonyms !== this.#synonyms) this.#thesaurus = null
     this.#synonyms = synonyms
   }
 
-  /** Returns the cache key of a query's search, which holds for one generation of the columns. */
+  /**
+   * Returns the cache key of a query's search text. It is valid only until the columns' `changeCount`
+   * changes.
+   */
   getKey({ q, nearest = false }: Pick<ProductQuery, 'q' | 'nearest'>): string {
     const typed = q?.trim() ?? ''
     if (typed === '') return ''
@@ -56,9 +61,9 @@ export class ProductRanking {
   search({ q, nearest = false }: Pick<ProductQuery, 'q' | 'nearest'>): Ranking | null {
     const typed = q?.trim() ?? ''
     if (typed === '') return null
-    if (this.#generation !== this.#columns.generation) {
+    if (this.#changeCount !== this.#columns.changeCount) {
       this.#rankings.clear()
-      this.#generation = this.#columns.generation
+      this.#changeCount = this.#columns.changeCount
     }
     const key = this.getKey({ q: typed, nearest })
     const ranking = this.#rankings.get(key) ?? this.#rank(typed, nearest)
@@ -72,7 +77,7 @@ export class ProductRanking {
    */
   filter(query: ProductQuery): Uint8Array {
     const key = JSON.stringify([
-      this.#columns.generation,
+      this.#columns.changeCount,
       this.getKey(query),
       filtersKey(this.#columns, query),
     ])
@@ -108,8 +113,9 @@ export class ProductRanking {
   }
 
   /**
-   * Returns a function that gives the lowest price of the variants with which a product matches a query. It
-   * reads only the columns, which have no SKUs, so a variant that only its code names does not count.
+   * Returns a function that gives a product's lowest price among the variants that match the query. It reads
+   * only the in-memory columns, which have no SKUs, so it ignores whether the search text matches a variant's
+   * SKU or barcode.
    */
   createPriceFinder(query: ProductQuery): (id: number) => number {
     const { price, variants } = this.#columns
@@ -137,7 +143,10 @@ export class ProductRanking {
     }
   }
 
-  /** Returns a function that gives the matcher of a product whose variants the search may name, or null. */
+  /**
+   * Returns a function that gives the `VariantMatcher` for a product, or null if the search matched none of
+   * the product's option values or codes.
+   */
   #createMatcherFinder(query: ProductQuery): (id: number) => VariantMatcher | null {
     const ranking = this.search(query)
     if (ranking === null) return () => null
@@ -155,7 +164,8 @@ export class ProductRanking {
     const sources = { columns: this.#columns, index: this.#index, thesaurus: this.#thesaurus, handleIds }
     const search = new TextSearch(sources, typed)
     if (!this.#index.isOverdue) return search.rank(allowsNearMatches)
-    // A word that is not indexed yet must not be corrected.
+    // The index is incomplete, so search without spelling correction. A correctly spelled word would
+    // otherwise be "corrected" just because it is not indexed yet.
     const ranking = search.rank(false)
     ranking.scores.fill(0, this.#index.checkedEnd)
     return { ...ranking, nearest: { q: typed, fits: 'partial' } }

@@ -1,16 +1,18 @@
 import type { Product } from '#node/shop/catalog/product.ts'
 import { statusCode, type ProductColumns } from './columns.ts'
 
-/** What decides which products are related to one. */
+/** The fields of a product that determine its related products. */
 export type RelatedQuery = Pick<Product, 'handle' | 'category' | 'vendor'>
 
 /** How many related products a product has at most. */
 const relatedMax = 4
 
 /**
- * Returns the handles of the available products that follow a product by handle in its category, and then of
- * its vendor. So the result changes only with those neighbors, and each product is shown about equally often.
- * The columns may be behind.
+ * Returns the handles of a product's related products: the next available products in handle order (wrapping
+ * around) that have the same category, and then those with the same vendor.
+ *
+ * With this rule, the result changes only when those neighbors do, and every product is recommended about
+ * equally often. The columns are read as they are, so they may lag behind the database.
  */
 export function findRelated(columns: ProductColumns, { handle, category, vendor }: RelatedQuery): string[] {
   if (!columns.isConsistent) return []

@@ -33,9 +33,9 @@ const originWeights: { readonly [O in Origin]: number } = {
 const codeScores = { full: 1_000, parts: 150, substring: 30 } as const
 
 /**
- * A match is a score followed by these flags, which any of a clause's matches may set. `variant` says that an
- * option value or a code matched. Each of the others adds a point: the category agrees, a tag agrees, or the
- * token has its typed neighbor.
+ * A match value is a score followed by these flag bits, which any match of the clause may set. `variant`
+ * means that an option value, SKU or barcode matched. Each other flag adds one point: the word is also in the
+ * category, it is also in a tag, or it appears joined to its left or right neighbor in the query.
  */
 const flags = { variant: 1, category: 2, tags: 4, joinedLeft: 8, joinedRight: 16 } as const
 const flagsCount = 5
@@ -48,13 +48,13 @@ const allFlags = (1 << flagsCount) - 1
 export type Tally = Int32Array
 const clauseUnit = 1 << 24
 const variantUnit = 1 << 16
-/** What each match adds to a tally. */
+/** Maps each match value to the amount that it adds to a tally. */
 const matchValues = new Int32Array((codeScores.full + 1) << flagsCount).map((_, match) => {
   const score = (match >> flagsCount) + countBits(match & allFlags & ~flags.variant)
   return match === 0 ? 0 : clauseUnit + (match & flags.variant) * variantUnit + score
 })
 
-/** Returns the number of clauses in an item of a tally. */
+/** Returns the number of satisfied clauses from one product's entry in a tally. */
 export function countClauses(value: number): number {
   return value >> 24
 }
@@ -65,7 +65,7 @@ export function toScores(tally: Tally, count: number): Uint16Array {
   const least = count * clauseUnit
   for (let id = 0; id < tally.length; id += 1) {
     const value = tally[id]!
-    // Without a branch, which the CPU would mispredict for every other product.
+    // Multiply by 0 or 1 instead of using an `if`, which the CPU would mispredict for every other product.
     scores[id] = +(value >= least) * (2 * (value & 0xffff) + +((value & 0xff0000) !== 0))
   }
   return scores
@@ -81,11 +81,12 @@ export type CodeHits = {
 
 const matchTables = new Map<string, Uint16Array>()
 
-/** Returns the match for each combination of field bits. */
+/** Returns a table that maps each combination of field bits to a match value (a score with flags). */
 function getMatchTable(origin: Origin, relation: Relation): Uint16Array {
   return matchTables.getOrInsertComputed(`${origin} ${relation}`, () =>
     Uint16Array.from({ length: allFields + 1 }, (_, fields) => {
-      // In a long description, the parts of a guessed compound would often occur by chance.
+      // Give no score to a split word or a guessed compound that occurs only in the description (no field
+      // bits). In a long description, such matches often occur by chance.
       if (fields === 0 && (origin === 'split' || relation === 'guessedHead')) return 0
       const has = (name: keyof typeof fieldBits): boolean => (fields & fieldBits[name]) !== 0
       const best = (Object.keys(fieldScores) as (keyof typeof fieldScores)[]).find(has)
@@ -122,8 +123,8 @@ function keepHigher(matches: Uint16Array, others: Uint16Array): void {
 const none = new Uint16Array(0)
 
 /**
- * Scores the products for one search. It remembers its work, because a search for near matches repeats most
- * of it.
+ * Scores the products for one search. It caches intermediate results, because a follow-up search for near
+ * matches repeats most of the work.
  */
 export class Scorer {
   readonly #index: TextIndex
@@ -147,7 +148,8 @@ export class Scorer {
    * match.
    */
   matchClauses(clauses: readonly Clause[], codeHits: readonly CodeHits[]): Uint16Array[] {
-    // The last word is matched first, because it may be incomplete.
+    // Match the clauses from last to first. `WordMatcher` stops matching prefixes once a search has matched
+    // too many terms, and the last word needs prefix matching most, because it may be incomplete.
     const all = clauses.toReversed().map((clause) => this.#matchClause(clause))
     return all.reverse().map((byWords, at) => {
       const hits = codeHits.filter(({ ids, first, last }) => ids.length > 0 && first <= at && at <= last)
@@ -179,7 +181,10 @@ export class Scorer {
     })
   }
 
-  /** An alternative of several words scores as its worst. */
+  /**
+   * Records the products that satisfy one alternative in `matches`. An alternative of several words gets the
+   * score of its worst-matching word.
+   */
   #addAlternative(matches: Uint16Array, { origin, words }: Alternative): void {
     const collect = (word: QueryWord, values: Uint16Array): Uint16Array => {
       const lookups = this.words

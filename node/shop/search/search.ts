@@ -41,8 +41,11 @@ export class SearchService {
   readonly #clock: Clock
   readonly #loader: ProductLoader
   #fullLoads = 0
-  /** The results of an overdue index change with every step of its loading. */
-  readonly #version = () => (this.#rows.textIndex.isOverdue ? null : this.#rows.products.generation)
+  /**
+   * The version under which results may be cached. It is null (not cacheable) while the text index is
+   * overdue, because results then change with every step of indexing.
+   */
+  readonly #version = () => (this.#rows.textIndex.isOverdue ? null : this.#rows.products.changeCount)
   readonly #stockVersion = () => {
     const version = this.#version()
     return version === null ? null : `${version} ${this.#rows.availability.flipCount}`
@@ -60,11 +63,14 @@ export class SearchService {
     read: (query: ProductQuery) => this.#rows.facets.computeForVariants(query),
     fingerprint: (facets) => hashTexts(JSON.stringify(facets)),
   })
-  /** It reads the columns as they are, so its version also follows their loading. */
+  /**
+   * Tracks reads of related products. They use the columns without waiting for them to load, so their version
+   * also changes as loading progresses.
+   */
   readonly #related = trackReads({
     version: () => {
       const { products, availability, lists } = this.#rows
-      return `${products.generation} ${availability.flipCount} ${lists.relatedVersion}`
+      return `${products.changeCount} ${availability.flipCount} ${lists.relatedVersion}`
     },
     read: (product: RelatedQuery) => {
       void this.#loader.startLists()
@@ -96,11 +102,12 @@ export class SearchService {
     this.#loadAll()
     shop.replaced.on(() => this.#loadAll())
     core.readiness.addForIngress(() => (this.#fullLoads > 0 ? 'is loading its products' : null))
-    // Otherwise the first list after an import would block the event loop to load all changed products.
+    // Load changed products in the background. Otherwise the first list request after an import would block
+    // the event loop while it loads them all.
     every(clock, prepareListsIntervalMs, () => void this.#loader.load())
     const loadSynonyms = (): void => {
       shop.ranking.setSynonyms(settings.read(synonyms).value)
-      // Increment the generation to invalidate the cached search results.
+      // Invalidate the cached search results, which may depend on the old synonyms.
       shop.products.invalidate()
     }
     loadSynonyms()
@@ -108,8 +115,9 @@ export class SearchService {
   }
 
   /**
-   * Loads a catalog that is new to this process. Every list waits for that, so the node is not ready until
-   * then. An import is different, because all nodes load it at the same time.
+   * Loads the whole catalog into memory, after a start or a snapshot. Every product list waits for that, so
+   * the node reports itself as not ready until then. An import does not affect readiness, because all nodes
+   * load it at the same time.
    */
   #loadAll(): void {
     void this.#loader.load()
@@ -120,8 +128,8 @@ export class SearchService {
   }
 
   /**
-   * Runs the queries of a list page, each in a tick of its own. Until V8 has optimized their loops, they take
-   * 200 ms together for 100,000 products.
+   * Runs the queries of a list page once, each in its own event loop tick, so that V8 optimizes them before
+   * the first request. Unoptimized, they take 200 ms together for 100,000 products.
    */
   async #warmUp(): Promise<void> {
     const { facets, lists } = this.#rows
@@ -134,13 +142,15 @@ export class SearchService {
     ]
     for (const step of steps) {
       await yieldToEventLoop(this.#clock)
-      // A query would load the products that have changed meanwhile all at once.
+      // Skip this warm-up query if products have changed and are still loading. The query would load them all
+      // at once and block the event loop.
       if (this.#loader.startLists() === null) step()
     }
   }
 
   /**
-   * Tracks reads as two sources, so that a change of stock leaves the queries alone that can't depend on it.
+   * Wraps a query so that the response cache can track it. Only queries that filter by availability depend on
+   * the stock version, so a change of stock does not invalidate the other queries.
    */
   #trackQueries<Value>(read: (query: ProductQuery) => Value, fingerprint: (value: Value) => string) {
     const plain = trackReads({ version: this.#version, read, fingerprint })

@@ -3,14 +3,20 @@ import type { AvailabilityTable } from '#node/shop/stock/availability-table.ts'
 import { ListColumn } from './arrays.ts'
 import type { VariantColumns } from './variant-columns.ts'
 
-/** Variants per query. Each may be on other pages of the file, which may not be cached. */
+/**
+ * Variants per SQL query. The number is small, because each variant may be on different pages of the database
+ * file, which may have to be read from disk.
+ */
 const queryVariants = 25
 /** Queries per step. They take a few milliseconds if the pages are cached. */
 const stepQueries = 40
-/** With more changed variants than this, all sold-out ones are loaded again. */
+/** If more variants than this have changed, the whole `availability` table is reloaded instead. */
 const dirtyMax = 50_000
 
-/** Finds the ids of the variants. An option named `id` may match too, and is then looked up in vain. */
+/**
+ * Finds the variant ids in a product's JSON. It may also match an option named `id`, which only causes a
+ * harmless extra lookup.
+ */
 const idPattern = /\{"id":("(?:[^"\\]|\\.)*"),"sku":/g
 
 /** `id` is that of the product's row, and null for a deleted variant. */
@@ -22,8 +28,8 @@ const byIdSql = `SELECT variant, p.id, position, is_sold_out AS isSoldOut FROM a
   WHERE variant IN (SELECT value FROM json_each(?))`
 
 /**
- * Which variants of each product are sold out. It has no cache file, because no fingerprint of a product
- * covers it.
+ * Tracks which variants of each product are sold out. Unlike the other columns it has no cache file, because
+ * availability is not part of a product's row, so row fingerprints could not validate the file.
  */
 export class SoldOutColumn {
   readonly #connection: Connection
@@ -31,7 +37,8 @@ export class SoldOutColumn {
   /** By product row id, the positions of its sold-out variants, in ascending order. */
   positions = new ListColumn(Int32Array)
   /**
-   * Increases when a variant changes, and when the last variant of a product sells out or the first returns.
+   * `variants` increases when any variant's availability changes. `products` increases when a product as a
+   * whole sells out or becomes available again.
    */
   readonly versions = { variants: 0, products: 0 }
   readonly #dirty = new Set<string>()
@@ -53,7 +60,10 @@ export class SoldOutColumn {
     this.versions.products += 1
   }
 
-  /** Forgets a product whose variants may have changed places, so that the next steps look them up. */
+  /**
+   * Discards what is known about a changed product, because its variants may have been reordered. The next
+   * steps look its variants up again.
+   */
   clearProduct(id: number, json: string): void {
     if (this.positions.getLength(id) > 0) this.positions.set(id, [])
     if (this.#after === '' || this.#availability.newestIndex() === 0) return

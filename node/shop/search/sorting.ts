@@ -10,12 +10,18 @@ export function compareNumbers(a: number, b: number): number {
   return a - b
 }
 
-/** Selects the `limit` first of many numbers in linear time, without sorting them all. */
+/**
+ * Selects the first `limit` of many numbers, according to a comparator, in linear time and without sorting
+ * them all.
+ */
 export class TopK {
   readonly #limit: number
   readonly #compare: (a: number, b: number) => number
   readonly #items: number[] = []
-  /** The last of the first `limit` numbers at the latest trimming, or null before it. */
+  /**
+   * The last of the first `limit` numbers, as of the last time that the items were sorted and trimmed. Null
+   * before the first trim.
+   */
   #threshold: number | null = null
 
   constructor(limit: number, compare: (a: number, b: number) => number) {
@@ -23,7 +29,10 @@ export class TopK {
     this.#compare = compare
   }
 
-  /** Whatever follows this number is not among the first. Null until enough have been added. */
+  /**
+   * A number that sorts after this one can't be among the first `limit`. Null until enough numbers have been
+   * added.
+   */
   get threshold(): number | null {
     return this.#threshold
   }
@@ -93,7 +102,8 @@ export class SortedIndex<K extends string | number = string | number> {
   /** Removes products. Their keys must not have changed since they were inserted. */
   remove(removed: readonly number[]): void {
     const { ids } = this
-    // A deleted product and its successor may share a position for a while, so look for the id from there.
+    // Find each id by a binary search for its key and handle, and then scan forward. A deleted product and a
+    // new product with the same handle can briefly have the same key and handle.
     const indexes = Int32Array.from(removed, (id) =>
       ids.indexOf(id, this.#lowerBound(this.getPosition(id), ids)),
     )
@@ -136,7 +146,7 @@ export class SortedIndex<K extends string | number = string | number> {
       return [...ids.subarray(Math.max(0, end - limit), end)].reverse()
     }
     let start = after === null ? 0 : this.#lowerBound(after, ids)
-    // The product at the cursor was the last item of the previous page.
+    // Skip the product at the cursor, because it was the last item of the previous page.
     if (after !== null && start < ids.length && this.#compareToPosition(ids[start] ?? 0, after) === 0)
       start += 1
     return [...ids.subarray(start, start + limit)]

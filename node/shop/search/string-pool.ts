@@ -9,9 +9,12 @@ export class StringPool {
   readonly #codes = new Map<string, number>()
   readonly #codesByHandle = new Map<string, number[]>()
   readonly texts: string[] = []
-  /** For each value with several spellings, their codes, by the first of them. */
+  /**
+   * For each value that has several spellings: the codes of all its spellings, keyed by the first of those
+   * codes.
+   */
   readonly spellings = new Map<number, readonly number[]>()
-  /** By code, that of the value's first spelling. */
+  /** Maps each code to the code of the first spelling of the same value. */
   readonly #firstCodes: number[] = []
 
   intern(text: string): number {

@@ -16,8 +16,9 @@ const partsLengthMin = 2
 /** The minimum length of a text that matches as any substring of a code. */
 const substringLengthMin = 3
 /**
- * A substring with a digit and this length is unlikely to be in a code by chance, so it matches even if words
- * do.
+ * A search text with a digit and at least this length is unlikely to occur in a SKU by chance. It is
+ * therefore always matched as a substring of codes. Other texts are matched that way only if the search finds
+ * nothing else.
  */
 const distinctiveLengthMin = 5
 
@@ -27,8 +28,8 @@ export type Ranking = {
   readonly scores: Uint16Array
   readonly nearest: SearchFallback | null
   /**
-   * What the query can name in a variant: for each clause the terms that satisfy it, and the patterns for
-   * codes.
+   * Used to find which variants the query refers to: the terms that satisfy each clause (`words`), and the
+   * patterns for SKUs and barcodes (`codes`).
    */
   readonly words: readonly WordMatch[]
   readonly codes: readonly CodePattern[]
@@ -46,7 +47,7 @@ export type SearchSources = {
 type CodeQuery = { readonly pattern: CodePattern; readonly first: number; readonly last: number }
 
 /**
- * The outcome of evaluating the clauses once. `most` is the highest number of them that an active product
+ * The outcome of evaluating the clauses once. `most` is the highest number of clauses that any active product
  * satisfies.
  */
 type Attempt = {
@@ -57,8 +58,8 @@ type Attempt = {
 }
 
 /**
- * Returns the whole query as a code, and its longest word with a digit or else a separator, as in "jumper
- * 88214".
+ * Returns the parts of a query that may be a SKU or barcode: the whole query, and its longest word that
+ * contains a digit (or else a separator), such as "88214" in "jumper 88214".
  */
 function findCodeQueries({ text, tokens }: ParsedQuery): CodeQuery[] {
   const whole = { pattern: new CodePattern(text), first: 0, last: tokens.length - 1 }
@@ -100,7 +101,8 @@ export class TextSearch {
     )
     const hasNumber = this.#query.tokens.some(({ kind }) => kind === 'number')
     const relaxed = hasMoreCodes || hasNumber ? this.#attempt(this.#query, true, this.#codeHits) : strict
-    // Drafts may match although no active product does.
+    // Build the ranking for all clauses even if no active product satisfies them all, because a draft or
+    // archived product may. It is returned unless near matches replace it.
     const ranking = this.#toRanking(relaxed, length, null)
     const near = relaxed.most < length && allowsNearMatches ? this.#rankNearMatches(relaxed) : null
     return near ?? ranking
@@ -138,7 +140,8 @@ export class TextSearch {
   #rankNearMatches(failed: Attempt): Ranking | null {
     const q = this.#correctSpelling(failed)
     const corrected = parseQuery(q)
-    // A word that was split in two has moved the clauses that the codes refer to.
+    // Reuse the matches of SKUs and barcodes only if the correction kept the number of tokens. They refer to
+    // clauses by position, and splitting a word in two shifts those positions.
     const codeHits = corrected.tokens.length === failed.clauses.length ? this.#codeHits : []
     const attempt = q === this.#query.text ? failed : this.#attempt(corrected, true, codeHits)
     const fits = attempt.most === attempt.clauses.length ? 'all' : 'some'
@@ -160,7 +163,7 @@ export class TextSearch {
     }, this.#query.text)
   }
 
-  /** Keeps the products that satisfy at least `count` clauses. */
+  /** Builds the result from the products that satisfy at least `count` clauses. */
   #toRanking({ tally, clauses }: Attempt, count: number, nearest: SearchFallback | null): Ranking {
     const scores = toScores(tally, count)
     const words = clauses.map(({ alternatives }) =>
@@ -170,7 +173,10 @@ export class TextSearch {
   }
 }
 
-/** Returns the highest value of an active product, or the first positive one that `isEnough`. */
+/**
+ * Returns the highest value that any active product has. It stops early at the first new maximum for which
+ * `isEnough` returns true.
+ */
 function findActiveMax(
   { status }: ProductColumns,
   values: Int32Array | Uint16Array,

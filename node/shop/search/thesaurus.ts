@@ -3,7 +3,10 @@ import { joinTokens, tokenize, type Token } from './text/analyzer.ts'
 import { fold, listSpellings, normalize } from './text/characters.ts'
 import type { Language } from './text/languages.ts'
 
-/** A phrase as the keys of each of its words, and the tokens of its synonyms. */
+/**
+ * A phrase that has synonyms. `words` has the lookup keys (spellings and stem) of each of its words, and
+ * `others` has the tokens of each synonym.
+ */
 type Entry = {
   readonly words: readonly (readonly string[])[]
   readonly others: readonly (readonly Token[])[]

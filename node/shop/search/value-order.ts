@@ -4,7 +4,10 @@ import { sortNaturally } from './natural-order.ts'
 import type { OptionFacet } from './product-query.ts'
 import type { VariantColumns } from './variant-columns.ts'
 
-/** Products agree on the order of two values if more than this many have it for each that has the other. */
+/**
+ * One option value is sorted before another if more than this many times as many products list them in that
+ * order as in the opposite order.
+ */
 const agreementRatio = 2
 
 /**
@@ -28,8 +31,8 @@ function countPairs(variants: VariantColumns, ids: Int32Array, places: Int32Arra
 }
 
 /**
- * Sorts topologically: each item follows those that precede it, and otherwise keeps its order. So do the
- * items of a cycle.
+ * Sorts topologically: each item comes after all items that precede it. Items that are not ordered by
+ * `precedes`, or that form a cycle, keep their original order.
  */
 function sortByPrecedence(items: readonly number[], precedes: (a: number, b: number) => boolean): number[] {
   const direct = new Map(items.map((item) => [item, items.filter((other) => precedes(other, item))]))
@@ -51,8 +54,8 @@ function sortByPrecedence(items: readonly number[], precedes: (a: number, b: num
 }
 
 /**
- * Sorts the values of each option as the products `ids` list them. Where they disagree or give no order, the
- * natural order applies.
+ * Sorts the values of each option in the order in which the products `ids` list them. Where the products
+ * disagree or give no order, the natural order applies (see `sortNaturally`).
  */
 export function sortOptionValues(
   variants: VariantColumns,
@@ -63,7 +66,8 @@ export function sortOptionValues(
   const { pool } = variants
   const all = options.flatMap((option) => sortNaturally(option.values).map((value) => ({ option, value })))
   const places = new Int32Array(pool.texts.length).fill(-1)
-  // A typed array ignores the index -1 of a selected value that no product has.
+  // Record each value's position in `all`. For a selected value that no product has, `findValue` returns -1,
+  // and a typed array ignores a write to that index.
   for (const [place, { option, value }] of all.entries())
     places[pool.findValue({ name: option.name, value: value.name })] = place
   const pairs = countPairs(variants, ids, places, all.length)

@@ -6,15 +6,15 @@ import { toValueKey } from './option-keys.ts'
 import { OptionPool } from './option-pool.ts'
 
 /**
- * Finds each variant's options and price in a product's canonical JSON, much faster than parsing it. Within a
- * string, the quotes are escaped.
+ * Finds each variant's options and price in a product's canonical JSON, which is much faster than parsing it.
+ * Text inside a JSON string can't match, because its quotes are escaped.
  */
 const variantPattern = /"options":(\{(?:"(?:[^"\\]|\\.)*"[:,]?)*\}),"price":\{"amount":(\d+)/g
 /** How many combinations of option values are remembered. Most products repeat the same few. */
 const combinationsMax = 2_000
-/** The order of a product with more values is not remembered, which bounds the memory. */
+/** `#orders` does not cache the options of a product with more values than this, which bounds its memory. */
 const rememberedValuesMax = 40
-/** The values that stand for none. */
+/** Option values that mean "no value", and are ignored. */
 const placeholderKeys = ['', toValueKey(singleVariantTitle)]
 
 /** The prices and option values of the variants, by product row id. */
@@ -24,13 +24,14 @@ export class VariantColumns {
   /** The distinct option values of a product in the merchant's order, as codes of `pool`. */
   readonly values = new ListColumn(Int32Array)
   /**
-   * The length of a record, and then a record for each variant: its place in `prices`, and its codes, padded
-   * with -1.
+   * For each product: the length of one record, followed by a record for each variant. A record is the index
+   * of the variant's price in the product's `prices`, and then the codes of its option values, padded with
+   * -1.
    */
   readonly records = new ListColumn(Int32Array)
   readonly pool = new OptionPool()
   readonly #combinations = new Map<string, number[]>()
-  /** The value ids of recent products' options, by their JSON. */
+  /** Caches the results of `#readOrder`, by the JSON of the product's `options`. */
   readonly #orders = new Map<string, number[]>()
 
   set(id: number, json: string): void {
@@ -38,7 +39,7 @@ export class VariantColumns {
     const values = new Map<number, number>()
     const variants: { readonly place: number; readonly codes: readonly number[] }[] = []
     let width = 0
-    // Skips the description, which is most of the text.
+    // Start scanning at the variants, which skips the description, the bulk of the JSON.
     const variantsAt = json.lastIndexOf('"variants":[')
     variantPattern.lastIndex = variantsAt
     for (let match; (match = variantPattern.exec(json)) !== null;) {
@@ -62,7 +63,10 @@ export class VariantColumns {
     this.records.set(id, records)
   }
 
-  /** Returns the value ids that a product's `options` list. They stand directly before its variants. */
+  /**
+   * Returns the ids of a product's option values, in the merchant's order. In the canonical JSON, `options`
+   * comes directly before `variants`.
+   */
   #readOrder(json: string, variantsAt: number): number[] {
     const text = json.slice(json.lastIndexOf('"options":[', variantsAt) + '"options":'.length, variantsAt - 1)
     const known = this.#orders.get(text)
@@ -82,7 +86,8 @@ export class VariantColumns {
       .filter(([, value]) => !placeholderKeys.includes(toValueKey(value)))
       .map(([name, value]) => this.pool.intern({ name, value }))
     if (this.#combinations.size >= combinationsMax) this.#combinations.clear()
-    // `json` is a substring, which would keep the whole product in memory.
+    // Use a newly built string as the cache key. `json` is a substring of the product's JSON, and V8 would
+    // keep that whole string in memory for it.
     this.#combinations.set(JSON.stringify(options), codes)
     return codes
   }

@@ -12,10 +12,16 @@ import { VariantFilter, narrowsVariants, variantBits } from './variant-filter.ts
 const optionsMax = 12
 /** The most values that are listed for an option, besides the selected ones. */
 const valuesMax = 50
-/** Shopify's name for the option of a product that has none. Its values describe nothing in common. */
+/**
+ * The name that Shopify gives the placeholder option of a product without options. It is not listed as a
+ * facet, because its values have nothing in common.
+ */
 const placeholderOption = 'Title'
 
-/** The products with each option value, by code, and those with a variant that is available. */
+/**
+ * The number of products with each option value (by the value's code), and the number of products with an
+ * available variant.
+ */
 type Counts = { readonly byCode: Int32Array; readonly available: number }
 
 /** Counts the products by option value and availability. `misses` has the filters that each product fails. */
@@ -24,7 +30,9 @@ export function computeVariantFacets(
   query: ProductQuery,
   misses: Uint8Array,
 ): VariantFacets {
-  // A product that fails can count only toward a facet whose own filter is the reason.
+  // Select the products to count. If the query filters by option or for sold-out variants, include products
+  // that fail only the variant or price filter, because they may still count toward that filter's own facet.
+  // Otherwise take only the products that pass every filter.
   const mayFail = query.available === false || (query.options?.length ?? 0) > 0
   const ids = selectFound(misses, mayFail ? ~(filterBits.price | filterBits.variant) : -1)
   const { byCode, available } = narrowsVariants(query)
@@ -47,14 +55,16 @@ function countProducts({ variants, soldOut }: ProductColumns, ids: Int32Array): 
 }
 
 /**
- * A variant counts toward a facet if it passes all filters, or fails only that facet's own. A product counts
- * once.
+ * Counts the products by option value, looking at each variant. A variant counts toward a facet if it passes
+ * all filters, or fails only that facet's own filter. A product counts at most once per value.
  */
 function countVariants(columns: ProductColumns, ids: Int32Array, query: ProductQuery): Counts {
   const { records, pool } = columns.variants
   const { starts, values } = records
   const { valueIds, optionIds } = pool
-  // Tests for available variants in any case, and then reads that bit as the query means it.
+  // Always test with `available: true`, because the count of available products needs that result. Then adapt
+  // the availability bit to the query: ignore it if the query has no such filter, and invert it if the query
+  // asks for sold-out variants.
   const filter = new VariantFilter(columns, { ...query, available: true })
   const kept = query.available === undefined ? ~variantBits.availability : -1
   const flipped = query.available === false ? variantBits.availability : 0
@@ -106,7 +116,10 @@ function sumGroups({ texts }: OptionPool, byCode: Int32Array, groupIds: readonly
   return { totals, best, compare }
 }
 
-/** Returns the most used options with their most used values, and whatever is `chosen`. */
+/**
+ * Returns the most used options with their most used values. The `chosen` values, which the query selects,
+ * are always included.
+ */
 function listOptions(pool: OptionPool, byCode: Int32Array, chosen: readonly OptionValue[]): OptionFacet[] {
   const options = sumGroups(pool, byCode, pool.optionIds)
   const values = sumGroups(pool, byCode, pool.valueIds)

@@ -2,7 +2,10 @@ import type { ProductColumns } from './columns.ts'
 import { toOptionKey } from './option-keys.ts'
 import type { ProductQuery } from './product-query.ts'
 
-/** The filters that one and the same variant must pass. */
+/**
+ * The filters that apply to a single variant: a product matches only if one of its variants passes all of
+ * them.
+ */
 export type VariantFilters = Pick<ProductQuery, 'scope' | 'options' | 'available' | 'minPrice' | 'maxPrice'>
 
 /**
@@ -17,13 +20,16 @@ function findScopeBounds({ scope }: VariantFilters): { readonly min: number; rea
   return (minPrice ?? maxPrice) === null ? null : { min: minPrice ?? 0, max: maxPrice ?? Infinity }
 }
 
-/** Returns whether a variant can fail a query by anything but the query's own price range. */
+/**
+ * Returns whether a query filters variants by something other than its own price range: by option, by
+ * availability, or by the price bounds of its scope.
+ */
 export function filtersVariants(filters: VariantFilters): boolean {
   const { options = [], available } = filters
   return options.length > 0 || available !== undefined || findScopeBounds(filters) !== null
 }
 
-/** Returns whether a product can pass the filters of a query with only some of its variants. */
+/** Returns whether a query has any filter that some variants of a product can pass while others fail. */
 export function narrowsVariants(filters: VariantFilters): boolean {
   return filtersVariants(filters) || filters.minPrice !== undefined || filters.maxPrice !== undefined
 }
@@ -37,7 +43,10 @@ export class VariantFilter {
   readonly #available: boolean | undefined
   /** The bits of all filtered options. */
   readonly #optionsMask: number
-  /** By code plus one, so that padding has a place: the bit of the filter that the value passes. */
+  /**
+   * For each option value, the bit of the option filter that it passes, or 0. It is indexed by the value's
+   * code plus one, so that the padding code -1 maps to index 0.
+   */
   readonly #passedBits: Int32Array
   /** By option id, the bit of its filter, or 0. */
   readonly optionBits: Int32Array
@@ -53,7 +62,8 @@ export class VariantFilter {
     const valueBits = new Int32Array(pool.texts.length)
     let bit: number = variantBits.firstOption
     for (const [name, values] of Map.groupBy(filters.options ?? [], (one) => toOptionKey(one.name))) {
-      // A typed array ignores the index -1 of an unknown name.
+      // For an unknown option or value, the pool returns -1, and a typed array ignores a write to that index.
+      // No variant then passes that filter value.
       this.optionBits[pool.findOption(name)] = bit
       for (const value of values) valueBits[pool.findValue(value)] = bit
       bit *= 2

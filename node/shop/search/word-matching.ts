@@ -1,6 +1,6 @@
 /**
- * Finds the terms of the dictionary that a query word stands for. Only the words of active products steer a
- * guess.
+ * Finds the terms of the dictionary that a query word matches. Guesses, such as compounds and spelling
+ * corrections, rely only on the words of active products, so they reveal nothing about drafts.
  */
 
 import { alphabetic, startLength, type TermDictionary } from './index/term-dictionary.ts'
@@ -24,9 +24,15 @@ export type QueryWord = {
 }
 
 /**
- * How a term relates to a query word, from best to worst: it is the word as typed, has other accents, is
- * another form, is a compound that ends with the word, may be such a compound, begins with the word, or is a
- * compound with it elsewhere.
+ * How a term relates to a query word, from best to worst:
+ *
+ * - `typed`: the word exactly as typed.
+ * - `spelling`: the word with different accents.
+ * - `form`: another form of the word, such as its plural.
+ * - `head`: a compound that ends with the word.
+ * - `guessedHead`: probably such a compound, in a language with few compounds.
+ * - `prefix`: a term that begins with the word.
+ * - `modifier`: a compound that contains the word elsewhere.
  */
 export type Relation = 'typed' | 'spelling' | 'form' | 'head' | 'guessedHead' | 'prefix' | 'modifier'
 /** The ids of the terms that match a word. Each term has one relation. */
@@ -85,7 +91,8 @@ function findCompounds(dictionary: TermDictionary, text: string): WordMatch {
   const forms = [...spellings, ...inflected]
   const ownStem = stem?.(text) ?? fold(text)
   const shared = findCommonPrefix([ownStem, ...forms.filter((form) => form !== spellings[1])])
-  // "Öl" is long enough only as "oel".
+  // Search for the first of these roots that is long enough. The spellings are the fallback for short words:
+  // the German "Öl" reaches three letters only as "oel".
   const root = [shared, ownStem, ...spellings].find(({ length }) => length >= partLengthMin)
   if (root === undefined) return []
   const verdicts = new Map<string, boolean>()
@@ -93,7 +100,8 @@ function findCompounds(dictionary: TermDictionary, text: string): WordMatch {
     forms.includes(tail) ||
     (tail.length <= root.length + endingLengthMax &&
       verdicts.getOrInsertComputed(tail, () => stem?.(tail) === ownStem))
-  // The root of "schijf" and "schijven" is also in "schijnwerper".
+  // Require a whole form of the word, not just the shared root. For example, the Dutch "schijf" and its
+  // plural "schijven" share "schij", which also occurs in the unrelated "schijnwerper".
   const hasWholeForm = (word: string): boolean =>
     word.includes(ownStem) || forms.some((form) => word.includes(form))
   const heads: number[] = []
@@ -105,7 +113,8 @@ function findCompounds(dictionary: TermDictionary, text: string): WordMatch {
     else if (root.length >= modifierLengthMin && (at === 0 || at >= partLengthMin) && hasWholeForm(word))
       modifiers.push(id)
   }
-  // "Boot" lacks the root of its plural "boten".
+  // Also find compounds that end with a form that does not contain the root. For example, the Dutch plural
+  // "boten" does not contain its singular "boot".
   for (const form of inflected.filter((one) => one.length >= partLengthMin && !one.includes(root)))
     for (const id of dictionary.findCandidates(form))
       if (dictionary.folded[id]!.slice(partLengthMin).endsWith(form)) heads.push(id)
@@ -116,14 +125,16 @@ function findCompounds(dictionary: TermDictionary, text: string): WordMatch {
 }
 
 /**
- * Finds words such as "smartwatch" for "watch" in a language with few compounds. Their first part must be a
- * word too, or be long if no product has the word itself.
+ * Finds compounds such as "smartwatch" for "watch", in a language with few compounds. The compound's first
+ * part must be a word of the catalog too. If no product has the query word by itself, a first part of four or
+ * more letters is enough.
  */
 function guessCompounds(dictionary: TermDictionary, text: string): WordMatch {
   const forms = [fold(text), ...dictionary.language.inflect(fold(text))]
   const root = findCommonPrefix(forms)
   if (root.length < partLengthMin) return []
-  // A search for "table" must not find "adjustable", and one for "cable" must not find "applicable".
+  // Accept an unknown first part only if the word is long and no product has it by itself. Exclude words that
+  // end in "-able" or "-ible": a search for "table" must not find "adjustable", nor "cable" "applicable".
   const isOnlyInCompounds =
     text.length >= modifierLengthMin && !/[ai]bles?$/.test(text) && !isKnown(dictionary, text)
   const heads = dictionary.findCandidates(root).filter((id) => {
@@ -168,8 +179,8 @@ function matchWord(dictionary: TermDictionary, { text, isPrefix, isPart }: Query
 }
 
 /**
- * Matches the words of one search, and bounds their cost. The earlier a word is matched, the less it can be
- * limited.
+ * Matches the words of one search, and bounds the total cost. Once `matchedTermsMax` terms have matched,
+ * later words no longer match prefixes or parts of compounds.
  */
 export class WordMatcher {
   readonly #dictionary: TermDictionary
@@ -216,8 +227,8 @@ export function findCorrection(dictionary: TermDictionary, text: string): string
   const firstLetters = toLetterMask(typed.slice(0, startLength - edits))
   const { terms, folded, labelCounts, letterMasks, startMasks } = dictionary
   let best: { word: string; cost: number; count: number } | null = null
-  // Each typed letter that a word lacks costs at least one edit. In a short word, the first letters rule out
-  // more.
+  // Preselect the terms that lack at most `edits` of the typed letters, because each missing letter costs at
+  // least one edit. For a short word, comparing only the first letters rules out more terms.
   const candidates =
     edits === 1
       ? selectByLetters(startMasks, firstLetters, edits)
@@ -229,7 +240,8 @@ export function findCorrection(dictionary: TermDictionary, text: string): string
       countBits(firstLetters & ~startMasks[id]!),
     )
     if (count === 0 || lacking > edits || (best !== null && 2 * lacking > best.cost)) continue
-    // Typos in the first letter are rare, so they cost more, and must be the only ones.
+    // Typos in the first letter are rare. So a term with a different first letter costs more, and may differ
+    // by only that one edit.
     const isStartSame = typed.charCodeAt(0) === folded[id]!.charCodeAt(0)
     if (!isStartSame && lacking > 1) continue
     const distance = editDistance(

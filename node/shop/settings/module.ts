@@ -8,7 +8,8 @@ import { SettingsService } from './settings.ts'
 export const settingsModule = defineModule({
   name: 'settings',
   needs: [recordsModule],
-  // The module once had a table. A file that records its migrations must not seem to be of a newer release.
+  // Keep the schema version at 2, although the module no longer has a table. Otherwise a database that
+  // records the old table's migrations would appear to come from a newer release.
   migrations: { shop: baseline({ version: 2, readableSince: 2 }, '') },
   rows: (_database, { records }) => ({ settings: new SettingsTable(records) }),
   create: (_core, { records }) => ({ settings: new SettingsService(records) }),

@@ -11,20 +11,24 @@ export type Setting<Value> = {
   /** The default, used while the setting is unset or its stored value fails validation. */
   readonly initial: Value
   /**
-   * A stored value that fails validation loses only the invalid parts. Not for a setting that a missing part
-   * makes unsafe.
+   * If set, a stored value that fails validation loses only its invalid parts, instead of being replaced by
+   * the default. Don't set it if a missing part would make the setting unsafe.
    */
   readonly isDivisible?: boolean
   /** Raises its limit to `largeSettingSizeBytesMax`. The settings of one write must fit in a log entry. */
   readonly isLarge?: boolean
-  /** The fields of which the audit log says only that they have changed. */
+  /** The fields whose values are left out of the audit log, which only says that they have changed. */
   readonly secretFields?: SecretFields
   /** Returns the fields that the audit log compares. By default it compares all. */
   toAudited?(this: void, value: Value): object
-  /** False if a node changes it by itself, even in the course of a request. */
+  /**
+   * Set to false for a setting that nodes change on their own rather than on behalf of staff. Its changes are
+   * then left out of the audit log.
+   */
   readonly isAudited?: false
   /**
-   * Set if it names products, which are then stored by id. Returns `value` with `map` applied to each handle.
+   * Define this if the setting refers to products, which are then stored by id. Returns `value` with `map`
+   * applied to each product handle.
    */
   mapProducts?(this: void, value: Value, map: (handle: string) => string): Value
 }

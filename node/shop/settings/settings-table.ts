@@ -7,7 +7,10 @@ type SettingRow = { readonly name: string; readonly revision: LogIndex; readonly
 /** The `shop.db` tables available to the settings module. */
 export type SettingRows = RecordRows & { readonly settings: SettingsTable }
 
-/** The settings among the records, for commands. A revision is the log index of the last change. */
+/**
+ * Lets commands read and write settings, which are stored as records. A revision is the log index of the last
+ * change.
+ */
 export class SettingsTable {
   readonly #records: RecordsTable
 

@@ -54,7 +54,8 @@ export class SettingsService {
 
   /**
    * Writes a setting if `revision` is current, waits briefly for the local replica, and returns the new
-   * revision. Writing the current value succeeds whatever the revision, so a retry does.
+   * revision. Writing the value that the setting already has succeeds with any revision, so retries are safe.
+   *
    * @throws SoukError `invalid-request`, `precondition-failed`, `too-large`, `no-primary` or
    * `outcome-unknown`.
    */
@@ -82,8 +83,8 @@ export class SettingsService {
   }
 
   /**
-   * Calls `write` with the local value, and again with a newer one while it fails on another writer's
-   * revision.
+   * Calls `write` with the local value. If that fails because another writer changed the value first, waits
+   * for the newer value and calls `write` again.
    */
   async readModifyWrite<Value, Result>(
     read: () => SettingValue<Value>,
@@ -105,7 +106,7 @@ export class SettingsService {
     await this.#records.waitForRevision(revision)
   }
 
-  /** Calls `listener` after each change to the local replica, also of a record. */
+  /** Calls `listener` after each change to the local replica, whether of a setting or of any other record. */
   onChange(listener: () => void): void {
     this.#records.onChange(listener)
   }

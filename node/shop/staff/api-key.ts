@@ -16,9 +16,12 @@ const keySchema = z.object({
   hash: text(),
   /** The name of the staff member who created the key. */
   by: text(),
-  /** Their id, if that was a person. */
+  /** The id of the staff member who created the key, if that was a person and not another key. */
   byPerson: text().optional(),
-  /** The id of the key that created it, and of everybody who has changed its role or extended it since. */
+  /**
+   * The id of the API key that created this key, if any, and the ids of all people and keys that have since
+   * changed its role or extended its life. This key depends on them (see `findDependents`).
+   */
   grantedBy: z.array(text()).optional(),
   createdAt: text(),
   ends: text().nullable(),
@@ -44,7 +47,8 @@ export const apiKeyUseRecords = defineRecords({
   noun: 'api-key-use',
   schema: z.object({ id: text(), day: text() }),
   idField: 'id',
-  // A backup of 1.0.0-rc.1 may also have the days of revoked keys.
+  // Allow twice as many records as there can be keys, because a backup from release 1.0.0-rc.1 may still
+  // contain the records of revoked keys.
   countMax: 2 * keysMax,
   secretFields: [],
   isHousekeeping: true,

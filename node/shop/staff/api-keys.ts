@@ -16,8 +16,9 @@ const keyShownAgainMs = 86_400_000
 
 type PutOptions = {
   /**
-   * Returns the secrets that this request gives the key with an id: one for each of the cluster's signing
-   * keys. A new key gets the first. A retry of the request must derive the same.
+   * Derives the possible secrets of the key with this id from the request: one secret for each of the
+   * cluster's signing keys. A new key gets the first. A retry of the request must derive the same secrets, so
+   * that it can return the key's secret again.
    */
   readonly deriveSecrets: (id: string) => string[]
   readonly isNew?: boolean | undefined
@@ -41,7 +42,10 @@ export class ApiKeys {
     this.#records = records
   }
 
-  /** Returns the calendar's time, so that a key expires on all nodes at once. */
+  /**
+   * Returns the cluster's calendar time instead of this host's clock, so that a key expires on all nodes at
+   * once.
+   */
   #now(): number {
     return this.#core.clusterTime.calendarMs()
   }
@@ -105,8 +109,11 @@ export class ApiKeys {
   }
 
   /**
-   * Creates a key, or updates the role and expiry of the key with this name. Its dependents never get to
-   * outlast it, and end if its role may no longer give access.
+   * Creates a key, or updates the role and expiry of the key with this name.
+   *
+   * An update also limits the key's dependents (the keys and invitations that it granted): they must not
+   * outlive it, and they are revoked if its new role may not grant access.
+   *
    * @throws `conflict` if `isNew` is set and the name is taken, or at 500 keys. `invalid-request` for an
    * expiry in the past. `forbidden` if the key would outlive its creator's key. Also the errors of a log
    * proposal.
@@ -134,7 +141,8 @@ export class ApiKeys {
       if (former !== undefined && isNew && this.#recoverSecret(former, deriveSecrets) === null)
         throw new SoukError('conflict', withValues('{name} has a key already', { name }))
       if (former === undefined) return batch.put(apiKeyRecords, { ...fresh, role, ends })
-      // Otherwise a key could give lasting access by promoting one that it has not created.
+      // Record who changed this key's role or extended its life, so that revoking them also ends this key.
+      // Otherwise a stolen key could promote a second key, which would outlive the revocation.
       const isGranted =
         creator.kind !== 'admin-token' && (role !== former.role || outlasts(ends, former.ends))
       const grantedBy = isGranted ? [...new Set(former.grantedBy).add(creator.id)] : former.grantedBy
@@ -159,13 +167,18 @@ export class ApiKeys {
     for (const key of keys) if (outlasts(key.ends, ends)) batch.put(apiKeyRecords, { ...key, ends })
   }
 
-  /** Returns the keys and invitations that end with a key, or with an owner's role or login. */
+  /**
+   * Returns the keys and invitations that would be revoked along with `grantor`: when that key is revoked, or
+   * when that owner loses their role or has their login reset.
+   */
   findDependents(grantor: Pick<Staff, 'kind' | 'id'>): Dependents {
     return findDependents(this.#records, grantor)
   }
 
   /**
-   * Makes a key depend on `by` alone, as if they had created it.
+   * Transfers a key to `by`, as if they had created it. The key then no longer depends on its earlier
+   * grantors.
+   *
    * @throws `not-found`, or `forbidden` if `by` is a key
    */
   async adopt(name: string, by: Staff): Promise<void> {
@@ -190,7 +203,7 @@ export class ApiKeys {
   }
 }
 
-/** Returns whether one expiry is later than another. Null is never. */
+/** Returns whether the expiry `ends` is later than `other`. Null means that there is no expiry. */
 function outlasts(ends: string | null, other: string | null): boolean {
   return other !== null && (ends === null || parseInstant(ends) > parseInstant(other))
 }

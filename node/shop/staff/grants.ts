@@ -1,4 +1,7 @@
-/** What ends when a person or an API key may no longer give access. */
+/**
+ * Tracks who granted access to whom. When a person or an API key loses the right to grant access, the keys
+ * and invitations that they granted are revoked too.
+ */
 
 import type { Batch } from '#node/shop/records/batch.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
@@ -7,7 +10,9 @@ import type { Role, Staff } from '#util/staff.ts'
 import { apiKeyRecords, apiKeyUseRecords, type ApiKey } from './api-key.ts'
 import { personRecords, type Person } from './person.ts'
 
-/** The keys and the invited people whose access depends on somebody. */
+/**
+ * The API keys and the pending invitations that a person or key has granted, and that are revoked with them.
+ */
 export type Dependents = { readonly keys: readonly ApiKey[]; readonly invited: readonly Person[] }
 
 /** Returns whether a role may give access to others. */
@@ -21,13 +26,15 @@ function listGrantors({ byPerson, grantedBy = [] }: ApiKey): string[] {
 }
 
 /**
- * Returns what depends on a person or a key, transitively. Of a person's keys, those are only the ones that
- * may give access, so that the shop's integrations outlast the owner who set them up.
+ * Returns the keys and invitations that a person or key has granted, directly or through other keys.
+ *
+ * Of the keys that a person granted directly, only those that may themselves grant access count. So the
+ * shop's ordinary integrations keep working after the owner who set them up has left.
  */
 export function findDependents(records: RecordService, { kind, id }: Pick<Staff, 'kind' | 'id'>): Dependents {
   const all = records.list(apiKeyRecords)
   const ids = new Set([id])
-  // A set's iterator also visits what is added meanwhile.
+  // Collect the dependents transitively. A set's iterator also visits the ids that are added during the loop.
   for (const grantor of ids)
     for (const key of all) {
       const isSpared = kind === 'person' && grantor === id && !mayGrant(key.role)
@@ -52,7 +59,9 @@ export function endAccess(batch: Batch, { keys, invited }: Dependents): void {
 }
 
 /**
- * Call it while a batch is built, so that a request that overlaps its caller's revocation leaves nothing.
+ * Checks that a staff member may still grant access. Call it while a batch is being built, so that the write
+ * fails if the staff member is revoked concurrently.
+ *
  * @throws `forbidden` if the staff member may no longer give access
  */
 export function requireGrantor(records: RecordService, { kind, id, ends }: Staff): void {

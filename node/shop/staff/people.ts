@@ -26,7 +26,11 @@ function requirePerson({ people }: Directory, id: string): Person {
   return person
 }
 
-/** @throws `forbidden` for a key that expires, because the access that it gives would outlast it */
+/**
+ * Refuses to let an expiring API key give a person access, because that access would outlast the key.
+ *
+ * @throws `forbidden`
+ */
 function requireLasting({ ends }: Staff): void {
   if (ends !== null) throw new SoukError('forbidden', 'an API key that expires can’t give people access')
 }
@@ -35,7 +39,10 @@ function hasOwner(people: readonly Person[], id: string): boolean {
   return people.some((one) => one.id === id && one.role === 'owner')
 }
 
-/** Returns whether an owner is no longer one in `after`, or has lost their login by a reset. */
+/**
+ * Returns whether a person is an owner who, in the list `after`, is no longer an owner or has had their login
+ * reset.
+ */
 function losesOwnership({ id, role, passwordHash }: Person, after: readonly Person[]): boolean {
   const isReset = passwordHash !== null && after.some((one) => one.id === id && one.passwordHash === null)
   return role === 'owner' && (isReset || !hasOwner(after, id))
@@ -79,7 +86,11 @@ export class People {
     return this.list().find((person) => person.id === id) ?? null
   }
 
-  /** @throws `not-found` */
+  /**
+   * Returns the person with this id.
+   *
+   * @throws `not-found`
+   */
   get(id: string): Person {
     return requirePerson(this.#read(), id)
   }
@@ -103,7 +114,8 @@ export class People {
   }
 
   /**
-   * Returns whether the list comes from a restore or recovery, and so may have people who were removed since.
+   * Returns whether an owner still has to review the list after a restore or recovery. The restored list may
+   * contain people who were removed after the backup.
    */
   needsReview(): boolean {
     return this.list().length > 0 && this.#read().cluster !== this.#needs.users.cluster()
@@ -157,8 +169,10 @@ export class People {
   }
 
   /**
-   * Ends a person's password, passkeys, sessions and links, and invites them again. The login may have been
-   * stolen, so the keys and invitations that depend on an owner end too.
+   * Resets a person's login: removes their password and passkeys, ends their sessions and links, and invites
+   * them again. The login may have been stolen, so for an owner, the keys and invitations that depend on them
+   * are revoked too.
+   *
    * @throws `not-found`, `conflict` or `forbidden`
    */
   async reset(id: string, by: Staff): Promise<Person> {
@@ -167,7 +181,8 @@ export class People {
     const cleared = { passwordHash: null, passkeys: [], invitation: this.#createInvitation(by) }
     return await this.#changePerson(id, ({ version }) => {
       requireGrantor(this.#needs.records, by)
-      // The new invitation would outlast the key that made it.
+      // Refuse if the caller is an API key that this reset would revoke. Otherwise the new invitation would
+      // outlive the key that created it.
       if (findDependents(this.#needs.records, { kind: 'person', id }).keys.some((key) => key.id === by.id))
         throw new SoukError('conflict', 'this reset would revoke your own key; take the key over first')
       return { ...cleared, version: version + 1 }
@@ -183,8 +198,9 @@ export class People {
   }
 
   /**
-   * Changes the person's own credentials, unless their sessions have ended since `seen`.
-   * @throws `unauthorized` then
+   * Changes a person's own credentials. `seen` is the person as the request's session or link saw them.
+   *
+   * @throws `unauthorized` if their sessions have been ended since then
    */
   async changeOwn(seen: Person, change: (person: Person) => Partial<Person>): Promise<Person> {
     return await this.#changePerson(seen.id, (person, { requiresPasskeys }) => {
@@ -198,8 +214,10 @@ export class People {
   }
 
   /**
-   * @throws `conflict` unless passkeys are known to work: for the owner who asks, or for any owner if a key
-   * asks
+   * Sets whether all staff must use a passkey.
+   *
+   * @throws `conflict` when turning it on if the requesting owner has no passkey (for an API key: if no owner
+   * has one). An existing passkey shows that passkeys work, so nobody gets locked out.
    */
   async setRequiresPasskeys(requiresPasskeys: boolean, by: Staff): Promise<void> {
     await this.#change(({ people }) => {
@@ -215,7 +233,7 @@ export class People {
     await this.#change(() => ({ cluster: this.#needs.users.cluster() }))
   }
 
-  /** Returns the calendar's time, plus `laterMs`, in RFC 3339. */
+  /** Returns the cluster's calendar time plus `laterMs`, in RFC 3339. */
   now(laterMs = 0): string {
     return formatInstant(this.#core.clusterTime.calendarMs() + laterMs)
   }

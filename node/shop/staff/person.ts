@@ -24,23 +24,29 @@ const personSchema = z.object({
   name: text(),
   email: text(),
   role: z.enum(jobRoles),
-  /** Sessions and links name the version at which they began, so a new version ends them all. */
+  /**
+   * Each session and link contains the version at which it was issued, so incrementing the version
+   * invalidates them all.
+   */
   version: z.int(),
-  /** Null until the invitation is accepted, and again after an owner's reset. */
+  /** Null until the invitation is accepted, and again after an owner has reset this person's login. */
   passwordHash: text().nullable(),
   passkeys: z.array(passkeySchema),
   /** The cluster time of the last WebAuthn challenge that the person used. Only later ones are accepted. */
   challengeAtMs: z.number(),
-  /** A random id of the login that used it. */
+  /** A random id of the login that used that challenge. */
   loginId: text().optional(),
-  /** The link with which to choose a password. `by` is the id of the staff member who has seen it. */
+  /**
+   * The pending invitation: a link with which the person chooses a password. `by` is the id of the staff
+   * member who created the link, and therefore knows it.
+   */
   invitation: z.object({ by: text(), expiresAt: text() }).nullable(),
   /** When the person first chose a password. */
   joinedAt: text().nullable(),
 })
 /** A staff member as stored, with the password hash. */
 export type Person = Readonly<z.infer<typeof personSchema>>
-/** What an owner says about a person. */
+/** The fields of a person that an owner enters. */
 export type PersonFields = Pick<Person, 'name' | 'email' | 'role'>
 
 /** The people on the staff. */
@@ -52,7 +58,7 @@ export const personRecords = defineRecords({
   idField: 'id',
   countMax: 100,
   secretFields: ['password'],
-  // What a login changes is left out.
+  // Audit only these fields. Those that change with every login, such as passkey counters, are left out.
   toAudited: ({ name, email, role, passwordHash, passkeys, invitation }: Person) => ({
     subject: name,
     fields: {
@@ -68,10 +74,13 @@ export const personRecords = defineRecords({
 
 const staffSchema = z.object({
   requiresPasskeys: z.boolean(),
-  /** The cluster for which the list is known to be right. A restore or recovery starts another. */
+  /**
+   * The prefix of the cluster id for which the list of people was last confirmed. A restore or recovery
+   * changes the cluster id, so the list then needs a review.
+   */
   cluster: text(),
 })
-/** What holds for all people. */
+/** The settings that apply to all staff members. */
 export type StaffSettings = z.infer<typeof staffSchema>
 
 /** How people log in, and whether their list has been reviewed. */

@@ -7,11 +7,17 @@ import { isSoukError } from '#util/errors.ts'
 import { text } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
 
-/** How often a session's use is written to the log. Other nodes may end a session this much too early. */
+/**
+ * How often a session's use is written to the log. Other nodes learn of uses only from the log, so they may
+ * expire an idle session up to this much too early.
+ */
 const writeIntervalMs = 5 * minuteMs
 /** How long a node waits before it writes a session's use again, if the log does not have it. */
 const retryDelayMs = 10_000
-/** Beyond this many in a day, a session's use is known only to the node that saw it. */
+/**
+ * The most sessions whose last use is stored. If more are active within a day, the use of the others is known
+ * only to the node that served them.
+ */
 const sessionsMax = 20_000
 const deletionsPerWriteMax = 100
 
@@ -41,11 +47,17 @@ export const sessionRecords = defineRecords({
 /** The longest that any session may be idle. The record of its use is deleted after that. */
 const retentionMs = dayMs
 
-/** Tells all nodes which sessions of the admin are in use. No request waits for it. */
+/**
+ * Replicates the time at which each admin session was last used, so that every node can expire idle sessions.
+ * The writes happen in the background, so no request waits for them.
+ */
 export class SessionUses {
   readonly #core: Core
   readonly #records: RecordService
-  /** What this node has seen itself, which keeps a session alive without a primary. */
+  /**
+   * The uses that this node has seen itself. They keep a session alive here even while there is no primary to
+   * record them.
+   */
   readonly #local = new LruMap<string, { usedAtMs: number; writtenAtMs: number }>(sessionsMax)
 
   constructor(core: Core, records: RecordService) {
@@ -80,7 +92,8 @@ export class SessionUses {
   async #write(use: SessionUse): Promise<void> {
     const isOld = ({ id }: SessionUse): boolean => this.#recordedAtMs(id) + retentionMs < use.usedAtMs
     try {
-      // The list is read outside the batch, so that the writes of different sessions don't conflict.
+      // Find the expired records before starting the batch. Reading the whole list inside the batch would
+      // make the writes of different sessions conflict with each other.
       const old = this.list().filter(({ usedAtMs }) => usedAtMs + retentionMs < use.usedAtMs)
       await this.#records.write((batch) => {
         for (const { id } of old.slice(0, deletionsPerWriteMax).filter(isOld))

@@ -1,11 +1,11 @@
-/** The places where a theme names products, collections and pages. */
+/** Finds and updates the handles by which a theme refers to products, collections and pages. */
 
 import { lengthsMax } from '#util/content-fields.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { listSectionCollections, type Section } from './schema/sections.ts'
 import type { ThemeFields } from './schema/theme.ts'
 
-/** The first segment of the URLs of what a theme can name. */
+/** The kinds of things that a theme can refer to, named by the first segment of their URLs. */
 type Kind = 'products' | 'collections' | 'pages'
 type MapHandle = (handle: string) => string
 
@@ -23,7 +23,8 @@ function mapLink<Link extends { href: string | null }>(link: Link, kind: Kind, m
   const handle = parseHandle(link.href ?? '', kind)
   if (handle === null) return link
   const href = `/${kind}/${encodeURIComponent(map(handle))}`
-  // A link that would become too long keeps the old URL, which redirects.
+  // Keep the old URL if the new one would exceed the length limit. The old URL still works, because it
+  // redirects to the new one.
   return href.length > lengthsMax.href ? link : { ...link, href }
 }
 
@@ -61,8 +62,9 @@ export function mapHandles(fields: ThemeFields, kind: Kind, map: MapHandle): The
 }
 
 /**
- * Gives a collection its new handle. A deleted one, for which `to` is null, leaves the sections, so that a
- * later one with its handle does not appear there.
+ * Updates a theme after a collection's handle has changed. If the collection was deleted (`to` is null), it
+ * is removed from the theme's sections, so that a later collection with the same handle does not appear
+ * there.
  */
 export function followCollection(fields: ThemeFields, from: string, to: string | null): ThemeFields {
   if (to !== null) return mapHandles(fields, 'collections', (handle) => (handle === from ? to : handle))
@@ -73,7 +75,10 @@ export function followCollection(fields: ThemeFields, from: string, to: string |
   })
 }
 
-/** Like `followCollection`, for a content page. Its sections replace any that wait for its new name. */
+/**
+ * Like `followCollection`, for a content page. If the theme already has sections for the new name, the
+ * renamed page's sections replace them.
+ */
 export function followPage(fields: ThemeFields, from: string, to: string | null): ThemeFields {
   const own = fields.pages?.find(({ name }) => name === from)
   const pages = fields.pages?.flatMap((page) => {

@@ -11,30 +11,41 @@ export const brandSetting: Setting<Brand> = {
   schema: brandSchema,
   initial: {},
   isDivisible: true,
-  // Their bytes would tell a reader nothing.
+  // Keep the logos' content out of the audit log. They are not secret, but their bytes would be useless to a
+  // reader.
   secretFields: ['logo', 'darkLogo', 'favicon'],
 }
-/** The fields that staff have published, except those that the brand stores. */
+/** The published theme, except for the fields that are stored in the brand. */
 export const themeSetting: Setting<ThemeFields> = {
   name: 'theme',
   schema: themeBody,
   initial: {},
   isDivisible: true,
   isLarge: true,
-  // Their bytes would tell a reader nothing.
+  // Keep the fonts' content out of the audit log. They are not secret, but their bytes would be useless to a
+  // reader.
   secretFields: ['fonts'],
   mapProducts: (fields, map) => mapHandles(fields, 'products', map),
 }
-/** The fields that staff have changed and not yet published. Publishing records their values. */
+/**
+ * The fields that staff have changed and not yet published. The audit log records their values only when they
+ * are published.
+ */
 export const draftSetting: Setting<ThemeFields> = {
   ...themeSetting,
   name: 'theme-draft',
   secretFields: 'all',
 }
 
-/** The brand that the flag `--theme` of 1.0.0-rc.3 has stored. Saving the brand empties this setting. */
+/**
+ * The brand as stored by the flag `--theme`, which existed in release 1.0.0-rc.3. Saving the brand empties
+ * this setting.
+ */
 export const brandDefaultsSetting: Setting<Brand> = { ...brandSetting, name: 'brand-defaults' }
-/** The other fields that `--theme` has stored. They name products by handle. Nothing writes them anymore. */
+/**
+ * The other theme fields that the former flag `--theme` stored. Unlike `themeSetting`, they refer to products
+ * by handle and not by id. Nothing writes this setting anymore.
+ */
 export const themeDefaultsSetting: Setting<ThemeFields> = {
   name: 'theme-defaults',
   schema: themeBody,

@@ -30,10 +30,16 @@ import {
   themeSetting,
 } from './settings.ts'
 
-/** What the caller knows about a change: who makes it, and which texts the storefront has. */
+/**
+ * The caller's part in a change of the theme: which fields the staff member may change, and how to validate
+ * overrides of the storefront's texts.
+ */
 export type ThemeEditor = {
   readonly mayChange: (field: ThemeField) => boolean
-  /** Gets the keys of the payment texts that would change, if any do. It throws to refuse that. */
+  /**
+   * Called with the keys of the payment instructions that would change, if there are any. It throws to refuse
+   * the change.
+   */
   readonly allowPaymentTexts: (keys: readonly string[]) => void
   readonly listTextErrors: (texts: Brand['texts']) => FieldError[]
 }
@@ -57,8 +63,8 @@ function dropUnchanged(theme: Theme, fields: ThemeFields): ThemeFields {
 }
 
 /**
- * The published theme and its draft, which holds only the fields that differ. Each change is one log entry,
- * and also throws like `RecordService.write`.
+ * Manages the published theme and its draft. The draft holds only the fields that differ from the published
+ * theme. Each change is one log entry, and can also throw the errors of `RecordService.write`.
  */
 export class ThemeService {
   readonly #records: RecordService
@@ -84,7 +90,8 @@ export class ThemeService {
   readBrand(): SettingValue<Brand> {
     const { value: own, revision } = this.#settings.read(brandSetting)
     const value = { ...this.#settings.read(brandDefaultsSetting).value }
-    // The directory's logo for dark mode does not belong to a logo that staff have uploaded.
+    // If staff have uploaded their own logo, drop the dark-mode logo that `--theme` stored, because it
+    // belongs to the old logo.
     if (own.logo !== undefined) delete value.darkLogo
     const texts = value.texts && { texts: { ...value.texts, ...own.texts } }
     return { value: { ...value, ...own, ...texts }, revision }
@@ -106,7 +113,10 @@ export class ThemeService {
     return [this.readBrand().value, { ...fromDirectory, ...this.#settings.read(themeSetting).value }]
   }
 
-  /** Returns the unpublished changes, the theme with them, and the revision to publish or discard. */
+  /**
+   * Returns the unpublished changes, the theme with those changes applied, and the draft's revision, which
+   * `publishDraft` and `discardDraft` take.
+   */
   readDraft() {
     const { value, revision } = this.#settings.read(draftSetting)
     const published = this.#published()
@@ -115,8 +125,9 @@ export class ThemeService {
   }
 
   /**
-   * Adds to the draft what `change` returns for the current draft theme. It may be called again after a
-   * conflict.
+   * Edits the draft. `change` receives the current draft theme and returns the fields to change. It is called
+   * again if a concurrent write conflicts.
+   *
    * @throws `forbidden`, `invalid-request`, and the errors of `change`
    */
   async editDraft(editor: ThemeEditor, change: (theme: Theme) => ThemeFields): Promise<void> {
@@ -138,7 +149,9 @@ export class ThemeService {
   }
 
   /**
-   * Shows shoppers the changes that `editor` may make. A null `revision` accepts any draft.
+   * Publishes those changes in the draft that `editor` is allowed to make. The others stay in the draft. A
+   * null `revision` accepts any draft.
+   *
    * @throws `precondition-failed`, `forbidden`, `invalid-request`
    */
   async publishDraft(editor: ThemeEditor, revision: number | null): Promise<void> {
@@ -152,7 +165,8 @@ export class ThemeService {
   }
 
   /**
-   * Drops the changes that `editor` may make.
+   * Discards those changes in the draft that `editor` is allowed to make. The others stay in the draft.
+   *
    * @throws `precondition-failed`
    */
   async discardDraft(editor: ThemeEditor, revision: number | null): Promise<void> {
@@ -167,7 +181,8 @@ export class ThemeService {
   #takeChanges(batch: Batch, { mayChange }: ThemeEditor, revision: number | null): ThemeFields {
     const draft = this.#settings.read(draftSetting)
     const own = filterFields(draft.value, mayChange)
-    // Without changes it is a retry, or somebody else was faster.
+    // Check the revision only if the draft still has changes for this editor. If it has none, the request is
+    // a retry, or somebody else has already published or discarded them, and it can succeed as a no-op.
     if (revision !== null && revision !== draft.revision && Object.keys(own).length > 0)
       throw new SoukError('precondition-failed', 'the draft has changed since you saw it')
     this.#settings.edit(batch, draftSetting, (fields) => filterFields(fields, (name) => !mayChange(name)))

@@ -37,7 +37,7 @@ export class WebhookChannel implements Channel<ReceiverResponse> {
   readonly policy = webhookPolicy
   readonly rpcs = webhookSenderRpcs
   readonly transmitTimeoutMs = postTimeoutMs
-  /** This many take about 10% of a sender's time. */
+  /** 400 attempts per tick take about 10% of a sending node's time. */
   readonly attemptsPerTick = 400
   readonly history = new DeliveryHistory<Delivery>()
   readonly #context: ChannelContext
@@ -69,7 +69,7 @@ export class WebhookChannel implements Channel<ReceiverResponse> {
     return this.#context.log.submit(saveProgress, checkpoint, { waitLocal: true })
   }
 
-  /** Each webhook has its own receiver, so they share no limit. */
+  /** Returns no overall limit on connections, because each webhook has its own receiver. */
   connectionLimit() {
     return { connectionsMax: Infinity, countsSlow: false }
   }

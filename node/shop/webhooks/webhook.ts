@@ -35,7 +35,10 @@ const webhookSchema = z.object({
     )
     .min(1)
     .max(webhookSecretsMax),
-  /** Each replay of events starts a new run. */
+  /**
+   * The current period of delivery: its id, and the event after which it began. Each replay of events starts
+   * a new one.
+   */
   run: runSchema,
   /**
    * When and why the webhook was disabled, or null if it is enabled. `why` is null if an operator disabled
@@ -53,7 +56,8 @@ export const webhookRecords = defineRecords({
   schema: webhookSchema,
   idField: 'name',
   countMax: webhooksMax,
-  // A URL may have a token, and the reason for disabling may quote the receiver.
+  // Keep these values out of the audit log: a URL may contain a token. `toAudited` also drops the reason for
+  // disabling, which may quote the receiver's response.
   secretFields: ['url', 'secrets', 'run'],
   toAudited: ({ disabled, ...webhook }) => ({
     subject: webhook.name,
@@ -69,7 +73,7 @@ export function validateUrl(url: string): string | null {
   const parsed = URL.parse(url)
   if (parsed === null || !/^https?:$/.test(parsed.protocol))
     return 'must be a URL such as https://example.com/souk'
-  // Credentials in the URL would be visible in the settings and in proxy logs.
+  // Reject credentials in the URL, because they would be visible in the settings and in proxy logs.
   if (parsed.username !== '' || parsed.password !== '')
     return 'must not contain credentials; verify the signature instead'
   return parsed.hash === '' ? null : 'must not contain a fragment (#)'

@@ -38,7 +38,7 @@ export function toTile(collection: Collection, products: ProductPage): Tile {
  * Caches each collection's tile. The catalog's own cache of product lists is too small to hold the lists of a
  * whole page of large collections.
  */
-const knownTiles = new WeakMap<Collection, Tile & { readonly generation: number }>()
+const knownTiles = new WeakMap<Collection, Tile & { readonly changeCount: number }>()
 
 /**
  * Reads a tile's image, and records the read, so that a cached page is invalidated when the image changes.
@@ -56,12 +56,12 @@ const readTileImage = trackReads({
 })
 
 function isTileCurrent({ catalog }: SharedContext['node'], collection: Collection): boolean {
-  return collection.image !== null || knownTiles.get(collection)?.generation === catalog.generation()
+  return collection.image !== null || knownTiles.get(collection)?.changeCount === catalog.changeCount()
 }
 
 function loadTile({ catalog, search }: SharedContext['node'], collection: Collection): void {
   const tile = toTile(collection, search.products(toCollectionQuery(collection, 1)))
-  knownTiles.set(collection, { ...tile, generation: catalog.generation() })
+  knownTiles.set(collection, { ...tile, changeCount: catalog.changeCount() })
 }
 
 /**

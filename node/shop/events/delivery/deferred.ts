@@ -1,6 +1,9 @@
 import { deferredChangesMax, type ReaderCheckpoint } from './delivery.ts'
 
-/** An undelivered event that waits apart from the new ones. Times are cluster time. */
+/**
+ * An undelivered event in the deferred queue: it has failed and awaits a retry, or it waits for an earlier
+ * event about the same subject (such as the same order). Times are cluster time.
+ */
 export type DeferredEvent = {
   readonly number: number
   readonly subject: string
@@ -10,11 +13,14 @@ export type DeferredEvent = {
   readonly dueMs: number | null
 }
 
-/** The deferred events as of the last checkpoint. `due` sorts them by `dueMs`, and the others by number. */
+/**
+ * Reads the deferred events as of the last checkpoint. `due` sorts its result by `dueMs`, and the other
+ * methods sort by event number.
+ */
 export type DeferredRows = {
   after(number: number, limit: number): DeferredEvent[]
   ofSubject(subject: string, limit: number): DeferredEvent[]
-  /** Only those with a `dueMs`. */
+  /** Like `after`, but returns only events that have a `dueMs`. */
   scheduledAfter(number: number, limit: number): DeferredEvent[]
   due(nowMs: number, limit: number): DeferredEvent[]
 }
@@ -31,7 +37,10 @@ export class DeferredQueue {
   readonly #changes = new Map<number, Change>()
   #size: number
 
-  /** `size` is the number of rows. Counting them would take time that grows with the queue. */
+  /**
+   * `size` is the number of stored rows. The caller passes it in, because counting the rows would be slow for
+   * a long queue.
+   */
   constructor(rows: DeferredRows, size: number) {
     this.#rows = rows
     this.#size = size
@@ -42,8 +51,8 @@ export class DeferredQueue {
   }
 
   /**
-   * False while the changes must wait for a checkpoint. The other half is for the attempts that are in
-   * flight.
+   * Whether the queue can take more changes before the next checkpoint. Only half of a checkpoint's limit is
+   * used, which leaves room for the changes that the attempts in flight will make.
    */
   get hasCapacity(): boolean {
     return this.#changes.size < deferredChangesMax / 2
@@ -61,12 +70,15 @@ export class DeferredQueue {
     this.#changes.set(number, { number, event: null })
   }
 
-  /** Returns the first event after a number. */
+  /** Returns the first event whose number is above `after`. */
   findAfter(after: number): DeferredEvent | null {
     return this.#find('after', after, ({ number }) => number > after)
   }
 
-  /** Returns the first event after a number that waits for no other. */
+  /**
+   * Returns the first event whose number is above `after` and that is scheduled for a retry, as opposed to
+   * waiting for an earlier event.
+   */
   findScheduledAfter(after: number): DeferredEvent | null {
     return this.#find('scheduledAfter', after, ({ number, dueMs }) => number > after && dueMs !== null)
   }

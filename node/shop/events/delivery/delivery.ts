@@ -1,7 +1,9 @@
 import { z } from 'zod'
 import { text } from '#util/id-schemas.ts'
 
-/** The valid names of a reader. */
+/**
+ * The valid names of a reader. A reader is one consumer of the event feed: a webhook, or a kind of e-mail.
+ */
 export const readerNamePattern = /^[a-z0-9][a-z0-9-]{0,39}$/
 /**
  * The most events per reader that are in flight or about to be sent. It keeps a checkpoint small enough for a
@@ -13,9 +15,12 @@ export const deferredChangesMax = 400
 /** Delivery attempts that a node retains in memory per reader. */
 export const recentDeliveriesMax = 30
 
-/** A reader's run: delivery starts after event number `after`. A new `id` voids the saved progress. */
+/**
+ * A run is one period of delivery to a reader, which starts after the event number `after`. Giving the reader
+ * a run with a new `id` discards its saved progress.
+ */
 export const runSchema = z.object({ id: text().max(40), after: z.int().min(0) })
-/** A reader's run. */
+/** One period of delivery to a reader. See `runSchema`. */
 export type Run = z.infer<typeof runSchema>
 
 const time = z.int().min(0)
@@ -23,8 +28,8 @@ const time = z.int().min(0)
 const eventNumber = z.int().min(1)
 
 /**
- * Returns the schema of a channel's checkpoint that remembers up to `droppedEventsMax` dropped events per
- * reader.
+ * Returns the schema of a checkpoint, which saves the delivery progress of all readers of one channel
+ * (webhooks or e-mail). It lists up to `droppedEventsMax` dropped events per reader.
  */
 export function createCheckpointSchema(readersMax: number, droppedEventsMax: number) {
   const progress = z.object({
@@ -41,7 +46,10 @@ export function createCheckpointSchema(readersMax: number, droppedEventsMax: num
     deferredCount: z.int().min(0),
     /** The cluster time of the first failure since the last success, or 0. */
     failingSinceMs: time,
-    /** Failures before this cluster time count toward no retry window. It is 0 while the reader is off. */
+    /**
+     * Failures before this cluster time don't count toward the time after which an event is dropped. It is 0
+     * while the reader is turned off.
+     */
     windowStartMs: time,
     /** Recently dropped events, newest last. */
     dropped: z.array(z.object({ event: eventNumber, atMs: time })).max(droppedEventsMax),
@@ -55,7 +63,8 @@ export function createCheckpointSchema(readersMax: number, droppedEventsMax: num
   })
   return z.object({
     /**
-     * Precondition: the number of earlier checkpoints. The changes make sense only on top of the last one.
+     * The number of earlier checkpoints. It is a precondition, because a checkpoint lists changes relative to
+     * the previous checkpoint.
      */
     revision: z.int().min(0),
     /** The random id of the dispatcher that proposes it. */
@@ -67,17 +76,17 @@ export function createCheckpointSchema(readersMax: number, droppedEventsMax: num
 export type Checkpoint = z.infer<ReturnType<typeof createCheckpointSchema>>
 /** One reader's part of a checkpoint. */
 export type ReaderCheckpoint = Checkpoint['readers'][number]
-/** How far a reader has come. */
+/** A reader's position in the feed and the state of its queue. */
 export type Progress = ReaderCheckpoint['progress']
 
-/** What the receiver said to an attempt. */
+/** The receiver's response to a delivery attempt. */
 export const responseSchema = z.object({
   /** The HTTP or SMTP status, or null if there was no response. */
   status: z.int().nullable(),
   /** The start of the response, or the error if there was no response. */
   answer: text().max(1_000),
 })
-/** What the receiver said to an attempt. */
+/** The receiver's response to a delivery attempt. */
 export type ReceiverResponse = z.infer<typeof responseSchema>
 
 /** One delivery attempt and its response. */

@@ -15,16 +15,23 @@ import { Senders, type SenderContext, type SendingChannel } from './senders.ts'
 
 /** How often deliveries are retried and their progress is saved to the log, where a new primary resumes. */
 export const tickIntervalMs = 1_000
-/** How soon a delivery is saved. A failover repeats those that are not, so they don't wait for the tick. */
+/**
+ * Delay between a successful delivery and the checkpoint that records it. It is shorter than a tick, because
+ * a failover repeats every delivery that is not in a checkpoint yet.
+ */
 const checkpointDelayMs = 100
 /**
- * After a tick with this many deliveries, they are saved less often. Each checkpoint is a log entry, and ten
- * a second would cost the voters as much as the orders of a sale.
+ * Under heavy load, such as during a sale, checkpoints are saved less often: after a tick with at least
+ * `deliveriesMin` deliveries, this longer delay applies. Each checkpoint is a log entry, and ten per second
+ * would load the voters as much as the sale's orders do.
  */
 const sale = { deliveriesMin: 5, checkpointDelayMs: 500 }
 /** Feed rows read at once for one reader, which takes about 0.2 ms. */
 const rowsPerRead = 100
-/** The share of a channel's connections that one reader may use. The rest is for the others' new events. */
+/**
+ * The share of a channel's connections that one reader may use. The rest stays free for the new events of
+ * other readers.
+ */
 const connectionShareMax = 2 / 3
 
 /** A reader of the feed that has its own cursor and queue: a webhook, or an audience of e-mails. */
@@ -33,16 +40,25 @@ export type Reader = {
   readonly run: Run
   /** The event type filter, for `matchesTypeFilter`. */
   readonly types: readonly string[]
-  /** Only a reader that is `on` gets events. One that is `off` also forgets its failures. */
+  /**
+   * Only a reader that is `on` gets events. A reader that is `off` also has its failure state reset, unlike a
+   * `paused` one.
+   */
   readonly mode: 'on' | 'paused' | 'off'
 }
 
-/** An attempt that has a result. `recipient` is null unless the primary has permitted the transmission. */
+/**
+ * A finished delivery attempt. `recipient` is null if the attempt ended before the primary permitted the
+ * transmission.
+ */
 export type Attempt<Result> = {
   readonly reader: string
   readonly event: FeedEvent
   readonly recipient: string | null
-  /** False if the result may be due to the sender's host, and other members remain to be tried. */
+  /**
+   * False if a failure may be caused by the sending node's host (a firewall, for example), so that another
+   * member might succeed.
+   */
   readonly isConclusive: boolean
   readonly delivery: Delivery & Result
 }
@@ -54,7 +70,8 @@ export type Channel<Result extends ReceiverResponse> = SendingChannel<Result> & 
   /** The most attempts per `tickIntervalMs` and sender, for all readers together. */
   readonly attemptsPerTick: number
   /**
-   * Returns the most concurrent attempts of all readers and senders together, and whether slow ones count.
+   * Returns the limit on concurrent attempts across all readers and senders, and whether attempts that have
+   * already been running for a long time count toward it.
    */
   connectionLimit(): { readonly connectionsMax: number; readonly countsSlow: boolean }
   readers(): readonly Reader[]
@@ -83,24 +100,24 @@ type Subscription = {
 }
 
 /**
- * Runs on the primary: has senders deliver feed events to each reader at least once, and checkpoints the
- * progress in the log.
+ * Delivers feed events to each reader at least once. It runs on the primary, assigns each attempt to a member
+ * (the sender), and saves its progress as checkpoints in the log.
  */
 export class Dispatcher<Result extends ReceiverResponse> {
   readonly #context: DispatcherContext
   readonly #channel: Channel<Result>
   readonly #senders: Senders<Result>
   /**
-   * They outlast a pause, and even a term: until another node saves a checkpoint, they are newer than the
-   * saved progress.
+   * The dispatch state of each reader, by name. It is retained when this node loses its lease, and even
+   * across Raft terms, because it is newer than the saved progress until another node saves a checkpoint.
    */
   readonly #subscriptions = new Map<string, Subscription>()
   readonly #dispatchTask: CoalescedTask
   /** The Raft term in which this node began dispatching. Null until it has the latest saved progress. */
   #term: number | null = null
-  /** Marks the checkpoints of this dispatcher. */
+  /** Identifies this dispatcher in its checkpoints, so that it can tell them from those of other nodes. */
   readonly #writer: string
-  /** The newest checkpoint that the queues have seen. */
+  /** The revision of the newest checkpoint that the in-memory queues take into account. */
   #revision = 0
   #isTakingOver = false
   #isCheckpointScheduled = false
@@ -154,7 +171,8 @@ export class Dispatcher<Result extends ReceiverResponse> {
     if (queue === undefined || this.#term === null) throw noPrimary('the primary is not delivering yet')
     const row = this.#findEventRow(number)
     if (row !== undefined && !queue.requeue(row)) throw overloaded('too many deliveries are waiting')
-    // A checkpoint that is already in flight lacks the event.
+    // Wait for any checkpoint that is already in flight, and then save another. The earlier checkpoint does
+    // not contain the requeued event.
     await this.#checkpointing?.catch(ignoreExpected)
     this.#dispatch()
     await this.#checkpoint()
@@ -225,7 +243,8 @@ export class Dispatcher<Result extends ReceiverResponse> {
     }
     if (this.#term === null) return
     this.#syncSubscriptions(readers)
-    // Otherwise another node may be sending already, or still.
+    // Send nothing unless this node is certain to be the only primary. Otherwise the previous or the next
+    // primary could be sending the same events at the same time.
     if (!log.isExclusivePrimary()) return
     const active: Subscription[] = []
     for (const reader of readers) {
@@ -239,7 +258,10 @@ export class Dispatcher<Result extends ReceiverResponse> {
     if (active.length > 0) this.#deliverDue(active)
   }
 
-  /** Drops the queues if another dispatcher has saved a checkpoint. They are then loaded from it. */
+  /**
+   * Discards the in-memory queues if another dispatcher has saved a checkpoint. The queues are then reloaded
+   * from that checkpoint.
+   */
   #dropOutdatedQueues(): void {
     const { revision, writer } = this.#channel.table().get()
     if (revision !== this.#revision && writer !== this.#writer) this.#subscriptions.clear()
@@ -286,7 +308,9 @@ export class Dispatcher<Result extends ReceiverResponse> {
     const { progress } = this.#channel.table().get()
     const empty = { active: [], deferredCount: 0, failingSinceMs: 0, windowStartMs: 0, dropped: [] }
     const ofRun = progress.filter(({ run }) => run === id)
-    // A reader that a release adds to a run must not repeat all that the others have delivered.
+    // A reader without saved progress starts at the lowest cursor of the other readers in the same run, if
+    // there are any. Otherwise a reader that a new release adds would go through all old events since the run
+    // began.
     const cursor = ofRun.length === 0 ? after : Math.min(...ofRun.map((reader) => reader.cursor))
     return ofRun.find((reader) => reader.name === name) ?? { name, run: id, cursor, ...empty }
   }
@@ -296,7 +320,10 @@ export class Dispatcher<Result extends ReceiverResponse> {
     return row?.number === number ? row : undefined
   }
 
-  /** Starts attempts while connections are free. Each goes to the reader that has the fewest. */
+  /**
+   * Starts delivery attempts while connections are free. Each free connection goes to the reader with the
+   * fewest attempts in flight.
+   */
   #deliverDue(subscriptions: readonly Subscription[]): void {
     const nowMs = this.#context.clusterTime.nowMs()
     const others = this.#senders.listOthers()
@@ -322,7 +349,8 @@ export class Dispatcher<Result extends ReceiverResponse> {
     const { shop, logger } = this.#context
     const { events } = shop
     const { capacity } = queue
-    // A queue with a backlog is filled in batches, because each read costs as much as several events.
+    // Wait until the queue has room for a whole batch before reading more events, because each read of the
+    // feed costs as much as processing several events.
     if (capacity < this.#channel.policy.connectionsMax || queue.cursor >= events.newest()) return
     const before = events.oldest() - 1
     if (queue.cursor < before) {

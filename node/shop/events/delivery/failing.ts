@@ -3,14 +3,18 @@ import type { Progress } from './delivery.ts'
 import type { Reader } from './dispatcher.ts'
 import type { ProgressTable } from './progress-table.ts'
 
-/** `--alert-after`, which is also how long deliveries may fail before that is a trouble. */
+/**
+ * Provides `--alert-after`, which is also how long deliveries may keep failing before the node reports a
+ * problem.
+ */
 export type PatiencePort = { readonly alertAfterMs: number }
 
 const eventsReadMax = 20
 
 /**
- * Returns whether a waiting event has begun to fail since the last success. Otherwise the receiver only
- * rejects some old events, and each of their retries would raise the trouble again.
+ * Returns whether any waiting event first failed after the reader's last successful delivery. If none did,
+ * the receiver works and only keeps rejecting a few old events. That must not count as an outage, or each
+ * retry of those events would raise the alert again.
  */
 function hasNewFailure(table: ProgressTable, progress: Progress): boolean {
   const deferred = table.deferredRows(progress).scheduledAfter(0, eventsReadMax)
@@ -19,8 +23,9 @@ function hasNewFailure(table: ProgressTable, progress: Progress): boolean {
 }
 
 /**
- * Returns the progress of the readers that have events waiting, and have accepted none for `afterMs`. It
- * reads the checkpoint in the log, so every voter knows, also after a failover. Other nodes return none.
+ * Returns the progress of the readers that have events waiting and whose deliveries have all failed for at
+ * least `afterMs`. It reads the replicated checkpoint, so it works on every voter, even after a failover. On
+ * nodes that don't follow the log, it returns an empty list.
  */
 export function listFailingReaders(
   { clusterTime, fence, primaryTracker, readiness }: Core,
@@ -37,6 +42,6 @@ export function listFailingReaders(
       ({ failingSinceMs }) => failingSinceMs > 0 && clusterTime.nowMs() - failingSinceMs >= afterMs,
     )
     .filter((progress) => isOn(progress) && hasNewFailure(channel.table(), progress))
-  // The checkpoint of a node that is not ready may be old.
+  // Report nothing while this node is not ready, because its copy of the checkpoint may be out of date.
   return failing.length > 0 && readiness.reason() === null ? failing : []
 }

@@ -47,8 +47,8 @@ export function sanitizeResponse(text: string): string {
 }
 
 /**
- * Returns the reports of the live peers that respond. The primary knows the state, and former ones past
- * deliveries.
+ * Requests a delivery report from every live peer, and returns those that arrive. All peers are asked because
+ * the primary has the current queue state, while former primaries still have their past attempts in memory.
  */
 export async function collectReports<Request, Report>(
   { failureDetector, rpc }: Pick<Core, 'failureDetector' | 'rpc'>,

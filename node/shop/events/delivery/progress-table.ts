@@ -3,7 +3,10 @@ import type { Meta } from '#node/core/sqlite/meta.ts'
 import type { DeferredEvent, DeferredRows } from './deferred.ts'
 import type { Checkpoint, Progress } from './delivery.ts'
 
-/** The most rows of ended runs that one checkpoint deletes, which takes a few milliseconds. */
+/**
+ * The most leftover rows of `deferred_events` that one checkpoint deletes, which takes a few milliseconds.
+ * Rows are left over when a reader is removed or starts a new run.
+ */
 const purgeBatchSize = 1_000
 
 /** The last checkpoint of a channel. `revision` counts the checkpoints. */
@@ -32,8 +35,8 @@ export class ProgressTable {
   }
 
   /**
-   * Applies a checkpoint. Returns false, and changes nothing, if another was applied since its proposer read
-   * `revision`.
+   * Applies a checkpoint. Returns false, and changes nothing, if another checkpoint was applied since the
+   * proposer read `revision`.
    */
   put({ revision, writer, readers }: Checkpoint): boolean {
     if (revision !== this.get().revision) return false
@@ -57,17 +60,21 @@ export class ProgressTable {
   }
 
   /**
-   * Forgets the progress and the deferred events of all readers. Its work is not bounded, so the node must be
-   * stopped.
+   * Deletes the progress and the deferred events of all readers. It can take arbitrarily long, so call it
+   * only while the node is stopped.
    */
   clear(): void {
     this.#meta.set(this.#key, nothingSaved)
     const sql = 'DELETE FROM deferred_events WHERE queue > ? AND queue < ?'
-    // The name of a queue starts with the key and a space, which sorts just before `!`.
+    // Delete all queues of this channel with a range query. Their names start with the channel's key and a
+    // space, and `!` is the next character after the space.
     this.#connection.run(sql, `${this.#key} `, `${this.#key}!`)
   }
 
-  /** Returns a queue of this channel that still has rows although its run has ended, or null. */
+  /**
+   * Returns the name of a queue of this channel that still has rows although its reader was removed or has
+   * started a new run. Returns null if there is none.
+   */
   findEndedQueue(): string | null {
     const current = new Set(this.get().progress.map((progress) => this.#toQueue(progress)))
     const sql = 'SELECT queue FROM deferred_events WHERE queue > ? ORDER BY queue LIMIT 1'
@@ -77,7 +84,7 @@ export class ProgressTable {
     return queue?.startsWith(`${this.#key} `) === true ? queue : null
   }
 
-  /** Returns the reads of one run's deferred events. */
+  /** Returns the functions that read the stored deferred events of one reader's run. */
   deferredRows(run: Pick<Progress, 'name' | 'run'>): DeferredRows {
     const queue = this.#toQueue(run)
     const all = (sql: string, value: string | number, limit: number): DeferredEvent[] =>

@@ -28,18 +28,18 @@ const retryDelayMaxMs = 3_600_000
 /** How long failures may last before the event is dropped or the reader is disabled. */
 export const retryWindowMs = 3 * dayMs
 /**
- * The window of a receiver that outlasts outages, while it accepts nothing. The fault may then be the shop's
- * own.
+ * Replaces `retryWindowMs` for a policy with `outlastsOutages` while the receiver accepts no events at all.
+ * The fault may then lie with the shop, such as its configuration, and not with the event.
  */
 export const longRetryWindowMs = 14 * dayMs
 /**
- * An attempt that takes longer than this no longer counts toward `connectionsMax`, so that it delays no
- * other.
+ * An attempt that takes longer than this no longer counts toward `connectionsMax`, so that it does not delay
+ * other attempts.
  */
 const slowAttemptMs = 2_000
 /**
- * Maximum concurrent first attempts, and as many retries, with the slow ones. Postfix allows a client 50
- * connections.
+ * Hard limit on concurrent first attempts, including slow ones. Retries have a separate limit of the same
+ * size. The total stays below the 50 connections that Postfix allows a client.
  */
 const slowConnectionsMax = 20
 /**
@@ -57,9 +57,14 @@ type ActiveEvent = Omit<DeferredEvent, 'dueMs'> & {
 }
 
 /**
- * The outcome of an attempt. `rejected` concerns this event only, and `unavailable` probably the receiver as
- * a whole. `undeliverable` is a rejection that no retry can change. `skipped` means that there was nothing to
- * send, and `held` that the channel may not send it yet.
+ * The outcome of a delivery attempt:
+ *
+ * - `accepted`: the event was delivered.
+ * - `rejected`: the receiver refused this event, but probably works for others.
+ * - `unavailable`: the receiver as a whole is probably down.
+ * - `undeliverable`: a rejection that no retry can change.
+ * - `skipped`: there was nothing to send.
+ * - `held`: the channel may not send the event yet.
  */
 export type DeliveryOutcome = 'accepted' | 'rejected' | 'unavailable' | 'undeliverable' | 'skipped' | 'held'
 /** What follows an attempt: nothing, a retry, dropping the event, or disabling the reader. */
@@ -83,7 +88,7 @@ export class DeliveryQueue {
   readonly #policy: QueuePolicy
   readonly #run: Pick<Progress, 'name' | 'run'>
   #cursor: number
-  /** By event number, in the order in which they were queued. */
+  /** The active events by event number, in the order in which they were queued. */
   readonly #active = new Map<number, ActiveEvent>()
   #dropped: Progress['dropped']
   #failingSinceMs: number
@@ -93,10 +98,11 @@ export class DeliveryQueue {
   #backoffUntilMs = 0
   #firstAttemptAtMs = Number.NEGATIVE_INFINITY
   /**
-   * The deferred events after this number are retried once before they are due. A new primary retries all.
+   * Deferred events with a number above this get one early retry, without waiting until they are due. It
+   * starts at 0, so a new primary retries all deferred events once.
    */
   #sweepAfter = 0
-  /** The first event whose first attempt has failed since the last success. */
+  /** The lowest number of an event whose first attempt has failed since the last successful delivery. */
   #firstFailed = Number.POSITIVE_INFINITY
 
   /** Resumes from a checkpoint. `findSubject` returns null for an event that has expired from the feed. */
@@ -168,7 +174,8 @@ export class DeliveryQueue {
     const isBehind = earlier !== null || this.#active.values().some((other) => other.subject === subject)
     if (!isBehind) return this.#activate(event, false)
     this.deferred.add({ ...event, dueMs: null })
-    // The new event may have removed the cause of the failure, as a corrected address does.
+    // Retry the subject's failed event right away. The new event may have removed the cause of the failure,
+    // for example by correcting an order's e-mail address.
     this.#makeDue(earlier)
   }
 
@@ -219,8 +226,9 @@ export class DeliveryQueue {
   }
 
   /**
-   * New events ignore the receiver's backoff, because the failures may have been caused by the events that
-   * met them.
+   * Returns an event for its first attempt, if one may start now. First attempts ignore the receiver's
+   * backoff, because the failures so far may have been caused by the failing events themselves. During an
+   * outage they are limited to about one per second.
    */
   #takeNew(nowMs: number): ActiveEvent | undefined {
     if (this.#unavailableCount > 0 && nowMs - this.#firstAttemptAtMs < outageIntervalMs) return undefined
@@ -261,7 +269,8 @@ export class DeliveryQueue {
     const next = outcome === 'undeliverable' ? 'drop' : this.#judge(outcome, sinceMs, nowMs)
     if (next === 'drop') return this.#finish(event, next, nowMs)
     let delayMs = computeRetryDelayMs(nowMs - sinceMs, jitter)
-    // During an outage the receiver's backoff paces the retries, which take turns.
+    // While the receiver is down, give the event little or no delay of its own. The receiver's backoff
+    // already limits the rate of retries, and the deferred events take turns.
     if (outcome === 'unavailable')
       delayMs = wasUnavailable ? 0 : Math.min(delayMs, this.#policy.receiverBackoff.maxMs)
     this.deferred.add({ number, subject: event.subject, sinceMs, dueMs: Math.ceil(nowMs + delayMs) })
@@ -276,12 +285,15 @@ export class DeliveryQueue {
       this.#unavailableCount = 0
       this.#backoffUntilMs = 0
     } else if (this.#unavailableCount === 0 || (event.isRetry && nowMs >= this.#backoffUntilMs)) {
-      // The other attempts that were in flight when the outage began must not lengthen the backoff.
+      // Lengthen the receiver's backoff only on the first failure, or when a retry fails after the previous
+      // backoff has ended. The other attempts that were already in flight when the outage began must not each
+      // lengthen it.
       this.#unavailableCount += 1
       this.#backoffUntilMs = nowMs + backoffMs(this.#unavailableCount, jitter, receiverBackoff)
     }
     if (outcome === 'accepted') {
-      // The receiver works again, so the events that began failing since its last success need not wait.
+      // The receiver works again, so retry the events that began failing since its previous success right
+      // away.
       this.#sweepAfter = Math.min(this.#sweepAfter, this.#firstFailed - 1)
       this.#firstFailed = Infinity
       this.#failingSinceMs = 0
@@ -293,23 +305,27 @@ export class DeliveryQueue {
     }
   }
 
-  /** Decides what follows the failure of an event that has been failing since `sinceMs`. */
+  /**
+   * Decides whether to retry or drop an event that has been failing since `sinceMs`, or to disable the
+   * reader.
+   */
   #judge(outcome: DeliveryOutcome, sinceMs: number, nowMs: number): NextStep {
     const failingMs = nowMs - Math.max(sinceMs, this.#windowStartMs)
     let windowMs = retryWindowMs
     if (this.#policy.outlastsOutages) {
-      // `#failingSinceMs` restarts at each success, so the receiver has accepted another event if it is
-      // later.
+      // Use the long retry window if the receiver has accepted nothing since this event began to fail.
+      // `#failingSinceMs` restarts after each success, so a value later than `sinceMs` means that another
+      // event got through.
       if (outcome !== 'held' && sinceMs >= this.#failingSinceMs) windowMs = longRetryWindowMs
     } else if (nowMs - this.#failingSinceMs >= retryWindowMs) {
-      // A single rejected event is not enough, because the fault may lie with that event, and the shop may
-      // have sent no other.
+      // Disable the reader only if the receiver is unavailable or another event is failing too. A single
+      // rejected event is not enough: the fault may lie with that event, and the shop may have sent no other.
       if (outcome === 'unavailable' || this.deferred.findScheduledAfter(0) !== null) return 'disable'
     }
     return failingMs < windowMs ? 'retry' : 'drop'
   }
 
-  /** Ends an event, and releases the next one of its subject. */
+  /** Completes a delivered or dropped event, and activates the next waiting event of the same subject. */
   #finish({ number, subject }: ActiveEvent, step: 'done' | 'drop', nowMs: number): NextStep {
     if (step === 'drop')
       this.#dropped = [...this.#dropped, { event: number, atMs: nowMs }].slice(-this.#policy.droppedEventsMax)
@@ -318,7 +334,8 @@ export class DeliveryQueue {
       this.deferred.remove(follower)
       this.#activate(follower, false)
     }
-    // Otherwise a shop with few e-mails would count as failing until its next order.
+    // Clear the failing state once the queue is empty. Otherwise a shop that sends few e-mails would be
+    // reported as failing until its next order causes a successful delivery.
     if (this.#policy.outlastsOutages && this.pendingCount === 0) this.#failingSinceMs = 0
     return step
   }

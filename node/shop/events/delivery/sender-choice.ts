@@ -1,8 +1,11 @@
 import type { MemberId } from '#util/ids.ts'
 
-/** A sender is avoided after this many failures in a row, as when its host may not reach the receiver. */
+/**
+ * A member is avoided as a sender after this many failures in a row, which happens for example if a firewall
+ * blocks its connections to the receiver.
+ */
 const failuresMax = 3
-/** How long it gets no first attempt after each further failure. */
+/** How long an avoided member gets no first attempts, counted from its latest failure. */
 const avoidedMs = 30_000
 
 /** A member's failures since its last success, and the monotonic time of the latest. */
@@ -18,16 +21,18 @@ export type Candidates = {
 
 /** Chooses the member that makes one reader's next attempt, and learns from the outcomes. */
 export class SenderChoice {
-  /** Has no entry for a member that has made no attempt. */
+  /** The failures of each member. A member that has made no attempt has no entry. */
   readonly #failures = new Map<MemberId, Failures>()
 
   /**
-   * Returns the least busy of the others that is not avoided, or else the primary. A tie goes to the first,
-   * so a quiet shop has one sender, and all senders together keep no more connections than there were
-   * attempts at once.
+   * Returns the member that should make the next attempt.
    *
-   * A retry goes to a member that has not failed since its last success, or else to the one whose failure is
-   * the oldest. So it reaches every member, however far apart the attempts are.
+   * A first attempt goes to the least busy member other than the primary, unless that member is avoided
+   * because of repeated failures. The primary is the fallback. A tie goes to the first member in the list, so
+   * a quiet shop uses a single sender and keeps few connections open.
+   *
+   * A retry goes to a member that has not failed since its last success, or else to the member whose failure
+   * is the oldest. Retries therefore rotate through all members, however far apart they are.
    */
   choose({ others, primary, countAttempts }: Candidates, isRetry: boolean, nowMs: number): MemberId {
     const all = [...others, primary]

@@ -1,4 +1,8 @@
-/** Runs the attempts of a channel on other members, so that the primary only decides what is due. */
+/**
+ * Runs delivery attempts on other members, so that the primary only decides what is due. The primary assigns
+ * an event to a member (the sender). The sender renders the message, asks the primary for permission to
+ * transmit it (a permit), transmits it, and reports the result.
+ */
 
 import { z } from 'zod'
 import { checkTimeoutMs as fenceTimeoutMs } from '#node/core/cluster/timelines/hold.ts'
@@ -12,18 +16,21 @@ import type { LogIndex, MemberId } from '#util/ids.ts'
 import { afterBurst, pause, yieldToEventLoop } from '#util/timing.ts'
 import { readerNamePattern } from './delivery.ts'
 
-/** How long a sender may take to render. A PDF can wait behind others. */
+/**
+ * How long a sender may take to render a message. It is long, because a PDF attachment may have to wait for
+ * other PDFs to be rendered.
+ */
 const prepareTimeoutMs = 120_000
-/** A sender uses a permit only this long after it asked for it. */
+/** A sender may start transmitting only within this time after it requested the permit. */
 const permitLifetimeMs = 3_000
-/** How long a node that stops waits for its attempts. */
+/** How long a node that is shutting down waits for its delivery attempts to finish. */
 const finishTimeoutMs = 2_000
 
 /** Defines the two RPCs of a channel's attempts. `result` is what a sender reports about a transmission. */
 export function defineSenderRpcs<Result extends object>(channel: string, result: z.ZodType<Result>) {
   const id = text().max(60)
   return {
-    /** From the primary to a sender. It ends with the attempt. */
+    /** The primary assigns an attempt to a sender. The response is sent when the attempt has ended. */
     assign: rpc(`${channel}-assign`, {
       request: z.object({
         id,
@@ -34,7 +41,7 @@ export function defineSenderRpcs<Result extends object>(channel: string, result:
       }),
       response: z.object({ result: z.union([z.enum(['skipped', 'declined']), result]) }),
     }),
-    /** From the sender to the primary, once the message is rendered. */
+    /** The sender asks the primary for permission to transmit, once the message is rendered. */
     permit: rpc(`${channel}-permit`, {
       request: z.object({ id, recipient: text().max(1_000) }),
       response: z.object({ isGranted: z.boolean() }),
@@ -42,7 +49,10 @@ export function defineSenderRpcs<Result extends object>(channel: string, result:
   }
 }
 
-/** A message that is ready to leave. `transmit` never rejects. `recipient` is what the limits count. */
+/**
+ * A rendered message that is ready to be sent. `transmit` never rejects. `recipient` is the key for rate
+ * limits, such as the e-mail address.
+ */
 export type Prepared<Result> = { readonly recipient: string; transmit(): Promise<Result> }
 
 /** The part of a channel that makes attempts. */
@@ -53,11 +63,15 @@ export type SendingChannel<Result extends object> = {
   /** Returns whether this node has what it needs to send for the primary. */
   canSend(): boolean
   /**
-   * Renders a message on the sender, without any effect. A result ends the attempt there, and `declined`
-   * leaves it to another member.
+   * Renders a message on the sender, without side effects. Instead of a message it may return a final result
+   * for the attempt, `skipped` if there is nothing to send, or `declined` to leave the attempt to another
+   * member.
    */
   prepare(reader: string, event: FeedEvent): Promise<Prepared<Result> | Result | 'skipped' | 'declined'>
-  /** Runs on the primary before a transmission. Returns null to allow it, or the result of the attempt. */
+  /**
+   * Runs on the primary before a transmission. Returns null to allow the transmission. To refuse it, returns
+   * the result to record for the attempt.
+   */
   admit?(reader: string, event: FeedEvent, recipient: string): Result | null
 }
 
@@ -83,7 +97,10 @@ type Assignment<Result> = {
   readonly event: FeedEvent
   /** The value of `#readVersion` when the event was loaded. */
   readonly version: string
-  /** `endsAtMs` is the monotonic time after which the sender transmits no more. */
+  /**
+   * Set once the permit is granted. `endsAtMs` is the monotonic time after which the sender can't be
+   * transmitting any more.
+   */
   permit: { readonly recipient: string; readonly endsAtMs: number } | null
   readonly resolve: (ending: Ending<Result>) => void
 }
@@ -94,7 +111,7 @@ export class Senders<Result extends object> {
   readonly #channel: SendingChannel<Result>
   readonly #assignments = new Map<string, Assignment<Result>>()
   #assignedCount = 0
-  /** The attempts that this node is making for another. */
+  /** The attempts that this node is making on behalf of the primary. */
   readonly #running = new Set<Promise<unknown>>()
   #isStopping = false
 
@@ -128,7 +145,13 @@ export class Senders<Result extends object> {
     return this.#assignments.values().reduce((count, one) => count + Number(one.sender === sender), 0)
   }
 
-  /** Has a member make one attempt. Load the event in the same turn. `recipient` is null without a permit. */
+  /**
+   * Has `sender` make one delivery attempt, and returns how it ended. `recipient` is null if no permit was
+   * granted.
+   *
+   * The caller must load `event` in the same turn of the event loop, so that the event matches the version
+   * that is recorded here.
+   */
   async run(sender: MemberId, reader: string, event: FeedEvent) {
     const { rpc: router, records, incarnationId } = this.#context
     const { rpcs, transmitTimeoutMs } = this.#channel
@@ -143,7 +166,8 @@ export class Senders<Result extends object> {
       ({ result }) => this.#end(id, result === 'declined' ? 'lost' : result),
       (error: unknown) => {
         if (!isSoukError(error)) reject(error)
-        // A sender with a permit may still be transmitting, so `expire` decides.
+        // The request failed, so count the attempt as lost, unless the sender already has a permit. In that
+        // case it may still be transmitting, and `expire` ends the attempt once that is impossible.
         else if (assignment.permit === null) this.#end(id, 'lost')
       },
     )
@@ -151,8 +175,9 @@ export class Senders<Result extends object> {
   }
 
   /**
-   * Ends the attempts of senders that have disappeared. One with a permit ends only when its sender can't be
-   * transmitting any more. Otherwise its message could arrive after a later one of the same subject.
+   * Ends the attempts of senders that have disappeared. An attempt with a permit ends only when its sender
+   * can't be transmitting any more. Otherwise its message could arrive after a later message about the same
+   * subject.
    */
   expire(): void {
     const { failureDetector, clock } = this.#context
@@ -170,7 +195,7 @@ export class Senders<Result extends object> {
     this.#isStopping = true
     if (this.#running.size === 0) return
     await Promise.race([Promise.allSettled(this.#running), pause(clock, finishTimeoutMs)])
-    // The results are written before the connections close.
+    // Let the responses with the results be written to the network before the connections close.
     await yieldToEventLoop(clock)
     await new Promise<void>((resolve) => afterBurst(clock, resolve))
   }
@@ -180,7 +205,10 @@ export class Senders<Result extends object> {
     this.#assignments.delete(id)
   }
 
-  /** Returns a value that changes when what a sender has rendered may no longer be sent. */
+  /**
+   * Returns a value that changes whenever an already rendered message must no longer be sent: when the
+   * primary's term ends, personal data is erased, or a setting or other built-in record changes.
+   */
   #readVersion(): string {
     const { log, stores, records } = this.#context
     return `${log.primaryTerm()} ${stores.shop.erasedIndex()} ${records.newestBuiltInRevision()}`
@@ -220,7 +248,8 @@ export class Senders<Result extends object> {
     const request = { id, recipient: prepared.recipient }
     const options = { timeoutMs: permitLifetimeMs }
     const permit = await router.tryRequest(primary, this.#channel.rpcs.permit, request, options)
-    // After a pause, the response can come before the timer.
+    // Check the permit's age explicitly. If this process was paused, an old response can be handled before
+    // the request's timeout fires.
     const isValid = permit?.isGranted === true && clock.monotonicMs() - askedAtMs < permitLifetimeMs
     return isValid ? await prepared.transmit() : 'declined'
   }

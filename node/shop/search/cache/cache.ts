@@ -4,22 +4,33 @@ import { repeatingTask, yieldToEventLoop } from '#util/timing.ts'
 import { encodeFile, readFile, type CacheStorage } from './file.ts'
 import type { Cacheable, Part } from './parts.ts'
 
-/** A catalog with fewer row ids is loaded in a tenth of a second, and has no cache. */
+/**
+ * A catalog with at most this many row ids gets no cache file, because it loads in a tenth of a second
+ * anyway.
+ */
 export const cachedRowsMin = 1_000
 /**
- * How often a cache is checked for being due. A burst of changes has ended when one interval has had none.
+ * How often to check whether a cache file should be saved. A burst of changes counts as over after one
+ * interval without a change.
  */
 export const saveIntervalMs = 2_000
 /**
- * How long a few changes, or changes that never pause, stay unsaved. It is also the delay after a failure.
+ * The longest time that changes stay unsaved, if they are few or never pause. It is also the delay before a
+ * failed save is retried.
  */
 export const saveDelayMsMax = 10 * 60_000
-/** A burst is saved at once if it has changed this share of the rows, and at least `cachedRowsMin / 2`. */
+/**
+ * The cache is saved right after a burst of changes if the burst has changed this share of the rows, and at
+ * least `cachedRowsMin / 2` rows.
+ */
 const burstShare = 0.01
-/** A cache leaves this much of the disk to the databases. */
+/** A cache file is not written unless this much disk space would remain for the databases. */
 const freeBytesMin = 256 * 1024 * 1024
 
-/** Terms depend on the Unicode data, and typed arrays on the byte order. */
+/**
+ * Identifies the runtime, as part of a cache file's key. Search terms depend on the runtime's Unicode data,
+ * and typed arrays on the CPU's byte order.
+ */
 const runtime = [process.versions.unicode, process.versions.icu, process.versions.v8, process.arch]
 
 type Context = {
@@ -32,14 +43,17 @@ type Context = {
 }
 
 /**
- * Keeps a copy of an in-memory structure in a file. No failure of it affects more than the duration of a
- * start.
+ * Keeps a copy of an in-memory search structure in a file, so that a node starts faster. If the file can't be
+ * written or read, the only effect is a slower start.
  */
 export class StructureCache {
   readonly #context: Context
   readonly #name: string
   readonly #structure: Cacheable
-  /** The structure's `loadedRows` when it equaled the file, and at the last check. */
+  /**
+   * The structure's `loadedRows` when it last matched the file. `#checkedRows` is its value at the last call
+   * of `#isDue`.
+   */
   #savedRows = 0
   #checkedRows = 0
   #savedAtMs: number
@@ -55,8 +69,8 @@ export class StructureCache {
   }
 
   /**
-   * The first call starts to restore the structure from the file. Returns a promise until that has ended,
-   * otherwise null.
+   * Starts restoring the structure from the file, on the first call only. Returns a promise while the file is
+   * being read, and null otherwise.
    */
   restore(): Promise<void> | null {
     if (this.#isFirstRestore && this.#context.findRowsEnd() > cachedRowsMin)

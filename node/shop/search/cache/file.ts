@@ -65,7 +65,10 @@ async function encodePart(slice: TimeSlice, part: Part): Promise<Uint8Array[]> {
   return blocks
 }
 
-/** Empties `blocks`, so that their memory is freed as the strings take its place. */
+/**
+ * Parses blocks of JSON into strings. It removes each block from `blocks` as it goes, so that the block's
+ * memory can be freed.
+ */
 async function decodeTexts(slice: TimeSlice, blocks: Buffer[]): Promise<string[]> {
   const texts: string[] = []
   for (let block; (block = blocks.shift()) !== undefined;) {
@@ -76,8 +79,8 @@ async function decodeTexts(slice: TimeSlice, blocks: Buffer[]): Promise<string[]
 }
 
 /**
- * Returns the bytes of a file with the parts. `key` names everything that a reader must have in common with
- * the writer.
+ * Encodes the parts as the contents of a cache file. `key` identifies everything that the content depends on,
+ * such as the code and the runtime. A reader with a different key ignores the file.
  */
 export async function encodeFile(clock: Clock, key: string, parts: readonly Part[]): Promise<Uint8Array[]> {
   const slice = new TimeSlice(clock)

@@ -14,19 +14,23 @@ export const restoredTextsPerStep = 5_000
 
 /** An in-memory structure that can be stored in a file. */
 export interface Cacheable {
-  /** Names what the content depends on, besides the rows, the code and the runtime. */
+  /**
+   * Identifies what the content depends on besides the rows, the code and the runtime, such as the shop's
+   * language.
+   */
   readonly cacheKey: string
   /** Counts the rows that were loaded from the database, or dropped. It never decreases. */
   readonly loadedRows: number
   /** False while a change is half applied. The content may still be behind the database. */
   readonly isConsistent: boolean
   /**
-   * Yields parts that never change afterward. They belong together if the two values above stayed the same
-   * meanwhile.
+   * Yields the content as arrays that never change afterward. They form a consistent copy only if
+   * `loadedRows` and `isConsistent` stayed the same during the iteration.
    */
   save(): Iterable<Part>
   /**
-   * Replaces the content. The following steps take the parts, and load the rows whose fingerprints differ.
+   * Starts replacing the content with the parts of a cache file. The structure's next loading steps take the
+   * parts, and then reload the rows that differ from the database.
    */
   restore(take: TakePart): void
 }

@@ -16,16 +16,25 @@ export type CodeMatch = 'full' | 'parts' | 'substring'
  * variants.
  */
 const codesLengthMax = 128 * 1024
-/** The most products that are tested for part of a code. A part that more have identifies nothing. */
+/**
+ * The most products that are tested for a partial match of a code. A fragment that occurs in more products
+ * than this identifies nothing anyway.
+ */
 const candidatesMax = 10_000
-/** With this many digits, a text is no size, so its decimal point may be a mere separator. */
+/**
+ * A search text with at least this many digits is treated as an identifier rather than a size such as "1.5L".
+ * A decimal point in it may then be just a separator.
+ */
 const identifierDigitsMin = 5
-/** A barcode has at least eight digits, of which the first may be a zero that was not typed. */
+/**
+ * Matches the leading zeros of a barcode (eight or more digits). They are removed, because people often don't
+ * type them.
+ */
 const leadingZeros = /^0+(?=\d{7,}$)/
 
 /**
- * Folds a code, and replaces its separators with "." if they could be part of a number, and otherwise with
- * "-".
+ * Normalizes a SKU or barcode for matching: lowercase and without accents. A separator becomes "." if it
+ * could be part of a number (as in "1,5"), and "-" otherwise.
  */
 function toCode(text: string): string {
   const folded = fold(normalize(text))
@@ -36,7 +45,10 @@ function toCode(text: string): string {
     .replace(leadingZeros, '')
 }
 
-/** Returns the codes of variants in the form that `CodePattern` reads: each between spaces. */
+/**
+ * Joins the normalized SKUs and barcodes of the variants into one string for `CodePattern.test`. Each code
+ * has a space before and after it.
+ */
 export function joinCodes(variants: readonly Variant[]): string {
   const texts = new Set(variants.flatMap(({ sku, barcode }) => [sku ?? '', barcode ?? '']))
   texts.delete('')
@@ -46,15 +58,18 @@ export function joinCodes(variants: readonly Variant[]): string {
 const removeSeparators = (code: string): string => code.replaceAll(/[-.]/g, '')
 
 /**
- * Returns a hash of a code as characters. In a signature it tells apart codes with the same pairs, such as
- * 10001 and 100001.
+ * Returns a hash of a code as four characters. Adding it to the Bloom filter of character pairs distinguishes
+ * codes that consist of the same pairs, such as 10001 and 100001.
  */
 function toFingerprint(characters: string): string {
   const hash = hashText(characters)
   return String.fromCharCode(hash & 0xff, (hash >> 8) & 0xff, (hash >> 16) & 0xff, hash >>> 24)
 }
 
-/** A typed text as patterns for codes. Separators are optional, but "15L" and "1.5L" stay different. */
+/**
+ * Matches a search text against SKUs and barcodes. Separators are optional, so "AB12" finds "AB-12", but
+ * "15L" and "1.5L" stay different.
+ */
 export class CodePattern {
   /** The text without separators. */
   readonly characters: string
@@ -96,7 +111,7 @@ export class CodeIndex {
     this.#signatures.restore(take)
   }
 
-  /** Adds the codes of a product that has none in the index. */
+  /** Adds the codes of a product. The product must not be in the index already. */
   add(id: number, variants: readonly Variant[]): void {
     const codes = joinCodes(variants)
     while (this.#codes.length < id) this.#codes.push('')
@@ -127,7 +142,10 @@ export class CodeIndex {
   }
 }
 
-/** Returns the first `candidatesMax` of `ids` in an order that, unlike the ids, is the same on every node. */
+/**
+ * Returns the first `candidatesMax` of `ids` according to `order`. Row ids differ between nodes, but `order`
+ * does not, so all nodes choose the same products.
+ */
 function selectFirst(ids: readonly number[], order: Int32Array): number[] {
   const isCandidate = new Uint8Array(ids.reduce((max, id) => Math.max(max, id)) + 1)
   for (let at = 0; at < ids.length; at += 1) isCandidate[ids[at]!] = 1

@@ -13,8 +13,8 @@ export const fieldBitsCount = 5
 export const allFields = (1 << fieldBitsCount) - 1
 
 /**
- * How many characters of a description are searched: about 1,500 words. With the next limit, it bounds a
- * product's cost.
+ * How many characters of a description are searched: about 1,500 words. Together with `listLengthMax`, it
+ * bounds the cost of indexing one product.
  */
 export const descriptionLengthMax = 10_000
 /** How many characters of a product's option values, and of its tags, are searched. */
@@ -35,13 +35,14 @@ export function visitProductTerms(product: Product, add: (term: string, field: n
   const join = (texts: Iterable<string>): string => [...texts].join('; ').slice(0, listLengthMax)
   const values = new Set(product.variants.flatMap(listVariantTexts))
   visit(product.title, fieldBits.title)
-  // The last word of a title tends to name the kind of product, so "Red Dress" ranks above "Dress Shirt".
+  // Index the title's last word also as if it were the category. That word tends to name the kind of product,
+  // so a search for "dress" ranks "Red Dress" above "Dress Shirt".
   visit(lastWord.exec(product.title)?.[1] ?? '', fieldBits.category)
   visit(join(values), fieldBits.options)
   visit(product.vendor, fieldBits.vendor)
   visit(product.category, fieldBits.category)
   visit(join(product.tags), fieldBits.tags)
   visit(extractText(product.description).slice(0, descriptionLengthMax), 0)
-  // Shoppers type the names of options too, as in "size 42".
+  // Also index the names of the options, because shoppers type them too, as in "size 42".
   if (values.size > 0) visit(join(product.options.map(({ name }) => name)), 0)
 }

@@ -1,7 +1,10 @@
 import type { Part } from '#node/shop/search/cache/parts.ts'
 import { allFields, fieldBitsCount } from './fields.ts'
 
-/** Copies of imports, which V8 would otherwise load anew for each posting. */
+/**
+ * Local copies of imported constants. V8 would otherwise reload the imported binding for each posting in the
+ * hot loops.
+ */
 const offsetShift = fieldBitsCount
 const fieldsMask = allFields
 
@@ -9,16 +12,20 @@ const fieldsMask = allFields
 export const segmentRows = 1 << (16 - fieldBitsCount)
 
 /**
- * Terms, each with a posting: the product's offset in the segment, followed by the bits of the fields that
- * have the term.
+ * Two parallel lists: term ids, and a posting for each. A posting is a 16-bit number: the product's offset in
+ * the segment, followed by the bits of the fields that contain the term.
  */
 export type Postings = { readonly terms: number[]; readonly postings: number[] }
 
-/** Terms to look up, and the match that a posting of theirs gives for each combination of field bits. */
+/**
+ * Terms to look up. `byFields` maps the field bits of a posting to the match value (a score with flags) that
+ * the product gets.
+ */
 export type Lookup = { readonly terms: readonly number[]; readonly byFields: Uint16Array }
 
 /**
- * The matches of all products, by row id. A posting raises a match to its own, but keeps the `flags` of both.
+ * The match value of each product, by row id. When several postings match a product, the highest value wins,
+ * and the bits in the mask `flags` are combined with OR.
  */
 export type Matches = { readonly values: Uint16Array; readonly flags: number }
 
@@ -37,7 +44,7 @@ export class Segment {
     this.#postings = postings
   }
 
-  /** Returns the arguments of the constructor. */
+  /** Returns the segment's arrays, in the order in which the constructor takes them. */
   save(): Part[] {
     return [this.#terms, this.#offsets, this.#postings]
   }

@@ -69,7 +69,9 @@ export class Signatures {
     return ids
   }
 
-  /** Returns the index of the number that has the first bit of a text's signature. */
+  /**
+   * Returns the index in `#slices` of the 32-bit word that holds the first signature bit of the text `id`.
+   */
   #locate(id: number): number {
     const word = id >> 5
     return (word - (word % blockWords)) * this.#size + (word % blockWords)

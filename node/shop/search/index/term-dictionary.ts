@@ -6,8 +6,8 @@ import type { Language } from '#node/shop/search/text/languages.ts'
 import { Signatures, hashText } from './signatures.ts'
 
 /**
- * Matches the words that have stems and corrections. With digits, a similar word means a different model or
- * size.
+ * Matches the words that get stemming and spelling correction: those made only of letters. In a word with
+ * digits, a small difference means a different model or size.
  */
 export const alphabetic = new RegExp(String.raw`^[\p{L}\p{M}]{3,${comparedLengthMax}}$`, 'u')
 
@@ -16,12 +16,12 @@ export const startLength = 5
 /** The number of slots in `#recent`. */
 const recentSlots = 1 << 16
 
-/** Never 0, which stands for no stem. */
+/** Hashes a stem. The result is never 0, which stands for a term without a stem. */
 const hashStem = (stem: string): number => hashText(stem) | 1
 
 /**
- * The terms of all products, by integer id. A term is deleted with its last posting, so history leaves no
- * trace.
+ * The terms of all products, by integer id. A term is deleted with its last posting, so search results never
+ * depend on products that no longer exist.
  */
 export class TermDictionary {
   readonly language: Language
@@ -31,23 +31,29 @@ export class TermDictionary {
   readonly #freeIds: number[] = []
   readonly #signatures = new Signatures(128)
   /**
-   * Term ids by hash. A lookup in a large `Map` misses the CPU's cache several times, and would double the
-   * indexing time.
+   * A small direct-mapped cache from a term's hash to its id. A lookup in the large `#ids` map misses the
+   * CPU's cache several times, and would double the indexing time.
    */
   #recent = new Int32Array(0)
   #stemHashes = new Int32Array(0)
   #postingCounts = new Int32Array(0)
   /**
-   * Each term as the products have it, and its two spellings, which are usually the same string. Empty for a
-   * free id.
+   * By term id: the term as the products spell it ("kühl"), without accents ("kuhl"), and with accents
+   * spelled out ("kuehl"). Usually all three are the same string. They are empty for an unused id.
    */
   readonly terms: string[] = []
   readonly folded: string[] = []
   readonly expanded: string[] = []
-  /** The letters of each alphabetic term, and its first letters. They are 0 for other terms. */
+  /**
+   * By term id: bit masks of the letters in the term, and in its first `startLength` letters. Spelling
+   * correction uses them to skip terms quickly. They are 0 for terms that are not alphabetic.
+   */
   letterMasks = new Int32Array(0)
   startMasks = new Int32Array(0)
-  /** How many active products have each term: anywhere, and outside their description. */
+  /**
+   * By term id, how many active products contain the term: in any field (`activeCounts`), and in a field
+   * other than the description (`labelCounts`).
+   */
   activeCounts = new Int32Array(0)
   labelCounts = new Int32Array(0)
 
@@ -104,7 +110,7 @@ export class TermDictionary {
     if (this.#postingCounts[id] === 0) this.#delete(id)
   }
 
-  /** Returns the terms that have a spelling. */
+  /** Returns the ids of the terms that equal `spelling`, either as they are or when typed without accents. */
   findBySpelling(spelling: string): number[] {
     const id = this.#ids.get(spelling)
     return [...(id === undefined ? [] : [id]), ...(this.#accented.get(spelling) ?? [])]
@@ -119,7 +125,7 @@ export class TermDictionary {
     return ids
   }
 
-  /** Returns the terms that have a spelling with the prefix. */
+  /** Returns the ids of the terms whose accent-free spelling starts with `prefix`. */
   findByPrefix(prefix: string): number[] {
     const { folded, expanded } = this
     return this.#signatures
@@ -127,7 +133,10 @@ export class TermDictionary {
       .filter((id) => folded[id]!.startsWith(prefix) || expanded[id]!.startsWith(prefix))
   }
 
-  /** Returns the terms that may have a spelling with the substring. */
+  /**
+   * Returns the ids of the terms whose accent-free spelling may contain `substring`. The result can include
+   * false positives.
+   */
   findCandidates(substring: string): number[] {
     return this.#signatures.findCandidates(substring)
   }
@@ -151,7 +160,7 @@ export class TermDictionary {
     return id
   }
 
-  /** Makes a term findable by its text and by its spellings, and returns those. */
+  /** Registers a term under its text and its accent-free spellings, and returns those spellings. */
   #name(id: number, term: string): string[] {
     const spellings = listSpellings(term).map((spelling) => (spelling === term ? term : spelling))
     const [folded = term, expanded = folded] = spellings

@@ -17,7 +17,10 @@ import { allFields, fieldBitsCount, visitProductTerms } from './fields.ts'
 import { Segment, segmentRows, type Lookup, type Matches, type Postings } from './segment.ts'
 import { TermDictionary } from './term-dictionary.ts'
 
-/** The work of one step, which takes about 3 ms. Its unit is a character of product JSON. */
+/**
+ * The work budget of one indexing step, which takes about 3 ms. One unit of work is the cost of indexing one
+ * character of product JSON.
+ */
 const stepWork = 20_000
 /** The work of reading a row. */
 const rowWork = 500
@@ -25,7 +28,7 @@ const rowWork = 500
 const termWork = 300
 /** The work of replacing a segment. */
 const segmentWork = 100_000
-/** Rows per query. Few, because a row may have a megabyte. */
+/** Rows per query. The number is small, because one row can be a megabyte. */
 const queryRows = 10
 /** For more terms than this, a scan of a segment's terms is faster than a binary search for each. */
 const searchedTermsMax = 300
@@ -42,7 +45,7 @@ export class TextIndex implements Cacheable {
    * rows.
    */
   #database: Connection['database'] | null = null
-  /** False forces a rebuild. */
+  /** While this is false, the next step discards the index and rebuilds it. */
   #isUsable = false
   #fingerprints = new Fingerprints()
   /**
@@ -51,7 +54,7 @@ export class TextIndex implements Cacheable {
   #unchecked: number[] = []
   #language = english
   #segments: Segment[] = []
-  /** For each segment that is out of date, a flag per row. */
+  /** For each segment that is out of date, a flag per row that says whether the row has changed. */
   readonly #dirty = new Map<number, Uint8Array>()
   /** The remaining work on the segment that is being replaced, or on a restore. */
   #job: Generator<number, void> | null = null
@@ -92,7 +95,10 @@ export class TextIndex implements Cacheable {
     return this.#isUsable && this.#job === null && this.#unchecked.length === 0
   }
 
-  /** The row id from which on the index may describe other products than the database has. */
+  /**
+   * The row id up to which the index has been compared with the database. From this id on, the index may
+   * describe different products than the database has.
+   */
   get checkedEnd(): number {
     return (this.#unchecked[0] ?? Infinity) * segmentRows
   }
@@ -113,7 +119,10 @@ export class TextIndex implements Cacheable {
     this.#job = this.#takeParts(take)
   }
 
-  /** Whether indexing has taken too long to wait for. It stays so until the index is up to date. */
+  /**
+   * Whether indexing has been running for too long for storefront searches to wait for it. It stays true
+   * until the index is up to date.
+   */
   get isOverdue(): boolean {
     return this.#isOverdue
   }
@@ -137,7 +146,8 @@ export class TextIndex implements Cacheable {
   /** Performs one step of indexing. Returns false when the index is up to date. */
   prepare(): boolean {
     this.#followDatabase()
-    // A generator that has thrown can't continue, so a failed step must start the index over.
+    // Mark the index as unusable during the step, so that it is rebuilt from scratch if the step throws. A
+    // generator that has thrown can't be resumed.
     this.#isUsable = false
     for (let work = 0; work < stepWork && this.#isBehind();) {
       this.version += 1
@@ -151,7 +161,10 @@ export class TextIndex implements Cacheable {
     return this.#isBehind()
   }
 
-  /** Adds the postings of the lookups to `matches`. They must have no term in common. */
+  /**
+   * Looks up the terms in every segment, and records the matching products in `matches`. No term may occur in
+   * two lookups.
+   */
   collect(lookups: readonly Lookup[], matches: Matches): void {
     if (sumBy(lookups, ({ terms }) => terms.length) <= searchedTermsMax) {
       for (const { terms, byFields } of lookups) {
@@ -191,7 +204,8 @@ export class TextIndex implements Cacheable {
   }
 
   /**
-   * Schedules the comparison of all rows. It finds every change, so a build is the check of an empty index.
+   * Schedules a comparison of all rows with their fingerprints, which finds and indexes every changed row.
+   * The initial build is simply this comparison, run on an empty index.
    */
   #startCheck(): void {
     const end = Math.max(findRowsEnd(this.#connection), this.#segments.length * segmentRows)
@@ -201,7 +215,10 @@ export class TextIndex implements Cacheable {
     this.#database = this.#connection.database
   }
 
-  /** Searches see the restored content only once it is whole. */
+  /**
+   * Restores the index from the parts of a cache file, in steps. The new content is swapped in at the end, so
+   * searches never see half of it.
+   */
   *#takeParts(take: TakePart): Generator<number, void> {
     const fingerprints = new Fingerprints(take())
     const isActive = take<Uint8Array<ArrayBuffer>>()
@@ -219,7 +236,8 @@ export class TextIndex implements Cacheable {
   }
 
   *#checkSegment(): Generator<number, void> {
-    // If another check starts meanwhile, it has a list of its own.
+    // Hold on to the current list. If another check starts while this generator is paused, it replaces
+    // `#unchecked`, and the `shift` below must not remove a segment from the new list.
     const unchecked = this.#unchecked
     const number = unchecked[0]!
     const changed = this.#fingerprints.findChanged(this.#connection, number * segmentRows, segmentRows)

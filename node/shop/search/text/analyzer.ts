@@ -1,4 +1,7 @@
-/** The analyzer that both products and queries pass through. It takes linear time. */
+/**
+ * The analyzer, which splits text into tokens and search terms. Both products and queries pass through it. It
+ * takes linear time.
+ */
 
 import { normalize, toHiragana } from './characters.ts'
 import { numberSource, toCanonicalNumber, unitSymbols } from './measures.ts'
@@ -66,7 +69,8 @@ class Tokenizer {
     let end = start
     while (isAsciiLetter(text.charCodeAt(end))) end += 1
     const next = end < text.length ? text.charCodeAt(end) : 0
-    // Plain ASCII words and the signs between them need no pattern, which is several times slower.
+    // Fast path: handle plain ASCII words, and the punctuation between them, without the regular expression,
+    // which is several times slower.
     if (end > start && next < 0x80 && next !== 0x27) {
       this.#push('word', text.slice(start, end), start, end)
       return end
@@ -75,7 +79,8 @@ class Tokenizer {
     if (end === start && next < 0x80 && !mayBeNumber) return start + 1
     tokenPattern.lastIndex = start
     const match = tokenPattern.exec(text)
-    // A pattern with the flag `v` would move back from the middle of a surrogate pair.
+    // No token starts here, so skip one whole code point. If the next attempt began in the middle of a
+    // surrogate pair, a regular expression with the flag `v` would step back to the pair's start.
     if (match === null) return start + (text.codePointAt(start)! > 0xffff ? 2 : 1)
     const [all, number, inchMark, run] = match
     if (number !== undefined) this.#pushNumber(number, inchMark !== undefined, start, start + all.length)
@@ -103,7 +108,10 @@ class Tokenizer {
     }
   }
 
-  /** A single letter next to an apostrophe is no word of its own: "l'eau" has the word "eau". */
+  /**
+   * Adds the words of a text that may contain apostrophes. A single letter next to an apostrophe is not a
+   * word of its own: "l'eau" gives the word "eau".
+   */
   #pushWords(text: string, start: number): void {
     const parts = text.split("'")
     const words = parts.filter((part) => part.length > 1)
@@ -159,9 +167,12 @@ export function visitChains(
 }
 
 /**
- * Calls `add` with each term of a product's text: its tokens, and the joined form of linked tokens. Of a run
- * of characters, only the last is a term by itself, because the others begin a pair. With `joinsLetters`, "T
- * Shirt" counts as "T-Shirt". A term `isWeak` if it has only the fraction of a number such as "1 1/2".
+ * Calls `add` with each search term of a product's text: each token, and the joined form of linked tokens
+ * ("tshirt" for "T-Shirt").
+ *
+ * In scripts without spaces, the terms are overlapping pairs of characters, plus the last character by
+ * itself. With `joinsLetters`, "T Shirt" counts as "T-Shirt". `isWeak` marks a term that comes from the
+ * fraction of a mixed number, such as "1/2" in "1 1/2".
  */
 export function visitTerms(
   text: string,

@@ -10,7 +10,8 @@ const ignorable = /\p{Default_Ignorable_Code_Point}|\u0640/gu
 /** Normalization sorts each run of marks in quadratic time, so long runs are cut. */
 const longMarkRuns = /([\p{M}\uff9e\uff9f]{8})[\p{M}\uff9e\uff9f]+/gu
 /**
- * The digits of scripts whose zero has a code that ends in 0, and of the Indic scripts, where it ends in 6.
+ * Non-Latin digits, which are converted to ASCII. In `digits`, each script's zero has a code point that ends
+ * in hex 0. In `indicDigits`, it ends in hex 6.
  */
 const digits = /[٠-٩۰-۹๐-๙໐-໙၀-၉០-៩]/g
 const indicDigits = /[०-९০-৯੦-੯૦-૯୦-୯௦-௯౦-౯೦-೯൦-൯]/g
@@ -28,7 +29,7 @@ const plainLetters: Replacements = {
   ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ð: 'd', þ: 'th', ħ: 'h', ı: 'i', ə: 'e',
   ς: 'σ', ґ: 'г', ة: 'ه', ى: 'ي', ی: 'ي', ک: 'ك', 'ँ': 'ं',
 }
-/** Letters that people also spell out. */
+/** Letters that people also type as two letters. */
 const expandedLetters: Replacements = { ä: 'ae', ö: 'oe', ü: 'ue', å: 'aa', ø: 'oe', đ: 'dj' }
 
 function createReplacer(replacements: Replacements): (text: string) => string {
@@ -79,8 +80,8 @@ export function toHiragana(text: string): string {
 }
 
 /**
- * Returns a name as Shopify writes it in a path: `Men's Light Blue` is `mens-light-blue`. A name of only
- * signs stays.
+ * Converts a name to a URL handle as Shopify does: `Men's Light Blue` becomes `mens-light-blue`. A name
+ * without letters or digits is only normalized.
  */
 export function toHandle(text: string): string {
   const lower = normalize(text)

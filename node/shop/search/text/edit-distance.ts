@@ -22,7 +22,8 @@ export function selectByLetters(masks: Int32Array, letters: number, edits: numbe
   const indexes: number[] = []
   for (let index = 0; index < masks.length; index += 1) {
     let lacking = letters & ~masks[index]!
-    // Clears the lowest bit.
+    // Clear the lowest set bit once per allowed edit. If no bit remains, the term lacks at most `edits`
+    // letters.
     lacking &= (lacking - 1) | 0
     if (edits > 1) lacking &= (lacking - 1) | 0
     if (lacking === 0 && masks[index] !== 0) indexes.push(index)

@@ -23,7 +23,9 @@ function decodeEntity(_entity: string, decimal?: string, hexadecimal?: string, n
   return accent === undefined ? (named.get(name.toLowerCase()) ?? ' ') : name.charAt(0) + accent
 }
 
-/** Returns the searchable text of a description. An entity that is no part of a word becomes a space. */
+/**
+ * Returns the searchable text of an HTML description. Entities that can't be part of a word become spaces.
+ */
 export function extractText(html: string): string {
   return stripTags(html).replaceAll(entityPattern, decodeEntity)
 }

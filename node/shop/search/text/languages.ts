@@ -22,8 +22,9 @@ const inflectedLengthMin = 3
 type Endings = readonly (readonly [string, string])[]
 
 /**
- * Returns the forms of a word that have the other ending of a pair. Each has at least `rootLengthMin`
- * letters, unless both endings have several.
+ * Returns the forms of a word that result from swapping its ending for the other ending of a pair, in either
+ * direction: `y/ies` turns "baby" into "babies" and back. The shorter form must have at least `rootLengthMin`
+ * letters, unless both endings have two or more letters.
  */
 function swapEndings(word: string, endings: Endings, rootLengthMin: number): string[] {
   const swap = (from: string, to: string): string[] => {
@@ -50,8 +51,8 @@ const englishIrregulars = parseEndings(
 )
 
 /**
- * Returns the inflections that the stemmer confirms. Equal stems alone would also make "organ" a form of
- * "organizer".
+ * Returns the other forms of an English word. It tries common endings, and keeps the candidates that the
+ * stemmer confirms. Comparing stems alone would be too loose: it would make "organ" a form of "organizer".
  */
 function inflectEnglish(word: string): string[] {
   if (word.length < inflectedLengthMin || !/^[a-z]+$/.test(word)) return swapEndings(word, abbreviations, 0)
@@ -59,10 +60,12 @@ function inflectEnglish(word: string): string[] {
   const roots = englishEndings.flatMap((ending) =>
     word.endsWith(ending) ? [word.slice(0, word.length - ending.length)] : [],
   )
-  // "Knitted" doubles a letter of "knit". A word like "earring" or "bedding" only seems to.
+  // For a past tense with a doubled consonant, also use the stem as a root: "knitted" comes from "knit". This
+  // is not done for "-ing", because "earring" and "bedding" are not forms of "ear" and "bed".
   if (/(.)\1ed$/.test(word)) roots.push(stem)
   const candidates = new Set(roots.flatMap((root) => englishEndings.map((ending) => root + ending)))
-  // The stem of "lenses" is "lens", whose own stem is "len".
+  // Keep the candidates that have the same stem, and also those that equal the stem or whose stem is the
+  // word. The stemmer is not idempotent: "lenses" stems to "lens", but "lens" stems to "len".
   const forms = [...candidates].filter((form) => form === stem || [stem, word].includes(stemEnglish(form)))
   return [...forms, ...swapEndings(word, englishIrregulars, inflectedLengthMin)]
     .filter((form) => form !== word && form.length >= inflectedLengthMin)
@@ -177,14 +180,15 @@ const attachedArticles = [
 ]
 
 /**
- * Returns a folded word with each other article, and without its own. The script decides, whatever the shop's
- * language.
+ * Returns the forms of an Arabic or Hebrew word with each other attached article, and with none. The word's
+ * script selects the rules, whatever the shop's language.
  */
 export function swapArticles(word: string): string[] {
   const rules = attachedArticles.find(({ script }) => script.test(word))
   if (rules === undefined) return []
   const { articles, nounLengthMin } = rules
-  // The first letters may also belong to the noun, so the whole word is one candidate.
+  // Also treat the whole word as a possible noun (the empty article), because letters that look like an
+  // article may belong to the noun.
   const nouns = ['', ...articles].flatMap((article) =>
     word.startsWith(article) ? word.slice(article.length) : [],
   )
@@ -199,7 +203,10 @@ export function toLanguageCode(locale: string): string {
   return locale.toLowerCase().replace(/-.*/, '')
 }
 
-/** Loads the language with a code. One without a stemmer matches other forms of a word only as prefixes. */
+/**
+ * Loads the rules for a language code. In a language without a stemmer, other forms of a word match only as
+ * prefixes.
+ */
 export async function loadLanguage(code: string): Promise<Language> {
   if (code === 'en') return english
   const { stemmer } = (await stemmers.get(code)?.()) ?? {}
@@ -212,7 +219,8 @@ export async function loadLanguage(code: string): Promise<Language> {
       stemmer === undefined
         ? null
         : (word) => fold(word.length < inflectedLengthMin ? word : stemmer(respell(word))),
-    // Without the last letter, many short German words are other words: "Eis" and "Ei".
+    // Require one more letter in German, where removing the last letter of a short word often gives an
+    // unrelated word: "Eis" (ice) and "Ei" (egg).
     inflect: (word) =>
       swapEndings(word, endings, code === 'de' ? inflectedLengthMin + 1 : inflectedLengthMin),
     hasCompounds: compounding.has(code),

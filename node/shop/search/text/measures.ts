@@ -2,7 +2,10 @@
 
 const thousands = String.raw`[1-9]\d{0,2}(?:[.,]\d{3}){1,3}(?![.,]?\d)`
 const decimal = String.raw`(?<!\d[.,])\d+[.,]\d+(?![.,]?\d)`
-/** A larger numerator is more likely a pair of sizes, such as 38/40. */
+/**
+ * Matches a fraction with a one-digit numerator. With a larger numerator, the text is more likely a pair of
+ * sizes, such as 38/40.
+ */
 const fraction = String.raw`\d/\d{1,2}(?![\d\/])`
 const hasThousands = new RegExp(`^${thousands}`)
 
@@ -39,7 +42,10 @@ export const unitSymbols: ReadonlyMap<string, string> = new Map(
   unitNames.flatMap((line) => line.split(' ').map((name, _, [symbol = name]) => [name, symbol] as const)),
 )
 
-/** As in ".5 oz". Without a unit, the point may be no part of the number, as in ".925 silver". */
+/**
+ * Matches a decimal number without its leading zero if a unit follows, as in ".5 oz". Without a unit, the
+ * point may not be a decimal point, as in ".925 silver".
+ */
 const withoutZero =
   String.raw`(?<![\p{L}\p{N}.])\.\d+` + String.raw`(?="| ?(?:${[...unitSymbols.keys()].join('|')})(?!\p{L}))`
 

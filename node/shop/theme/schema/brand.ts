@@ -103,14 +103,15 @@ export const defaultBrand = { name: 'Souk', locale: 'en', accent, paper, texts: 
 /** A brand with the defaults applied. */
 export type ResolvedBrand = Brand & { readonly [Name in keyof typeof defaultBrand]: NonNullable<Brand[Name]> }
 
-/** Applies the defaults to a brand. A dark logo counts only beside a logo. */
+/** Applies the defaults to a brand. The dark logo is ignored unless there is also a regular logo. */
 export function resolveBrand(brand: Brand): ResolvedBrand {
   return { ...defaultBrand, ...omitUndefined(brand), darkLogo: brand.logo && brand.darkLogo }
 }
 
 /**
- * Lists the errors of the logos that differ from those of `before`. A file must be what its type says. Only
- * the favicon may be an SVG file, because invoices and e-mails need the other logos as pixels.
+ * Validates the logos that differ from those in `before`, and returns the errors. Each file's content must
+ * match its declared type. Only the favicon may be an SVG file, because invoices and e-mails need the other
+ * logos as bitmaps.
  */
 export function listLogoErrors(
   logos: Pick<Brand, LogoField>,

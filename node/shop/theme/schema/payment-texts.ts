@@ -30,7 +30,7 @@ export function listChangedPaymentTexts(before: Brand['texts'] = {}, after: Bran
   )
 }
 
-/** Returns the error for a change of payment instructions by somebody who is no owner. */
+/** Returns the error for somebody other than an owner who tries to change the payment instructions. */
 export function onlyOwners(fields: readonly string[]): SoukError {
   const message = withValues('only an owner may change what tells shoppers where to pay: {fields}', {
     fields,

@@ -6,7 +6,7 @@ import { text } from '#util/id-schemas.ts'
 
 /** The most sections on a page. */
 export const sectionsMax = 20
-/** The most products or collections that one section names. */
+/** The most products or collections that one section lists. */
 export const sectionItemsMax = 12
 /** The most collections on a page. Each costs a scan of the catalog. */
 export const pageCollectionsMax = 12
@@ -73,7 +73,7 @@ export const sectionSchema = z.discriminatedUnion('type', [
 export type Section = z.output<typeof sectionSchema>
 /** The sections of the given types. */
 export type SectionOf<Type extends Section['type']> = Extract<Section, { type: Type }>
-/** A section that can open a page. */
+/** A section that can be the hero, the large opening section of a page. */
 export type Hero = SectionOf<'banner' | 'image-with-text'>
 /** A labeled link. */
 export type Link = z.output<typeof linkSchema>
@@ -83,7 +83,10 @@ export function createSection(fields: z.input<typeof sectionSchema>): Section {
   return sectionSchema.parse(fields)
 }
 
-/** Returns whether a section can open a page. As the first one, it has the page's main heading. */
+/**
+ * Returns whether a section can be a page's hero. If such a section comes first, its heading is the page's
+ * main heading.
+ */
 export function isHero(section: Section | undefined): section is Hero {
   return section?.type === 'banner' || section?.type === 'image-with-text'
 }
@@ -94,7 +97,7 @@ export function listSectionCollections(section: Section): readonly string[] {
   return section.type === 'collection' && section.collection !== null ? [section.collection] : []
 }
 
-/** Gives each section without an id the first free one of its type, such as `text-2`. */
+/** Gives each section without an id the first unused id for its type, such as `text-2`. */
 export function withIds(sections: readonly Section[]): Section[] {
   const taken = new Set(sections.map(({ id }) => id))
   return sections.map((section) => {

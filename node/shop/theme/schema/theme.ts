@@ -47,7 +47,7 @@ export const builtInFontNames = [
 /** Matches the name of an uploaded font file. */
 const fontNamePattern = /^[\w-]{1,60}\.woff2$/
 
-/** The fields of a theme that the brand stores, because e-mails and invoices show them too. */
+/** The fields of a theme that are stored in the brand setting, because e-mails and invoices show them too. */
 const brandFields = {
   accent: true,
   paper: true,
@@ -61,7 +61,10 @@ const links = z.array(linkSchema).max(themeLimits.sublinks).default([])
 const font = trimmed(70).describe(`${builtInFontNames.join(', ')}, or the name of one of \`fonts\``)
 const sections = z.array(sectionSchema).max(sectionsMax)
 
-/** Some fields of a theme, in a request body, a file or a setting. Unknown fields are rejected. */
+/**
+ * Validates a partial theme, as it appears in a request body, a file or a setting. Unknown fields are
+ * rejected.
+ */
 export const themeBody = z
   .strictObject({
     headingFont: font,
@@ -120,7 +123,7 @@ export const themeBody = z
   })
   .partial()
   .extend(brandBody.pick(brandFields).shape)
-/** Some fields of a theme. */
+/** A partial theme: every field is optional. */
 export type ThemeFields = z.output<typeof themeBody>
 /** The name of a field of a theme. */
 export type ThemeField = keyof ThemeFields
@@ -151,7 +154,7 @@ export function applyFields(theme: Theme, changes: ThemeFields): Theme {
   return { ...theme, ...omitUndefined(changes) }
 }
 
-/** What staff have set: the brand, and the other fields of the theme. */
+/** The stored values that a theme is built from: the brand, and the theme's other fields. */
 export type ThemeSources = readonly [brand: Brand, fields: ThemeFields]
 
 /** Returns the complete brand and theme. */
@@ -231,8 +234,9 @@ function* checkRules(theme: Theme, changes: ThemeFields): Generator<FieldError> 
 }
 
 /**
- * Checks changes that `themeBody` has parsed against the rules between fields, and returns them with an id
- * for each section.
+ * Validates the rules that span several fields of a theme, for changes that `themeBody` has already parsed.
+ * Returns the changes with an id added to each section that lacks one.
+ *
  * @throws `invalid-request`
  */
 export function checkTheme(

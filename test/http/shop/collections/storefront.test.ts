@@ -132,8 +132,8 @@ test('while the catalog changes constantly, rendering the list of collections sc
   const { catalog, search } = app.node
   for (const handle of ['a', 'b', 'c'])
     await put(app, `collections/${handle}`, { title: handle, products: ['shirt'] })
-  let generation = 0
-  vi.spyOn(catalog, 'generation').mockImplementation(() => (generation -= 1))
+  let changeCount = 0
+  vi.spyOn(catalog, 'changeCount').mockImplementation(() => (changeCount -= 1))
   const scans = vi.spyOn(search, 'products')
   expect(await page(app, '/collections')).toContain('shirt.jpg')
   expect(scans).toHaveBeenCalledTimes(3)

@@ -139,14 +139,14 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, createBackend) =
     )
   })
 
-  test('the generation increases with every change and every rollback', () => {
+  test('the product table’s change count increases with every change and every rollback', () => {
     const { shop } = createBackend().open()
-    const seen = [shop.products.generation]
-    const note = (): number => seen.push(shop.products.generation)
+    const seen = [shop.products.changeCount]
+    const note = (): number => seen.push(shop.products.changeCount)
     put(shop, product('a', 1, {}))
     note()
     shop.lists.page({ sort: 'title', limit: 1 })
-    expect(shop.products.generation).toBe(seen[1])
+    expect(shop.products.changeCount).toBe(seen[1])
     const failing = (): void =>
       shop.transaction((tables) => {
         tables.products.delete(handle('a'))

@@ -22,8 +22,8 @@ const attemptsMax = 3
 type Activation = { complete: boolean; epoch: number | null; atMs: number }
 
 /**
- * Tracks which carts this home server has activated, that is, brought up to date by a quorum read. That is
- * needed once per epoch of the cart's home assignment.
+ * Tracks which carts this home server has activated, that is, brought up to date by reading a quorum of their
+ * replicas. A cart must be activated again whenever its home assignment gets a new epoch (version number).
  */
 export class CartActivation {
   readonly #context: CartContext
@@ -31,7 +31,7 @@ export class CartActivation {
   readonly #active = new LruMap<UserId, Activation>(activeCartsMax)
   readonly #activating = new Map<UserId, Promise<void>>()
   readonly #incomplete = new Set<UserId>()
-  /** Wakes the callers of `activateWhileHome`. */
+  /** Resolved when a cart is deactivated, which wakes the callers of `activateWhileHome`. */
   readonly #deactivations = new Map<UserId, PromiseWithResolvers<void>>()
   /** Emitted after each quorum read on the home server, whether or not it reached the quorum. */
   readonly activated = new Emitter<[user: UserId]>()
@@ -98,8 +98,8 @@ export class CartActivation {
   }
 
   /**
-   * Like `activate`, but returns as soon as the read reveals a newer home server, so that a request can go
-   * there without waiting for unreachable replicas. The read itself goes on.
+   * Like `activate`, but returns as soon as the quorum read reveals a newer home server. The request can then
+   * be forwarded there without waiting for unreachable replicas. The read continues in the background.
    */
   async activateWhileHome(user: UserId): Promise<void> {
     const activation = this.activate(user)

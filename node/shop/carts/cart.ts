@@ -34,7 +34,8 @@ export const cartViewSchema = z.object({
       ...lineShape,
       metadata: metadataSchema.optional(),
       /**
-       * The units of the same variant in earlier lines, which take its stock first. Absent if there are none.
+       * How many units of the same variant are in earlier lines of the cart. Those lines get the variant's
+       * stock first. Absent if there are none.
        */
       unitsBefore: z.int().optional(),
       /** Empty if the variant no longer exists. `unitPrice` is then zero. */
@@ -51,12 +52,15 @@ export const cartViewSchema = z.object({
   currency: currencySchema,
   hash: text(),
   /**
-   * False if acknowledged changes may be missing or sold entries shown, because a new home server reached no
-   * quorum yet.
+   * False if the cart may be missing acknowledged changes, or may show items that were already ordered. That
+   * happens while a new home server has not reached a quorum.
    */
   complete: z.boolean(),
   ordering: z.array(z.object({ order: orderIdSchema, items: linesSchema })),
-  /** True if the cart shows no trace of an order, which saves asking the voters for one. */
+  /**
+   * True if the cart has no record of any order. The caller can then skip asking the voters for the user's
+   * orders.
+   */
   neverOrdered: z.boolean(),
   /** Items that a merge from another replica added and that the shopper has not seen yet. */
   merged: linesSchema,

@@ -64,8 +64,8 @@ export class CartService {
   /** Emitted when this node acknowledges a change as the cart's home server. */
   readonly acknowledged = new Emitter<[]>()
   /**
-   * Emitted for an order without an outcome that has waited a while, or that a new home server found in a
-   * cart.
+   * Emitted for an order in a cart that has no outcome yet: when the order has been pending for a while, or
+   * when a new home server finds it.
    */
   readonly intentPending = new Emitter<[intent: OrderIntent]>()
   /** Emitted when a member subscribes to a cart whose home server is this node. */
@@ -124,7 +124,8 @@ export class CartService {
       this.#redactor.check(cart)
     })
     this.#unfinished.overdue.on((user) => this.#reportPendingIntents(user))
-    // The node may get a handed-off cart back at the same epoch, and must then read it from a quorum again.
+    // Deactivate a cart when it is deleted after a hand-off. This node may get the cart back with the same
+    // home assignment, and must then read it from a quorum again.
     this.#store.deleted.on((user) => this.#activation.deactivate(user))
     this.sold.invalidated.on(() => this.#activation.deactivateAll())
     this.#store.changed.on((user, merged) => this.#onChanged(user, merged))
@@ -175,7 +176,8 @@ export class CartService {
    */
   async view(user: UserId, purpose: ViewPurpose = 'visit'): Promise<CartView> {
     const { clusterTime, nodeConfig, stores } = this.#context
-    // No member keeps a home assignment for such a user, so none can serve the request.
+    // Return an empty cart for a deleted guest or an erased user. No member stores a home assignment for
+    // them, so the request could not be forwarded anywhere.
     if (isOverdueGuest(user, clusterTime.nowMs(), nodeConfig.guestCartDays) || stores.local.isErased(user))
       return buildCartView(this.#context, user, null, { complete: true })
     return (await this.#callView({ user, purpose }, { kind: 'read' })).cart
@@ -285,8 +287,9 @@ export class CartService {
   }
 
   /**
-   * Reads the cart from a quorum again, which also reveals a newer home server. Call it without the cart's
-   * lock, before a decision that a missing change would make wrong for good.
+   * Reads the cart from a quorum again, which also reveals whether there is a newer home server. Call it,
+   * without holding the cart's lock, before an irreversible decision that depends on the cart being current,
+   * such as refusing an order.
    */
   refresh(user: UserId): Promise<void> {
     return this.#activation.refresh(user)
@@ -353,16 +356,18 @@ export class CartService {
       // Tell the shopper about merged items, except during a new home server's first quorum read, in which
       // the whole cart arrives by merges.
       if (this.#activation.isActive(user)) this.#merged.add(user, merged)
-      // A non-voter has no record of sales from before it stored the cart, so it must ask the voters about
-      // new entries.
+      // If the merge added items on a non-voter, mark the cart as incomplete, which triggers a check with the
+      // voters. The items may already have been ordered, and a non-voter knows only the sales made since it
+      // began storing the cart.
       if (merged.length > 0 && !this.sold.appliesLog()) this.#activation.markIncomplete(user)
     }
     this.changed.emit(user, () => this.#buildHomeView(user, false))
   }
 
   /**
-   * Records an order's outcome for every local cart that it concerns. Only a cart that holds the order's
-   * intent is written, and it is not replicated, because every member learns of the outcome itself.
+   * Records an order's outcome for every local cart that the order concerns. A cart's document is written
+   * only if it holds the order's intent (the snapshot taken at checkout). That write is not replicated,
+   * because every member learns the outcome on its own.
    */
   async applyOrderOutcome(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
     const own = this.#store.get(user)
@@ -429,8 +434,8 @@ export class CartService {
     this.#onReassigned(user)
     if (this.#store.get(user) === null) return
     this.#reportPendingIntents(user)
-    // Push even if all replicas are current: the push carries the assignment, which fences the previous home
-    // server.
+    // Push the cart even if all replicas are current. The push carries the new home assignment, which makes
+    // the previous home server stop serving the cart.
     this.#replication.stream.push(user, null, Number.POSITIVE_INFINITY).catch((error: unknown) => {
       this.#context.logger.warn({ reason: String(error) }, 'failed to replicate an activated cart')
     })

@@ -50,7 +50,7 @@ type GuestCarts = {
   peek(user: UserId): CartDocument | null
 }
 
-/** Merges guests' carts into their accounts' carts, and deletes expired guests. */
+/** Merges guests' carts into their accounts' carts at login, and deletes expired guests. */
 export class GuestMerger {
   readonly #context: CartContext
   readonly #store: CartStore
@@ -58,7 +58,10 @@ export class GuestMerger {
   /** Guests whose carts changed after they were merged into an account. */
   readonly #late = new Set<UserId>()
   #hasOverflowed = false
-  /** The rest of the pass over the table that finds the guests that did not fit in `#late`. */
+  /**
+   * The remaining part of a table scan that finds the guests that did not fit into `#late`. Null if no scan
+   * is running.
+   */
   #overflow: Generator<UserId, void> | null = null
   readonly #marks: MergeMarks
   /**
@@ -99,8 +102,11 @@ export class GuestMerger {
   }
 
   /**
-   * Merges the guest's cart into the account's. Idempotent. If it fails, the guest's cart is marked with the
-   * account, and its server set completes the merge later, even if this node crashes.
+   * Merges the guest's cart into the account's. Idempotent.
+   *
+   * If the merge fails, the account's id is recorded in the guest's cart. The replicas of that cart then
+   * complete the merge later, even if this node crashes.
+   *
    * @throws `no-home` if either home server is unreachable
    */
   async merge(guest: UserId, account: UserId): Promise<void> {
@@ -229,7 +235,10 @@ export class GuestMerger {
     return value
   }
 
-  /** Queues an unfinished cart that has no merge mark for another merge, if it is a guest's after a login. */
+  /**
+   * Queues a guest's cart to be merged again if the guest has logged in. It is called for carts whose current
+   * content is not yet marked as merged.
+   */
   check({ user, document }: StoredCart): void {
     if (!isGuest(user) || document.forwardedTo === null || this.#late.has(user)) return
     if (this.#late.size < lateGuestsMax) this.#late.add(user)
@@ -266,12 +275,14 @@ export class GuestMerger {
   }
 
   /**
-   * Merges the local replica. Without a mark as the result, the cart's next change or the next scan merges it
-   * again.
+   * Merges the local replica of a guest's cart into the account's cart again. Returns the mark to store if
+   * the cart needs no more work. Otherwise returns null, and the cart is merged again after its next change
+   * or the next scan.
    */
   async #mergeAgain(guest: UserId): Promise<MergeMark | null> {
     const { homes, stores } = this.#context
-    // The lock keeps uncommitted changes out of the document, so that `hash` describes it.
+    // Lock the cart, so that the document has no uncommitted changes and `hash` below describes exactly the
+    // copy that is sent.
     using lock = await this.#store.lock(guest)
     this.#late.delete(guest)
     const cart = this.#store.get(guest)
@@ -281,8 +292,8 @@ export class GuestMerger {
     const document = this.#carts.peek(guest) ?? cart.document
     const { hash } = cart
     const copy = document.encode()
-    // An intent may still have to be proposed, or its contact removed, so the scans must keep finding the
-    // cart.
+    // Don't mark a cart as merged while it holds order intents, because background scans skip marked carts.
+    // An intent may still have to be proposed to the primary, or have its contact data removed.
     const hasIntents = document.intents().length > 0
     lock.release()
     const isReplicated = await this.#attempt(() => this.#pushReplica(guest, account, copy))

@@ -6,14 +6,15 @@ import { guestsMergedRpc } from './messages.ts'
 const timeoutMs = 3_000
 
 /**
- * Says that the account's replicas have this content of the guest's cart, and that the content has no order
- * intent.
+ * Records that a guest's cart with the content `hash` needs no more work: the account's cart has that content
+ * on enough replicas, and it contains no order intent. Marked carts are skipped by background scans.
  */
 export type MergeMark = { readonly user: UserId; readonly hash: string }
 
 /**
- * Stores merge marks on all replicas of the guests' carts. A mark is true of its content on any node and at
- * any time, so marks need no order, and a lost one costs only a load or a repeated merge.
+ * Stores merge marks on all replicas of the guests' carts. A mark refers to a content hash, so it is valid on
+ * any node and at any time, and marks can arrive in any order. A lost mark only causes the cart to be loaded
+ * or merged again.
  */
 export class MergeMarks {
   readonly #context: CartContext
@@ -44,7 +45,7 @@ export class MergeMarks {
         for (const { user, hash } of marks) stores.local.carts.setMerged(user, hash)
       })
     } catch (error) {
-      // The group commit has reported the full disk.
+      // Ignore a full disk: the group commit has already reported it, and a missing mark is harmless.
       if (!isDiskFull(error)) throw error
     }
   }

@@ -15,12 +15,15 @@ export const cartsPerMessageMax = 100
  * last cart that crosses the limit.
  */
 const cartsSizeBytesMax = frameSizeBytesMax / 2
-/** Most carts in one `cart-copy`. It can take more than other messages, because no side loads a document. */
+/**
+ * Most carts in one `cart-copy`. The limit is higher than for other messages, because neither side has to
+ * load the CRDT documents.
+ */
 export const cartsPerCopyMax = 400
 /** Most members that a message can list as holding a cart, which is more than any server set has. */
 const holdersMax = 32
 
-/** Most deltas in a stored row, which is more than fit. */
+/** Most deltas in a stored row. It is more than the row's size limit allows in practice. */
 const editsMax = 1_000
 
 const index = z.int().min(0)
@@ -30,6 +33,8 @@ const incarnationIdSchema = text().max(64)
 export const keySchema = text().min(1).max(200)
 
 /**
+ * Why a cart is read:
+ *
  * - `visit`: a read by the shopper, which counts as activity.
  * - `inspect`: a read by someone else, such as staff, which does not.
  * - `subscribe`: like `inspect`, and the reader gets each `cart-update` for a limited time.
@@ -43,13 +48,19 @@ const cartTransferSchema = z.object({
   assignment: homeAssignmentSchema.nullable(),
   /** Content hash of the sender's whole document. */
   hash,
-  /** The full state or a delta. Null makes the item a probe for `hash`. */
+  /**
+   * The full state or a delta. If it is null, the item is a probe: it only asks whether the receiver has the
+   * content `hash`.
+   */
   bytes: base64.nullable(),
   /** The content hash that a delta applies to; null otherwise. */
   before: hash.nullable(),
   /** Members known to have this content. The first is the member that created this item. */
   holders: z.array(memberIdSchema).max(holdersMax),
-  /** The edit's number in the sender's stream, if the sender's watermark will confirm it. */
+  /**
+   * The sender's sequence number for this edit. It is set only if the sender's heartbeat will later confirm
+   * that all replicas have the edit (see `CartWatermark`).
+   */
   sequence: index.optional(),
 })
 /** One cart in a replication message: a full state, a delta, or only its hash. */
@@ -124,11 +135,13 @@ export type CartCopy = z.infer<typeof cartCopySchema>
 
 const copyResultSchema = z.enum(['stored', 'absent', 'differs', 'refused'])
 /**
+ * The receiver's result for one cart of a `cart-copy`:
+ *
  * - `stored`: the receiver has this content durably, and the same home assignment.
  * - `absent`: it has no replica, and wants the row.
- * - `differs`: it has another content or assignment, is using the cart, or found the row damaged. It needs a
- *   `cart-push`.
- * - `refused`: it must not store the cart.
+ * - `differs`: it has a different content or assignment, is using the cart, or found the row damaged. The
+ *   sender must fall back to `cart-push`.
+ * - `refused`: the receiver must not store the cart.
  */
 export type CopyResult = z.infer<typeof copyResultSchema>
 
@@ -137,8 +150,11 @@ const copyReceiptSchema = z.object({ incarnation: incarnationIdSchema, after: in
 export type CopyReceipt = z.infer<typeof copyReceiptSchema>
 
 /**
- * Copies stored rows to a member that has no replica of them. It never changes a replica. `results` follow
- * `carts`. There is a `receipt` if the receiver now owes some of the rows to other members.
+ * Copies stored rows in bulk to a member that has no replica of them. It never changes an existing replica.
+ * `results` are in the order of `carts`.
+ *
+ * The response has a `receipt` if other members may still lack some of the rows. The receiver then sends
+ * those rows on itself, unless `carts-copied` confirms that there is no need.
  */
 export const cartCopyRpc = rpc('cart-copy', {
   request: z.object({ carts: z.array(cartCopySchema).max(cartsPerCopyMax), membersVersion: index }),
@@ -151,8 +167,8 @@ export const cartCopyRpc = rpc('cart-copy', {
 })
 
 /**
- * Tells the receiver of rows that all members of their server sets under `placement` have them, so that it
- * need not check that.
+ * Tells the receiver of a `cart-copy` that all members of the carts' server sets (under `placement`) now have
+ * the rows in these receipts, so that it need not send them on.
  */
 export const cartsCopiedRpc = rpc('carts-copied', {
   request: z.object({ receipts: z.array(copyReceiptSchema).max(cartsPerCopyMax), placement: index }),
@@ -160,7 +176,10 @@ export const cartsCopiedRpc = rpc('carts-copied', {
   openTo: 'removed-members',
 })
 
-/** Returns a member's replica of a cart. The caller's `assignment` fences the previous home server. */
+/**
+ * Returns a member's replica of a cart. The request carries the caller's home `assignment`, so a previous
+ * home server that receives it stops serving the cart.
+ */
 export const cartPullRpc = rpc('cart-pull', {
   request: z.object({
     user: userIdSchema,
@@ -181,8 +200,8 @@ const envelopeSchema = z.object({ content: text().max(frameSizeBytesMax), digest
 export type Envelope = z.infer<typeof envelopeSchema>
 
 /**
- * Anti-entropy: takes a `cart-push` through the primary to the member `to`, and its response back. Only `to`
- * opens it.
+ * Relays a `cart-push` through the primary to the member `to`, and relays the response back. Anti-entropy
+ * uses it. The primary passes the envelope on without parsing it.
  */
 export const cartRelayRpc = rpc('cart-relay', {
   request: z.object({ to: memberIdSchema, membersVersion: index, envelope: envelopeSchema }),
@@ -202,12 +221,15 @@ export const guestMergeRpc = rpc('guest-merge', {
   }),
   response: z.object({
     bytes: base64.nullable(),
-    /** Whether `--cart-acks` replicas of the account's cart contain `copy`. Absent without one. */
+    /**
+     * Whether `--cart-acks` replicas of the account's cart now contain `copy`. Absent if the request had no
+     * `copy`.
+     */
     isReplicated: z.boolean().optional(),
   }),
 })
 
-/** Tells a replica which contents of guests' carts need no more work (`MergeMark`). */
+/** Tells a replica which guest carts are fully merged and need no more work (see `MergeMark`). */
 export const guestsMergedRpc = rpc('guests-merged', {
   request: z.object({ marks: z.array(z.object({ user: userIdSchema, hash })).max(cartsPerMessageMax) }),
   response: z.object({}),
@@ -215,8 +237,8 @@ export const guestsMergedRpc = rpc('guests-merged', {
 
 const cartWatermarkSchema = z.object({ incarnation: incarnationIdSchema, after: index, through: index })
 /**
- * Says that the edits numbered in (`after`, `through`] by this incarnation are on every member of their
- * server sets.
+ * A home server's statement that its edits with sequence numbers in (`after`, `through`] have reached every
+ * member of their carts' server sets. `incarnation` identifies the run of the process that numbered them.
  */
 export type CartWatermark = z.infer<typeof cartWatermarkSchema>
 

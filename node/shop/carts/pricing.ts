@@ -24,7 +24,10 @@ export function cartHash(lines: readonly HashedLine[], currency: string): string
   return hashSorted(sortByVariant(lines), currency)
 }
 
-/** Like `cartHash`, without the prices, whose change has a refusal of its own. */
+/**
+ * Like `cartHash`, but ignores the prices. A changed price is refused with a different error than a changed
+ * cart.
+ */
 export function hashContents(lines: readonly Omit<HashedLine, 'unitPrice'>[]): string {
   return cartHash(
     lines.map((line) => ({ ...line, unitPrice: 0 })),
@@ -58,8 +61,8 @@ export function encodeCartToken(lines: readonly HashedLine[], currency: string):
 }
 
 /**
- * Appends the total with shipping, tax and discount to a cart's `hash`. Without one, the shopper saw the sum
- * of the lines.
+ * Appends the total that the shopper saw (with shipping, tax and discount) to a cart's `hash`. A hash without
+ * a total means that the shopper saw the sum of the lines.
  */
 export function withShownTotal(token: string, total: number): string {
   return `${token}.${total}`

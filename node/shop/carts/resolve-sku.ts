@@ -1,6 +1,6 @@
 /**
- * Finds the variant of a cart change that names it by SKU. SKUs may repeat and change, so the home server
- * decides.
+ * Resolves a cart change that refers to a variant by its SKU. SKUs can be ambiguous and can change, so the
+ * home server resolves them, using the cart's lines and its catalog.
  */
 
 import type { CartDocument } from '#crdt/cart.ts'
@@ -51,23 +51,25 @@ function findItem(scope: Scope, item: string, isRemoval: boolean): VariantId {
   const sku = item as Sku
   if (document.contents().lines.some(({ variant }) => variant === asId)) return asId
   const lines = findLines(scope, sku)
-  // After a variant was deleted and created again, a client that knows only SKUs must be able to remove the
-  // dead line.
+  // If several lines have the SKU, a removal prefers the lines that are not for sale, and other changes
+  // prefer those that are. After a variant was deleted and recreated, a client that knows only SKUs can then
+  // still remove the obsolete line.
   const preferred = lines.filter((id) => (variants.get(id)?.status === 'active') !== isRemoval)
   const line = requireUnambiguous(sku, preferred.length > 0 ? preferred : lines)
   if (line !== undefined) return line
   if (variants.get(asId) !== null) return asId
   if (!isRemoval) return findInCatalog(scope, sku)
-  // The cart shows no such line, but a pending order may have reserved one. A removal never fails for lack of
-  // a line.
+  // The cart shows no such line, but a pending order may have reserved it, so look the SKU up in the catalog.
+  // If that gives no unique variant, use the text as an id: removing a missing line must not fail.
   const [only, other] = variants.findBySku(sku, 2)
   return only !== undefined && other === undefined ? only.id : asId
 }
 
 /**
- * Returns the line that an item names. A variant stands for its line without metadata, so that a repeated
- * request can't reach another line.
- * @throws `conflict` with their ids in `lines` if it has only other lines
+ * Returns the cart line that `item` refers to: a line id, a variant id or a SKU. A variant or SKU always
+ * means that variant's line without metadata, so a repeated request can't hit a different line.
+ *
+ * @throws `conflict`, with the line ids in `lines`, if the variant has only lines with metadata
  */
 function findLine(scope: Scope, item: string, isRemoval: boolean): LineKey {
   const { lines } = scope.document.contents()
@@ -80,15 +82,17 @@ function findLine(scope: Scope, item: string, isRemoval: boolean): LineKey {
   throw new SoukError('conflict', message, { lines: own.slice(0, candidatesMax).map(toLineId) })
 }
 
-/** Returns every variant that the SKU may have named when a request was first sent. */
+/** Returns every variant that the SKU may have referred to when a retried request was first sent. */
 function listEarlierMeanings(scope: Scope, sku: Sku): VariantId[] {
   const current = scope.variants.findBySku(sku, candidatesMax).map(({ id }) => id)
   return [...findLines(scope, sku), ...current, ...scope.variants.findByFormerSku(sku, candidatesMax)]
 }
 
 /**
- * Returns the edit for a change. `toKey` hashes an edit with the request's idempotency key, if it has one. A
- * retry gets the edit of its first attempt, even if the SKU has since been changed, deleted or repeated.
+ * Translates a shopper's change into an edit of the cart document. `toKey` hashes an edit with the request's
+ * idempotency key, if there is one. A retry gets the same edit as its first attempt, even if the SKU has
+ * since been changed, deleted or given to another variant.
+ *
  * @throws `conflict` with the candidates in `variants` if the SKU is ambiguous, `not-found`
  */
 export function resolveChange(
@@ -105,12 +109,14 @@ export function resolveChange(
   const toEdit = (variant: VariantId): CartEdit =>
     toLineEdit({ variant, metadata: change.kind === 'add' ? change.metadata : undefined })
   const checkKey = (edit: CartEdit) => (toKey === null ? 'unused' : scope.document.checkKey(toKey(edit)))
-  // An edit's hash covers only the id of its line, so this also matches a retry that names a line which is
-  // gone.
+  // Check whether the idempotency key was used before, with the request's text taken as a line id. An edit's
+  // hash covers only its line's id, so this also recognizes a retry that refers to a line that no longer
+  // exists.
   const literal = toEdit(name as VariantId)
   if (checkKey(literal) !== 'unused') {
     const edits = listEarlierMeanings(scope, name as Sku).map(toEdit)
-    // If no edit is the same, the cart rejects the key as reused.
+    // This is a retry, so find the variant that the first attempt used. If none matches, return the literal
+    // edit, which the cart rejects as a reused idempotency key unless it is the original edit.
     return edits.find((edit) => checkKey(edit) === 'same-edit') ?? literal
   }
   if (change.kind === 'add') return toEdit(findInCatalog(scope, change.sku))

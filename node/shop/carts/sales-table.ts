@@ -2,7 +2,7 @@ import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { Meta } from '#node/core/sqlite/meta.ts'
 import type { LogIndex, OrderId, Tag, UserId } from '#util/ids.ts'
 
-/** An order with the tags of cart entries that it bought. */
+/** An order, and the tags (ids) of the cart entries that it bought. */
 export type Sale = { readonly order: OrderId; readonly tags: Tag[] }
 
 /**

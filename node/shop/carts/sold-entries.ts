@@ -1,7 +1,7 @@
 /**
- * An order writes no cart, so a stored cart may contain entries that were sold. Whoever reads the cart looks
- * them up and marks them in the loaded document. The marks are stored and replicated with the cart's next
- * edit, if there is one.
+ * Placing an order does not write to the cart, so a stored cart may still contain entries that were sold.
+ * Each reader of the cart looks up the sold entries and marks them in the loaded document. The marks are
+ * stored and replicated with the cart's next edit, if there is one.
  */
 
 import { z } from 'zod'
@@ -24,8 +24,8 @@ import type { CartStore } from './store.ts'
  */
 const timeoutMaxMs = 500
 /**
- * Most sales per cart that are kept in memory. A cart normally needs one, because each edit stores the
- * earlier ones.
+ * Most sales per cart that are cached in memory. A cart normally needs only one, because each edit stores the
+ * earlier sales in the document.
  */
 const recentSalesMax = 10
 
@@ -39,8 +39,8 @@ export const salesQuery = query('sold-entries', {
 })
 
 /**
- * Groups the sold ones among these entries by order. `soldTo` returns the order that bought an entry, or
- * null.
+ * Returns the entries among `tags` that are sold, grouped by the order that bought them. `soldTo` returns the
+ * order that bought an entry, or null.
  */
 export function findSales(tags: readonly Tag[], soldTo: (tag: Tag) => OrderId | null): Sale[] {
   return [...Map.groupBy(tags, soldTo)].flatMap(([order, sold]) =>
@@ -49,20 +49,20 @@ export function findSales(tags: readonly Tag[], soldTo: (tag: Tag) => OrderId | 
 }
 
 /**
- * Knows which cart entries are sold: a voter from the state machine, and a non-voter from its own table in
- * `local.db`.
+ * Looks up which cart entries are sold. A voter reads that from the state machine, and a non-voter from its
+ * own table in `local.db`.
  */
 export class SoldEntries {
   readonly #context: CartContext
   readonly #store: CartStore
-  /** Sales that the tables may not have yet, because this node learned of them from another. */
+  /** Sales that this node learned from another node, and that its own tables may not have yet. */
   readonly #recent = new LruMap<UserId, readonly Sale[]>(activeCartsMax)
   /** Per loaded document, the entries that were found unsold. Any sale or applied log entry resets it. */
   #unsold = new WeakMap<CartDocument, ReadonlySet<Tag>>()
   #invalidations = 0
   /**
-   * Emitted when this node may lack sales, so that it must ask the voters again before it calls a cart
-   * complete.
+   * Emitted when this node may have missed sales. It must then ask the voters again before it reports a cart
+   * as complete.
    */
   readonly invalidated = new Emitter()
   /**
@@ -75,7 +75,8 @@ export class SoldEntries {
     this.#context = context
     this.#store = store
     context.raftDriver.applied.on(() => (this.#unsold = new WeakMap()))
-    // A voter that becomes a non-voter loses the table of sold entries.
+    // Installing a snapshot may lose sales: when a voter becomes a non-voter, the snapshot has no table of
+    // sold entries.
     context.stores.shop.replaced.on(() => this.invalidate())
   }
 
@@ -101,7 +102,8 @@ export class SoldEntries {
       this.#recent.get(user)?.flatMap((sale) => sale.tags.map((tag) => [tag, sale.order])),
     )
     const { sales } = this.#context.stores.local
-    // A former voter still has its applied rows, until it installs a catalog snapshot.
+    // Look in the state machine's rows even on a non-voter, because a former voter keeps them until it
+    // installs a catalog-only snapshot. Only a non-voter also has sales in its local table.
     const findStored = (tag: Tag) =>
       this.findApplied(tag) ?? (this.appliesLog() ? null : sales.soldTo(user, tag))
     try {
@@ -109,7 +111,8 @@ export class SoldEntries {
         document.markSold(sale.order, sale.tags)
       this.#unsold.set(document, new Set(document.checkout().tags))
     } catch (error) {
-      // A document at its size limit keeps showing the entries. The log refuses to sell them again.
+      // If the document is at its size limit, leave the sold entries unmarked, so the cart still shows them.
+      // That is safe, because the state machine refuses to sell an entry twice.
       if (!hasErrorCode(error, 'too-large')) throw error
     }
   }
@@ -137,9 +140,11 @@ export class SoldEntries {
   }
 
   /**
-   * Records the sales of the visible entries of the user's cart, by a linearizable read. Returns false if no
-   * quorum responds within `leftMs` (at most 500 ms), or if the cart gets other entries or `invalidate` is
-   * called meanwhile.
+   * Asks the voters, with a linearizable read, which entries of the user's cart are sold, and records the
+   * result.
+   *
+   * Returns false if the result may be incomplete: no quorum responded within `leftMs` (at most 500 ms), or
+   * the cart gained entries or `invalidate` was called in the meantime.
    */
   async fetch(user: UserId, readTags: () => readonly Tag[], leftMs: number): Promise<boolean> {
     const { clock, log, logger } = this.#context

@@ -22,9 +22,11 @@ export function hasPersonalData(intent: OrderIntent): boolean {
 }
 
 /**
- * Returns whether a cart is to be merged into an account's, has a pending order, or has personal data to
- * remove after one. A merged guest's cart stays so for good: a replica appends edits without loading the
- * cart, and could not set the flag again.
+ * Returns whether a cart needs background work: it is a guest's cart that must be merged into an account's,
+ * has a pending order, or has personal data to remove after an order.
+ *
+ * A merged guest's cart keeps this flag permanently. Replicas append later edits without loading the cart, so
+ * they could not set the flag again.
  */
 export function needsMoreWork(document: CartDocument): boolean {
   return (

@@ -7,13 +7,14 @@ import type { CartStore } from './store.ts'
 import type { StoredCart } from './stored-cart.ts'
 
 /**
- * After an order has been pending for this many `--cart-sync-interval`s, any replica of its cart proposes it.
+ * After an order has been pending for this many `--cart-sync-interval`s, every replica of its cart proposes
+ * the order to the primary.
  */
 const pendingIntervals = 2
 
 /**
- * Finds the carts that need more work: those with a pending order, its contact or metadata, and guests' carts
- * without a merge mark.
+ * Finds the carts that need background work: carts with a pending order, carts that still hold an order's
+ * contact data or line metadata, and guests' carts that are not yet marked as merged.
  */
 export class UnfinishedCarts {
   readonly #context: CartContext
@@ -59,8 +60,8 @@ export class UnfinishedCarts {
   }
 
   /**
-   * The first scan finds all pending orders. Later ones load only the carts that this node is responsible
-   * for.
+   * Checks the stored carts that need background work. The first scan checks all of them, to find every
+   * pending order. Later scans load only the carts that this node is responsible for.
    */
   async #scan(): Promise<void> {
     const { clock, homes, stores } = this.#context

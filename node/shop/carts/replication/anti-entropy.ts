@@ -11,8 +11,8 @@ import type { CartReplicator } from './replicator.ts'
 const cartsPerRoundMax = 1_000
 
 /**
- * Anti-entropy for carts: periodically sends what the stream did not deliver through the primary to the
- * server set.
+ * Anti-entropy for carts. It periodically sends the changes that the regular replication stream failed to
+ * deliver to the members that lack them, by way of the primary.
  */
 export class CartAntiEntropy {
   readonly #context: CartContext
@@ -58,13 +58,15 @@ export class CartAntiEntropy {
   }
 
   /**
-   * Asks the member by hash, since most replicas are current. Sends the other carts through the primary, and
-   * then directly what that did not deliver.
+   * Brings one member up to date on these carts, in three steps. It first sends only their hashes, because
+   * most replicas are already current. It then sends the carts that differ through the primary, and finally
+   * sends directly whatever is still missing.
    */
   async #sync(member: MemberId, users: readonly UserId[]): Promise<void> {
     const replicator = this.#replicator
     if (this.#context.homes.lookup.isKnownDead(member)) return
-    // Lazy, so that only one batch is in memory, and each step skips what the previous one delivered.
+    // Build the batches lazily. That keeps only one batch in memory, and lets each step below skip the carts
+    // that the previous step delivered.
     const lacking = (createItem: (user: UserId) => CartTransfer | null): Iterable<CartTransfer[]> =>
       cartBatches(
         users

@@ -5,20 +5,26 @@ import type { LogIndex, MemberId, UserId } from '#util/ids.ts'
 import { backoffMs, pause } from '#util/timing.ts'
 import type { CartCursors, PlacedCart } from './cursors.ts'
 
-/** The position of an edit in the stream of the member that made it. */
+/**
+ * Identifies an edit by the member that made it, the run of that member's process, and the edit's sequence
+ * number there.
+ */
 export type Origin = { readonly member: MemberId; readonly incarnation: string; readonly sequence: number }
 
 type Entry = {
   readonly hash: string
   readonly sequence: number
-  /** The placement under which `set` was computed. */
+  /** The placement (version of the member list) under which the server set `set` was computed. */
   readonly placement: LogIndex
   readonly set: readonly MemberId[]
   readonly home: MemberId | undefined
   readonly isResponsible: boolean
   /** The members known to have this content or a newer one, starting with this node. */
   readonly holders: readonly MemberId[]
-  /** Set if another member's watermark can confirm the content. */
+  /**
+   * Where the latest edit came from. It is set if that member's heartbeat will confirm when all replicas have
+   * the edit, so that this node need not check.
+   */
   readonly origin: Origin | null
   attempts: number
   dueAtMs: number
@@ -29,11 +35,17 @@ export type BacklogCounts = Readonly<
   Record<'undelivered' | 'underReplicated' | 'oldestUndeliveredMs' | 'oldestUnderReplicatedMs', number>
 >
 
-/** When this many entries wait for a member, later changes are left to its cursor, which takes no memory. */
+/**
+ * The most backlog entries that may wait for one member. Further changes are tracked only as a range of
+ * sequence numbers in that member's cursor, which takes no memory per cart.
+ */
 export const entriesPerMemberMax = 2_000
 /** Cart replication counts as lagging once a replica has been stale for this many `--cart-sync-interval`s. */
 const deliveredWithinIntervals = 5
-/** How long anti-entropy leaves a new change to the stream. */
+/**
+ * How long anti-entropy waits before it syncs a new change, to give the regular replication stream time to
+ * deliver it.
+ */
 const streamGraceMs = 100
 /**
  * Longest delay between attempts to sync a cart. Retries never stop, because a member that seems dead may be
@@ -46,30 +58,40 @@ const retryDelayMaxMs = 60_000
  */
 const visitsPerTickMax = { plain: 5_000, reevaluating: 100 }
 
-/** Users with the monotonic time at which their cart began to meet a condition. The first is the oldest. */
+/**
+ * Maps each user whose cart meets a condition to the monotonic time since when it does. The first entry is
+ * the oldest.
+ */
 type Tally = Map<UserId, number>
 
 /**
- * The carts whose current content is not known to be on every member of their server set, and those that this
- * node has to hand off. It is in memory only; after a restart, the cursors cover its carts. Each method runs
- * in constant time or yields.
+ * Tracks the carts whose current content is not known to be on every member of their server set, and the
+ * carts that this node has to hand off.
+ *
+ * The backlog is in memory only. After a restart, the stored cursors (`CartCursors`) find the same carts
+ * again. Each method runs in constant time or yields to the event loop.
  */
 export class CartBacklog {
   readonly #context: CartContext
   readonly #store: CartStore
   readonly #cursors: CartCursors
-  /** The number of entries that each member lacks, except those that a watermark is about to confirm. */
+  /**
+   * For each member, the number of carts in the backlog that it lacks. Carts that the home server's next
+   * heartbeat is expected to confirm don't count.
+   */
   readonly #waiting = new Map<MemberId, number>()
   readonly #entries = new Map<UserId, Entry>()
   /**
-   * The metrics count a cart only on the node that is responsible for it, or that may have its only current
-   * copy.
+   * The carts that the metrics report as undelivered or under-replicated. To avoid double counting, a cart
+   * counts only on the node that is responsible for it, or that may have its only current copy.
+   * `#anyUnderReplicated` has no such restriction.
    */
   readonly #undelivered: Tally = new Map()
   readonly #underReplicated: Tally = new Map()
   readonly #anyUnderReplicated: Tally = new Map()
   /**
-   * When a cursor last left a cart to the backlog. Such a cart has waited for longer than its entry shows.
+   * When a bulk transfer last failed to deliver a cart and added it to the backlog. Such a cart has been
+   * waiting for longer than its entry shows.
    */
   #inheritedAtMs = -Infinity
 
@@ -83,7 +105,8 @@ export class CartBacklog {
   get(user: UserId): Entry | undefined {
     const entry = this.#entries.get(user)
     if (entry === undefined || entry.placement === this.#cursors.placement) return entry
-    // A member that has been outside the server set may have deleted its replica.
+    // The server sets have changed, so keep as holders only the members that were in all earlier sets. A
+    // member that was outside the set for a while may have deleted its replica.
     const earlier = this.#context.homes.earlierSets(user)
     this.add(
       user,
@@ -106,7 +129,7 @@ export class CartBacklog {
     return [selfId, ...cart.set().filter((member) => this.#cursors.hasPassed(member, cart))]
   }
 
-  /** Returns whether the member's share of the backlog is used up. */
+  /** Returns whether the backlog has reached its limit of entries for this member. */
   isFull(member: MemberId): boolean {
     return (this.#waiting.get(member) ?? 0) >= entriesPerMemberMax
   }
@@ -117,7 +140,7 @@ export class CartBacklog {
     return replicas < Math.min(this.#context.nodeConfig.cartAcks, set.length)
   }
 
-  /** Like `add`, for a cart that a cursor has passed. */
+  /** Like `add`, for a cart that a bulk transfer failed to deliver. */
   addUndelivered(user: UserId, holders: readonly MemberId[]): void {
     this.add(user, holders)
     this.#inheritedAtMs = this.#context.clock.monotonicMs()
@@ -136,10 +159,11 @@ export class CartBacklog {
     const before = this.#entries.get(user)
     const set = homes.serverSet(user)
     const home = homes.assignment(user)?.home
-    // The home server syncs first, then the server set in order, then other nodes, which avoids duplicate
-    // sends.
+    // Stagger the sync times to avoid duplicate sends. The home server syncs first, then each member of the
+    // server set one interval later than the one before, and then other nodes.
     const rank = union(union(home === undefined ? [] : [home], set), [selfId]).indexOf(selfId)
-    // The watermark comes with a heartbeat, and those are slower in a large cluster.
+    // If the home server's heartbeat is expected to confirm this edit, wait at least two heartbeat intervals
+    // per rank. Heartbeats are less frequent in a large cluster.
     const intervalMs = Math.max(
       nodeConfig.cartSyncIntervalMs,
       origin === null ? 0 : 2 * failureDetector.intervalMs(),
@@ -167,7 +191,8 @@ export class CartBacklog {
   }
 
   /**
-   * Records that `member` lacks the cart's current content. If that is known already, the backoff continues.
+   * Records that `member` lacks the cart's current content. If that was already known, the entry and its
+   * backoff stay unchanged.
    */
   revoke(user: UserId, member: MemberId): void {
     const holders = this.getHolders(user)
@@ -176,12 +201,16 @@ export class CartBacklog {
     this.add(user, others)
   }
 
-  /** Resets the age and the deadline of a cart that a stream is delivering. */
+  /**
+   * Restarts a cart's waiting time and sync deadline, because the regular replication stream is delivering
+   * its edits.
+   */
   renew(user: UserId, origin: Origin | null = null): void {
     const entry = this.get(user)
     if (entry === undefined) return
-    // An under-replicated replica keeps its deadline: it blocks hand-offs, and no watermark catches up with
-    // constant edits.
+    // Remove the entry so that `add` gives it a new deadline, except on a replica that sees the cart as
+    // under-replicated. That state blocks hand-offs, and under constant edits the home server's confirmations
+    // never catch up, so this node must eventually sync the cart itself.
     if (origin === null || !this.#anyUnderReplicated.has(user)) this.#replace(user, null)
     this.#undelivered.delete(user)
     this.add(user, entry.holders, origin)
@@ -206,7 +235,7 @@ export class CartBacklog {
     const limits = { minMs: nodeConfig.cartSyncIntervalMs, maxMs: retryDelayMaxMs }
     entry.attempts = attempts
     entry.dueAtMs = clock.monotonicMs() + backoffMs(attempts, random.next(), limits)
-    // Move it to the back of the queue, which prevents starvation.
+    // Move the entry to the end of the map, so that a cart that keeps failing can't starve the others.
     this.#entries.delete(user)
     this.#entries.set(user, entry)
   }
@@ -259,7 +288,10 @@ export class CartBacklog {
     }
   }
 
-  /** Returns whether the backlog has an overdue change, or a cart that a cursor has left to it. */
+  /**
+   * Returns whether replication is lagging: the backlog has an overdue change, or a cart that a bulk transfer
+   * failed to deliver.
+   */
   isBehind(): boolean {
     const { clock, nodeConfig } = this.#context
     const overdueMs = clock.monotonicMs() - deliveredWithinIntervals * nodeConfig.cartSyncIntervalMs
@@ -274,9 +306,11 @@ export class CartBacklog {
   }
 
   /**
-   * Drops the entries that a watermark confirms, and returns up to `countMax` due carts and the lowest
-   * sequence number that is left for each member. `isReevaluating` resets all backoffs. Calls must not
-   * overlap.
+   * Visits every entry, and drops those that their home server's heartbeat has confirmed. Returns up to
+   * `countMax` carts that are due for a sync, and for each member the lowest sequence number that it still
+   * lacks.
+   *
+   * `isReevaluating` resets all backoffs. Calls must not overlap.
    */
   async sweep(
     countMax: number,
@@ -292,8 +326,9 @@ export class CartBacklog {
       const entry = this.#entries.get(user)
       if (entry !== undefined) {
         const { set, holders, sequence } = entry
-        // Outside the server set, a restart must find the cart again even if all members have it, to delete
-        // it.
+        // Hold back the stored cursors of the members that lack this cart. If this node is outside the cart's
+        // server set, hold back the cursors of the whole set, so that after a restart it finds the cart again
+        // and can delete it.
         for (const member of set.includes(selfId) ? without(set, holders) : set)
           oldest.set(member, Math.min(oldest.get(member) ?? Infinity, sequence))
         const isDue = entry.dueAtMs <= clock.monotonicMs()

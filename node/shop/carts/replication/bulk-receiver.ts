@@ -18,19 +18,22 @@ import type { CartBacklog } from './backlog.ts'
 import type { CartCursors, ServerSets } from './cursors.ts'
 
 /**
- * One page is examined while the other waits for its fsync. The limit bounds a transaction, however many
- * members send.
+ * The most pages that are processed at once: one is examined while the other waits for its fsync. The limit
+ * bounds the size of a transaction, however many members are sending.
  */
 const pagesAtOnceMax = 2
-/** How long the sender has to confirm that the other members have its rows too. Then this node sends them. */
+/**
+ * How long the sender of copied rows has to confirm that the other members have them too. After that, this
+ * node sends the rows to those members itself.
+ */
 const confirmationWaitMs = 5_000
 
-/** An intact row that this node lacked when it looked. */
+/** A received row that is intact, and that this node did not have when it was examined. */
 type NewRow = Omit<CartRow, 'sequence'> & { readonly copy: CartCopy; readonly set: ServerSets }
 
 /**
- * The receiving side of `BulkTransfer`. It compares hashes and inserts rows, and loads, caches and changes no
- * cart.
+ * The receiving side of `BulkTransfer`. It only compares hashes and inserts missing rows. It never loads,
+ * caches or changes a cart.
  */
 export class BulkReceiver {
   readonly #context: CartContext
@@ -39,8 +42,8 @@ export class BulkReceiver {
   readonly #cursors: CartCursors
   readonly #pages = new Semaphore(pagesAtOnceMax)
   /**
-   * Emitted when a peer's stored row has become this node's first replica of a cart. `CartStore.changed` is
-   * not.
+   * Emitted when a row from a peer has been inserted as this node's first replica of a cart.
+   * `CartStore.changed` is not emitted in that case.
    */
   readonly inserted = new Emitter<[user: UserId, isUnfinished: boolean]>()
 
@@ -82,8 +85,11 @@ export class BulkReceiver {
   }
 
   /**
-   * Records that this node owes the new rows to the members that may lack them, because the sender may die
-   * before it has reached those. Returns a receipt if there are any. The sequence numbers are consecutive.
+   * Schedules the newly inserted rows to be sent to the other members that may lack them, in case the sender
+   * dies before it reaches those members. If there are such rows, returns a receipt, with which the sender
+   * can cancel this.
+   *
+   * The sequence numbers must be consecutive.
    */
   #deferToCursors(sequences: ReadonlyMap<NewRow, number>, areSetsCurrent: boolean): CopyReceipt | undefined {
     const { clock, incarnationId, selfId } = this.#context
@@ -116,7 +122,8 @@ export class BulkReceiver {
       this.#backlog.acknowledge(user, hash, holders)
       return 'stored'
     }
-    // This node may be serving the user, and must then merge the cart.
+    // If this node has a home assignment for the user but no cart, ask for a regular push instead. This node
+    // may be serving the user, and must then merge the cart rather than insert it.
     if (known !== null) return 'differs'
     if (row === undefined) return 'absent'
     const state = Buffer.from(row.state, 'base64')

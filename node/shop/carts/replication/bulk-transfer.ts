@@ -29,29 +29,42 @@ import type { CartReplicator } from './replicator.ts'
  */
 const usersPerPageMax = 2_000
 /**
- * With a step for each user, a slice would end within a millisecond, and other background tasks would take
- * most of the time.
+ * How many users are examined per step of a time slice. With one user per step, a slice would reach its step
+ * limit within a millisecond, and other background tasks would get most of the time.
  */
 const usersPerStep = 20
-/** Carts that one query of a range reads. Each is on another page of the file, which may not be cached. */
+/**
+ * Carts per SQL query when reading a range of sequence numbers. The number is small, because each cart is on
+ * a different page of the file, which may have to be read from disk.
+ */
 const cartsPerQueryMax = 10
 const deleteLimits = { countMax: deletesPerCommitMax, sizeBytesMax: Infinity }
 const rowLimits = { countMax: cartsPerCopyMax, sizeBytesMax: 1024 * 1024 }
 const probeLimits = { countMax: cartsPerMessageMax, sizeBytesMax: Infinity }
-/** A member gets one such batch of full states at a time, because both sides load the documents. */
+/**
+ * Limits a batch of full cart states that a member has to merge. The batch is small, because both sides have
+ * to load the documents.
+ */
 const mergeLimits = { countMax: 25, sizeBytesMax: Infinity }
 const sendOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
-/** The longest that a hand-off waits for a second voter, which may never come if a disk is too small. */
+/**
+ * The longest that a hand-off waits for the cluster to get its second voter. That may never happen, for
+ * example if the candidate's disk is too small.
+ */
 export const secondVoterWaitMsMax = 15 * minuteMs
 
-/** The users of the next carts ahead of the cursors of `members`. */
+/** One page of a bulk transfer: the next carts that the cursors of `members` have not passed yet. */
 type Page = {
   readonly members: readonly MemberId[]
   readonly users: ReadonlyMap<UserId, ServerSets>
-  /** The members are unlikely to have the carts, so probes would be wasted. */
+  /**
+   * Set if the members are unlikely to have these carts, so that the rows are sent without first asking by
+   * hash.
+   */
   readonly skipsProbes?: boolean
   /**
-   * The node then waits for an interval, so that the other senders have begun before it checks their work.
+   * Set on the last page of a hand-off's first pass. The node then waits for one interval, so that the other
+   * senders have started before the second pass checks their work.
    */
   readonly endsFirstPass?: boolean
   /** Moves the cursors past the page. */
@@ -67,7 +80,10 @@ type Delivery = {
   readonly acks: MemberId[]
 }
 
-/** The deliveries for which a member needs the stored row, and those for which it needs a `cart-push`. */
+/**
+ * The carts that a member still needs after a `cart-copy`. It needs the stored row for those that are
+ * `absent`, and a `cart-push` for those that are `differing`.
+ */
 type Remainder = {
   readonly absent: Delivery[]
   readonly differing: Delivery[]
@@ -75,9 +91,12 @@ type Remainder = {
 }
 
 /**
- * Advances the cursors: sends the carts ahead of them directly to the members, without loading or caching
- * them. A cart that a member does not acknowledge goes to the backlog, and the member's cursor waits while
- * its share of the backlog is full.
+ * Sends carts in bulk to members that are far behind or new in their server sets. It reads the carts that
+ * each member's cursor has not passed yet, page by page, and sends them directly, without loading or caching
+ * them.
+ *
+ * A cart that a member does not acknowledge goes to the backlog. While the backlog is full for a member, that
+ * member's cursor does not advance.
  */
 export class BulkTransfer {
   readonly #context: CartContext
@@ -86,7 +105,10 @@ export class BulkTransfer {
   readonly #backlog: CartBacklog
   readonly #cursors: CartCursors
   #foundUnderReplicated = false
-  /** When the hand-off first waited for a second voter. A member that restarts does not renew the wait. */
+  /**
+   * When the hand-off first waited for a second voter. It is not reset when the candidate restarts, so the
+   * total wait stays bounded.
+   */
   #waitingSinceMs: number | null = null
 
   constructor(
@@ -116,8 +138,8 @@ export class BulkTransfer {
   }
 
   /**
-   * Estimates the under-replicated carts ahead of the moving cursors: all of them, if the last page had one,
-   * or while the hand-off waits.
+   * Estimates how many of the carts that are yet to be transferred are under-replicated. It assumes all of
+   * them if the last page had such a cart or the hand-off is waiting, and none otherwise.
    */
   countUnderReplicated(): number {
     if (!this.#foundUnderReplicated && this.#waitingSinceMs === null) return 0
@@ -125,8 +147,8 @@ export class BulkTransfer {
   }
 
   /**
-   * Reads the page of the cursor that is furthest behind. Ranges come first, because their carts changed
-   * recently.
+   * Reads the next page for the cursor that is furthest behind. Ranges of missed changes go before hand-offs,
+   * because their carts changed recently.
    */
   async #readPage(): Promise<Page | null> {
     const ready = [...this.#cursors.byMember].filter(([member]) => !this.#backlog.isFull(member))
@@ -144,8 +166,9 @@ export class BulkTransfer {
   }
 
   /**
-   * Returns whether the orders are on one disk, and a member is about to get their second copy. A hand-off
-   * would take the processor, the disk and the network from that snapshot.
+   * Returns whether the hand-off should wait because the cluster has a single voter and a member is about to
+   * become the second. Until that member has its snapshot, the orders exist on only one disk, and a hand-off
+   * would compete with the snapshot for CPU, disk and network.
    */
   #waitsForSecondVoter(): boolean {
     const { clock, homes, members, primaryTracker } = this.#context
@@ -181,7 +204,10 @@ export class BulkTransfer {
     return { members, users, advance }
   }
 
-  /** Selects only the carts whose server set has gained one of the members, or lost this node. */
+  /**
+   * Reads the next page of a hand-off. It selects only the carts whose server set has gained one of the
+   * members, or has lost this node.
+   */
   async #readHandOff(first: HandOffCursor, cursors: readonly [MemberId, Cursor][]): Promise<Page> {
     const { clock, selfId, stores } = this.#context
     const { from, pass } = first
@@ -210,14 +236,18 @@ export class BulkTransfer {
         else if ((cursor.handOff?.after ?? '') < (after ?? '')) cursor.handOff = { ...first, after, left }
       }
     }
-    // A row costs little more than its probe, so pass 1 sends it even if an earlier hand-off may have.
+    // In pass 1, send the rows without first asking by hash, even if an earlier hand-off may have delivered
+    // some. Sending a row costs little more than asking.
     return { members, users, skipsProbes: pass === 1, endsFirstPass: isLast && pass === 1, advance }
   }
 
-  /** Sends the next page, and deletes its carts that are handed off. Returns whether to go on. */
+  /**
+   * Sends the next page, and deletes the carts in it that this node no longer has to store. Returns whether
+   * to continue with another page.
+   */
   async #transferPage(): Promise<boolean> {
     const { byMember } = this.#cursors
-    // A page is void once the server sets have changed.
+    // Abandon the page if the server sets change while it is processed. Such a change replaces `byMember`.
     const isCurrent = (): boolean => this.#cursors.byMember === byMember
     const page = await this.#readPage()
     if (page === null) this.#foundUnderReplicated = false
@@ -226,7 +256,8 @@ export class BulkTransfer {
     if (!isCurrent()) return false
     await this.#deliver(page, deliveries)
     const { members, selfId } = this.#context
-    // A deletion costs more than the copy, and the directory of a removed member is deleted as a whole.
+    // Delete the carts whose server set no longer includes this node, unless this node was removed from the
+    // cluster. Its whole data directory is deleted next, and deleting a cart costs more than copying it.
     const leaving = members.isRemoved(selfId)
       ? []
       : deliveries.filter(({ cart }) => !cart.set().includes(selfId))
@@ -244,7 +275,10 @@ export class BulkTransfer {
     return page.endsFirstPass !== true
   }
 
-  /** Runs in one tick, so that every undelivered cart is always in the backlog or ahead of a cursor. */
+  /**
+   * Moves the cursors past the page, and adds its undelivered carts to the backlog. Both happen in one tick,
+   * so that every undelivered cart is always tracked by either the backlog or a cursor.
+   */
   #finish(page: Page, deliveries: readonly Delivery[]): void {
     const undelivered = deliveries.flatMap(({ cart, acks }) => {
       const holders = [...this.#backlog.findHolders(cart), ...acks]
@@ -257,11 +291,13 @@ export class BulkTransfer {
     )
     page.advance()
     for (const { cart, holders } of undelivered)
-      // A cart that has changed meanwhile went through the backlog with that change.
+      // Skip a cart that has changed in the meantime. That change already put it into the backlog.
       if (this.#store.peekHash(cart.user) === cart.hash) this.#backlog.addUndelivered(cart.user, holders)
   }
 
-  /** Reads what is stored about the page's carts, and finds their holders. */
+  /**
+   * Reads the stored metadata of the page's carts, and finds the members that are known to have each cart.
+   */
   #readDeliveries({ users }: Page): Promise<Delivery[]> {
     const { clock, clusterTime, homes, nodeConfig, stores } = this.#context
     const timeMs = clusterTime.persistedMs()
@@ -293,7 +329,10 @@ export class BulkTransfer {
     )
   }
 
-  /** Sends `carts-copied`. If it is lost, the member only checks carts that it need not have checked. */
+  /**
+   * Tells a member that the other members have the rows in its receipts too (`carts-copied`). If the message
+   * is lost, the member merely checks those carts unnecessarily.
+   */
   async #confirm(member: MemberId, receipts: CopyReceipt[], placement: LogIndex): Promise<void> {
     const { homes, rpc } = this.#context
     if (receipts.length === 0) return
@@ -306,8 +345,9 @@ export class BulkTransfer {
   }
 
   /**
-   * Sends hashes, then stored rows where the member has no replica. The carts that differ go the way of
-   * anti-entropy. Returns the member's receipts.
+   * Delivers carts to one member. It sends their hashes first, and then the stored rows of the carts that the
+   * member lacks entirely. Carts that the member has with different content are sent with `cart-push`, which
+   * merges them. Returns the member's receipts.
    */
   async #sendAll(
     member: MemberId,
@@ -335,7 +375,10 @@ export class BulkTransfer {
     return receipts
   }
 
-  /** Leaves out the carts that have changed, because they went to the backlog with that change. */
+  /**
+   * Reads the stored rows for these deliveries. It leaves out carts that have changed since, because the
+   * change put them into the backlog.
+   */
   #readRows(deliveries: readonly Delivery[]): Promise<[Delivery, CartCopy][]> {
     const { clock, stores } = this.#context
     const byUser = toMap(deliveries)

@@ -3,15 +3,27 @@ import type { CartContext, CartVersion, HandOffCursor, StoredCursors } from '#no
 import type { CartStore } from '#node/shop/carts/store.ts'
 import type { LogIndex, MemberId, UserId } from '#util/ids.ts'
 
-/** Returns a cart's server set under the current placement, or under the one `age` changes ago. */
+/**
+ * Returns a cart's server set under the current placement (version of the member list), or under the
+ * placement `age` changes ago.
+ */
 export type ServerSets = (age?: number) => readonly MemberId[]
 
-/** A cart with its server sets, which are computed on demand and enter no shared cache. */
+/**
+ * A cart with its server sets. The sets are computed on demand and bypass the shared cache, so bulk work does
+ * not evict the sets of active users.
+ */
 export type PlacedCart = CartVersion & { readonly set: ServerSets }
 
-/** The carts that one member may lack, besides those in the backlog. */
+/**
+ * Describes the carts that one member may lack, besides those in the backlog: a range of recent changes, a
+ * hand-off, or both.
+ */
 export type Cursor = {
-  /** The carts with a sequence number in (`after`, `through`]. None is sent before `dueAtMs`. */
+  /**
+   * The member may lack the carts with a sequence number in (`after`, `through`]. They are not sent before
+   * `dueAtMs`.
+   */
   range: { after: number; through: number; readonly dueAtMs?: number } | null
   handOff: HandOffCursor | null
 }
@@ -25,9 +37,11 @@ const unknownCursors: Omit<StoredCursors, 'serverSetSize'> = {
 }
 
 /**
- * All that a node stores about replication: a cursor over the table of carts for each other member. A member
- * of a cart's server set has the cart, unless the backlog says otherwise or the member's cursor has yet to
- * pass it.
+ * The only replication state that a node stores on disk: for each other member, a cursor over the table of
+ * carts.
+ *
+ * A member of a cart's server set is assumed to have the cart, unless the backlog says otherwise or that
+ * member's cursor has not passed the cart yet.
  */
 export class CartCursors {
   readonly #context: CartContext
@@ -49,8 +63,9 @@ export class CartCursors {
     const stored = saved?.serverSetSize === nodeConfig.serverSetSize ? saved : unknownCursors
     this.#open(stored.placement, (member) => {
       const { sequence: after, handOff = null } = stored.members[member] ?? { sequence: stored.sequence }
-      // Restored carts share the sequence number 0, so only a hand-off, which goes by user, can page through
-      // them.
+      // If nothing is known about this member, start a full hand-off rather than a range of sequence numbers.
+      // Restored carts all have the sequence number 0, so only a hand-off, which goes by user id, can page
+      // through them.
       if (after < 0) return { range: null, handOff: this.#beginHandOff(unknownPlacement) }
       const through = this.#store.storedSequence()
       return { range: after < through ? { after, through } : null, handOff }
@@ -62,14 +77,15 @@ export class CartCursors {
   }
 
   /**
-   * Takes over the cursors that were valid under the placement `before`, and begins a hand-off if it has
-   * changed.
+   * Builds the cursors for the current placement from those that were valid under the placement `before`. If
+   * the placement has changed, a hand-off begins for each member.
    */
   #open(before: LogIndex, getCursor: (member: MemberId) => Cursor): void {
     const { homes, members, selfId } = this.#context
     const { since = 0, members: placed = [] } = members.placements()[0] ?? {}
     const cursors = new Map<MemberId, Cursor>()
-    // A new member shares the pages of a hand-off that is under way, so that each cart is read only once.
+    // Start a new member's hand-off from the same placement as a hand-off that is already under way. They can
+    // then share pages, so each cart is read only once.
     const oldest = Math.min(before, ...this.byMember.values().map(({ handOff }) => handOff?.from ?? before))
     for (const { id } of placed.filter((member) => member.id !== selfId && member.capacity > 0)) {
       const { range, handOff } = getCursor(id)
@@ -78,7 +94,8 @@ export class CartCursors {
     }
     this.byMember = cursors
     this.placement = since
-    // The hand-off tracker goes on to wait for the cursors, through `hasWaitedSince`.
+    // Tell the hand-off tracker that the cursors now cover this member list. It then polls `hasWaitedSince`
+    // until they have passed all carts.
     homes.handOff.scanned(members.version())
   }
 
@@ -87,7 +104,7 @@ export class CartCursors {
     return left === 0 ? null : { from, pass: this.getAge(from) < 0 ? 2 : 1, after: null, left, total: left }
   }
 
-  /** Returns how many changes ago `placement` applied, or -1 if it is no longer known. */
+  /** Returns how many membership changes ago `placement` applied, or -1 if it is no longer known. */
   getAge(placement: LogIndex): number {
     return this.#context.members.placements().findIndex(({ since }) => since === placement)
   }
@@ -105,8 +122,9 @@ export class CartCursors {
   }
 
   /**
-   * Returns 1 if this node is the first remaining member of the cart's server set under the placement `from`,
-   * else 2.
+   * Returns in which pass of a hand-off this node handles a cart. It is 1 (this node sends the cart) if this
+   * node is the first member of the cart's old server set, under the placement `from`, that is still in the
+   * cluster. Otherwise it is 2 (this node only checks).
    */
   getPass(set: ServerSets, from: LogIndex): 1 | 2 {
     const { members, selfId } = this.#context
@@ -115,8 +133,8 @@ export class CartCursors {
   }
 
   /**
-   * Returns whether a member has been in every server set since the placement `from`. If not, it may have no
-   * replica.
+   * Returns whether a member has been in the cart's server set under every placement since `from`. If not, it
+   * may have no replica.
    */
   hasStayed(member: MemberId, set: ServerSets, from: LogIndex): boolean {
     let age = this.getAge(from)
@@ -125,7 +143,8 @@ export class CartCursors {
   }
 
   /**
-   * Returns whether a member of the cart's server set has the cart, provided that it is not in the backlog.
+   * Returns whether a member's cursor has passed the cart. If so, the member has the cart, unless the cart is
+   * in the backlog.
    */
   hasPassed(member: MemberId, cart: PlacedCart): boolean {
     const cursor = this.byMember.get(member)
@@ -138,8 +157,10 @@ export class CartCursors {
   }
 
   /**
-   * Leaves a change to the cursors of `members`. Returns false if it is too old, because a cursor never moves
-   * back. A member without a range gets one from `start`.
+   * Extends the cursor ranges of `members` to include the change `sequence`, so that a bulk transfer delivers
+   * it later. A member without a range gets one that begins at `start`.
+   *
+   * Returns false if a cursor is already past that change, because a cursor never moves back.
    */
   defer(
     members: readonly MemberId[],
@@ -156,8 +177,8 @@ export class CartCursors {
   }
 
   /**
-   * Moves the cursors past the sequence numbers in (`after`, `through`], whose carts all members have. A
-   * cursor with earlier carts to send stays where it is.
+   * Moves the cursors past the sequence numbers in (`after`, `through`], because all members are known to
+   * have those carts. A cursor that still has earlier carts to send stays where it is.
    */
   skip(after: number, through: number): void {
     for (const cursor of this.byMember.values()) {
@@ -168,7 +189,9 @@ export class CartCursors {
     }
   }
 
-  /** Estimates how many carts the slowest cursor has yet to pass. It is 0 only if none has any. */
+  /**
+   * Estimates how many carts the slowest cursor has yet to pass. `pending` is 0 only if all cursors are done.
+   */
   progress(isCounted: (member: MemberId) => boolean = () => true): { pending: number; total: number } {
     let pending = 0
     let total = 0
@@ -177,7 +200,8 @@ export class CartCursors {
       if (handOff !== null)
         [pending, total] = [Math.max(pending, handOff.left, 1), Math.max(total, handOff.total)]
       if (range === null || range.through === range.after) continue
-      // A cart that changed many times has used many sequence numbers.
+      // Cap the estimate at the number of stored carts. The range counts changes, and one cart may have
+      // changed many times.
       const changed = Math.min(range.through - range.after, this.#context.stores.local.carts.count())
       pending = Math.max(pending, changed, 1)
     }
@@ -195,8 +219,8 @@ export class CartCursors {
   }
 
   /**
-   * Stores a snapshot. `oldest` has the lowest sequence number per member in the backlog, read after the
-   * snapshot.
+   * Stores a snapshot of the cursors, each moved back to before the member's oldest change that is still in
+   * the backlog. `oldest` has those sequence numbers, and must be read after the snapshot was taken.
    */
   save(cursors: StoredCursors, oldest: ReadonlyMap<MemberId, number>): void {
     const { homes, stores } = this.#context
@@ -207,7 +231,8 @@ export class CartCursors {
     const json = JSON.stringify(cursors)
     if (json === this.#savedJson) return
     this.#savedJson = json
-    // No need to wait: after a crash, older cursors only cause more probes.
+    // Don't wait for the write. If it is lost in a crash, the older cursors only cause some carts to be
+    // checked again.
     void homes.commit.writeLater(() => stores.local.carts.setCursors(cursors))
   }
 }

@@ -40,7 +40,10 @@ export class CartRelay {
     context.rpc.handle(cartRelayRpc, (from, request) => this.#handleRelay(from, request))
   }
 
-  /** Returns the primary, or null if there is none besides this node and `member`. */
+  /**
+   * Returns the primary to relay through, or null if there is no primary, or it is this node or `member`
+   * itself.
+   */
   findPrimary(member: MemberId): MemberId | null {
     const { log, selfId } = this.#context
     const primary = log.primary()?.id ?? selfId
@@ -65,7 +68,8 @@ export class CartRelay {
       const primary = log.primary()?.id ?? null
       throw new SoukError('no-primary', 'this node is not the primary', { primary }, { retryAfterSeconds: 1 })
     }
-    // The receiver may ask this node for the sender's member list.
+    // Fetch the sender's member list first if it is newer. The receiver may ask this node for that list,
+    // because the relayed request comes from here.
     await members.learn(request.membersVersion, from)
     return await rpc.request(request.to, cartRelayRpc, request, lastHopOptions)
   }

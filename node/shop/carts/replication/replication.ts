@@ -47,7 +47,7 @@ export class CartReplication {
     this.#bulk.start()
   }
 
-  /** Like `CartService.replicate`. */
+  /** Replicates a change and returns the number of replicas that have it. See `CartService.replicate`. */
   async replicate(user: UserId, change: Change | null): Promise<number> {
     const wanted = this.#context.nodeConfig.cartAcks
     if (change !== null) return await this.stream.push(user, change, wanted)
@@ -58,13 +58,16 @@ export class CartReplication {
     return acks >= wanted ? acks : await this.stream.push(user, null, wanted)
   }
 
-  /** Sends the cart to a member, unless it is known to have it. Returns whether it has it now. */
+  /**
+   * Sends the cart to a member, unless the member is known to have it. Returns whether the member has the
+   * cart now.
+   */
   async transfer(user: UserId, to: MemberId): Promise<boolean> {
     const item = this.backlog.getHolders(user).includes(to) ? null : this.replicator.createItem(user, null)
     return item === null || (await this.replicator.send(to, [item]))[0]?.needFull === false
   }
 
-  /** Returns the size of the backlog, plus estimates for the carts ahead of the cursors. */
+  /** Returns the size of the backlog, plus estimates for the carts that bulk transfers have yet to send. */
   counts(): BacklogCounts {
     const counts = this.backlog.counts()
     const undelivered = counts.undelivered + this.#cursors.progress().pending
@@ -83,8 +86,8 @@ export class CartReplication {
   }
 
   /**
-   * Returns whether some cart may have been under-replicated continuously since `atMs`, as any ahead of a
-   * cursor may.
+   * Returns whether some cart may have been under-replicated continuously since `atMs`. That is assumed
+   * whenever a bulk transfer has carts left to send.
    */
   hasWaitedSince(atMs: number): boolean {
     return this.#cursors.progress().pending > 0 || this.backlog.hasWaitedSince(atMs)

@@ -22,7 +22,10 @@ export const pushTimeoutMs = 1_000
 type PushRequest = RequestOf<typeof cartPushRpc>
 type PushResponse = ResponseOf<typeof cartPushRpc>
 
-/** Exchanges carts with the other members of their server sets, and tells the backlog who has what. */
+/**
+ * Exchanges carts with the other members of their server sets, and records in the backlog which members have
+ * which content.
+ */
 export class CartReplicator {
   readonly #context: CartContext
   readonly #store: CartStore
@@ -118,8 +121,8 @@ export class CartReplicator {
   }
 
   /**
-   * Outside the server set, deletes the cart once `--cart-acks` members and all live ones are among its
-   * `holders`.
+   * Deletes this node's replica of a cart whose server set no longer includes this node. It does so only once
+   * at least `--cart-acks` members of the set, and all its live members, are among the `holders`.
    */
   async dropIfHandedOff(
     { user, hash }: Pick<CartVersion, 'user' | 'hash'>,
@@ -139,18 +142,23 @@ export class CartReplicator {
     if (await this.#context.homes.adopt(user, assignment)) this.reassigned.emit(user)
   }
 
-  /** Stores the carts of this node's server sets. `from` is the member that has the request's member list. */
+  /**
+   * Handles a `cart-push`: stores those carts whose server set includes this node. `from` is the member that
+   * delivered the request, and from which a newer member list can be fetched.
+   */
   async handlePush(from: MemberId, request: PushRequest): Promise<PushResponse> {
     const { clock, homes, members, selfId } = this.#context
     if (request.items[0]?.bytes === null) {
-      // Many senders' probes may arrive at once, so handle one per event loop tick.
+      // The request consists of probes (hashes without content). Many senders' probes may arrive at once, so
+      // handle only one such request per event loop tick.
       const users = request.items.map(({ user }) => user)
       await this.#turns.run(async () => {
         await prefetch(this.#context, users)
         await yieldToEventLoop(clock)
       })
     }
-    // Probes are about idle carts, and must not displace the cached sets of active users.
+    // For a probe, compute the server set without the shared cache. Probes are about idle carts, and must not
+    // evict the cached server sets of active users.
     const isMine = ({ user, bytes }: CartTransfer): boolean =>
       bytes === null ? this.#cursors.getSets(user)().includes(selfId) : homes.isInSet(user)
     let mine = request.items.filter(isMine)
@@ -179,15 +187,15 @@ export class CartReplicator {
       if (item.bytes === null && (ownHash === null || this.#confirm(item, ownHash)))
         return { user, member: selfId, needFull: ownHash === null }
       const [, needFull] = await Promise.all([this.#adopt(user, assignment), this.#mergeItem(item)])
-      // If the sender's cart differs from this node's, it lacks something, even if it has acknowledged this
-      // content before.
+      // If this node's cart still differs from the sender's after the merge, the sender lacks something.
+      // Record that, even if the sender acknowledged this content before.
       if (this.#store.get(user)?.hash !== hash) {
         this.#backlog.revoke(user, holders[0] ?? from)
         return { user, member: selfId, needFull }
       }
       this.#backlog.acknowledge(user, hash, holders)
-      // The sender's watermark speaks for the server sets that it knows, so the member lists must be the
-      // same.
+      // Rely on the sender's heartbeat to confirm that all replicas have this edit, but only if both nodes
+      // have the same member list. Otherwise the sender may have a different server set in mind.
       const incarnation = request?.membersVersion === members.version() ? request.incarnation : undefined
       if (sequence !== undefined && incarnation !== undefined)
         this.#backlog.renew(user, { member: from, incarnation, sequence })
@@ -200,7 +208,10 @@ export class CartReplicator {
     }
   }
 
-  /** Returns whether the item brings nothing but its list of holders, which this records. */
+  /**
+   * Returns true if the item has the same content as this node's cart and no newer home assignment. In that
+   * case it only records the item's holders.
+   */
   #confirm({ user, hash, assignment, holders }: CartTransfer, ownHash: string): boolean {
     if (hash !== ownHash || isHigher(assignment, this.#context.homes.assignments.peek(user))) return false
     this.#backlog.acknowledge(user, hash, holders)
@@ -224,7 +235,9 @@ export class CartReplicator {
     const update = Buffer.from(bytes, 'base64')
     using _lock = await this.#store.lock(user)
     const own = this.#store.get(user)
-    // Yjs may accept a delta although earlier edits are missing, and an ack would then claim them too.
+    // Apply a delta only to the exact content that it was made from; otherwise ask for the full state, unless
+    // this node already has the result. Yjs would accept the delta despite missing earlier edits, and the ack
+    // would then falsely cover those edits.
     if (before !== null && own?.hash !== before) return own?.hash !== hash
     // The home server merges into the loaded document, because it must report the added items. Other members
     // try to append a delta, or to store a new cart, without loading it.
@@ -248,8 +261,9 @@ export class CartReplicator {
     if (!isAllowed()) await members.learn(membersVersion, from)
     const own = { membersVersion: members.version() }
     if (!isAllowed()) throw new SoukError('conflict', 'the caller is not in the user’s server set', own)
-    // Stop serving before the caller starts to. The response need not wait for the disk: after a restart,
-    // this node reads a quorum anyway.
+    // If this node is the home server, adopt the caller's newer assignment, so that it stops serving the cart
+    // before the caller starts to. Don't wait for the disk: after a restart, this node would learn the
+    // assignment from its quorum read anyway.
     if (homes.isHome(user))
       this.#adopt(user, assignment).catch((error: unknown) => {
         logger.warn({ reason: String(error) }, 'failed to store a home assignment')

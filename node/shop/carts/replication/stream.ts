@@ -12,8 +12,9 @@ import type { CartBacklog } from './backlog.ts'
 import { pushTimeoutMs, type CartReplicator } from './replicator.ts'
 
 /**
- * How long edits are collected for a member whose ack no response needs. It is also the most that a slow or
- * failed member delays a response, because any member's ack counts.
+ * How long edits are batched for a member whose ack the shopper's response does not need. If a preferred
+ * member is slow or down, its ack is replaced by one of these, so this is also the most that such a member
+ * delays a response.
  */
 const batchDelayMs = 25
 
@@ -25,8 +26,8 @@ type Queue = {
 }
 
 /**
- * Sends this node's edits to their server sets as one numbered stream, and tracks how far every member has
- * it.
+ * Sends this node's cart edits to their server sets as they happen, as one numbered stream. It tracks through
+ * which number all members have the edits, which the heartbeat announces as the watermark.
  */
 export class CartStream {
   readonly #context: CartContext
@@ -42,7 +43,8 @@ export class CartStream {
     this.#context = context
     this.#replicator = replicator
     this.#backlog = backlog
-    // The edits so far went to the earlier server sets.
+    // When the server sets change, exclude all earlier edits from the watermark. They were sent to the old
+    // sets, so new members may lack them.
     context.homes.setsChanged.on(() => (this.#lastFailed = this.#lastSent))
   }
 
@@ -67,8 +69,8 @@ export class CartStream {
     const others = homes.serverSet(user).filter((member) => member !== selfId)
     const live = this.#rank(others.filter((member) => !homes.lookup.isKnownDead(member)))
     if (item === null || live.length === 0) return Promise.resolve(1)
-    // An edit that skips a dead member gets no number, so that the watermark keeps confirming the other
-    // carts.
+    // Track the edit in the watermark only if every member of the set is alive. An edit that skips a dead
+    // member would count as failed, and keep the watermark from confirming the earlier edits of other carts.
     if (change !== null && change.sequence > this.#lastSent && live.length === others.length) {
       item.sequence = this.#lastSent = change.sequence
       this.#inFlight.add(change.sequence)
@@ -107,15 +109,20 @@ export class CartStream {
     return members.get(member)?.zone !== members.get(selfId)?.zone
   }
 
-  /** Like a dead member, a slow one is not waited for just because it is in another zone. */
+  /**
+   * Returns whether a response should wait for this member's ack to get a copy in another zone. A slow member
+   * is not waited for, even if it is in another zone.
+   */
   #isPreferred(member: MemberId): boolean {
     return this.#isInOtherZone(member) && !this.#context.failureDetector.isSlow(member)
   }
 
   /**
-   * Sorts members by preference for the acks that a response needs: other zones first and slow members last,
-   * then the nearest, then clockwise from this node in the ring of ids. Each node so has one partner for
-   * most carts, which makes batches larger and spreads the load evenly.
+   * Sorts members by preference for the acks that a response waits for: members in other zones first and slow
+   * members last, then by round-trip time, then by the next higher id (wrapping around).
+   *
+   * With this order, each node has the same partner for most carts, which makes batches larger and spreads
+   * the load evenly.
    */
   #rank(members: MemberId[]): MemberId[] {
     const { failureDetector, roundTrips, selfId } = this.#context
@@ -144,7 +151,8 @@ export class CartStream {
   #enqueue(member: MemberId, item: CartTransfer, isUrgent: boolean): Promise<Map<UserId, CartAck>> {
     const { clock } = this.#context
     const earlier = this.#queues.get(member)
-    // An ack names only the user, so a message must not hold two edits of one cart.
+    // If the queue already has an edit of this cart, send the queue first. An ack identifies only the user,
+    // so one message must not hold two edits of the same cart.
     if (earlier?.items.has(item.user) === true) this.#flush(member, earlier)
     const queue = this.#queues.getOrInsertComputed(member, createQueue)
     queue.items.set(item.user, item)

@@ -32,7 +32,7 @@ function expectToFit(voter: TestStateMachine, body: CommandBody): void {
   expect(encodeEntry(header, store.mock.lastCall!.flat()).isLarge).toBe(true)
 }
 
-test('the erasure of open orders with the most metadata', () => {
+test('erasing a full batch of open orders with maximum metadata fits into one log entry', () => {
   const voter = createStateMachine()
   voter.change(replace('lamp', { variants: [variant('lamp-sku')] }))
   const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
@@ -54,7 +54,7 @@ test('the erasure of open orders with the most metadata', () => {
   expectToFit(voter, { kind: 'account.erase', user })
 })
 
-test('a full catalog version', () => {
+test('a catalog change of the maximum size fits into one log entry', () => {
   const changes = Array.from({ length: 20 }, (_, number) =>
     replace(`lamp-${number}`, { description: noise(String(number), descriptionLengthMax) }),
   )

@@ -32,7 +32,7 @@ function openShop() {
 test.each([
   ['origin', 'origin'],
   ['variants[0].origin', 'variants.0.origin'],
-])('a product with %s can be deleted, but not changed', (path, field) => {
+])('a product with the field %s from a newer release can be deleted, but not changed', (path, field) => {
   const { voter, addField } = openShop()
   addField('products', path)
   const stored = voter.shop.products.text(handle('lamp'))
@@ -45,7 +45,7 @@ test.each([
   expect(voter.shop.products.has(handle('lamp'))).toBe(false)
 })
 
-test('a discount is not changed', () => {
+test('a discount with a field from a newer release cannot be changed', () => {
   const { voter, addField } = openShop()
   const fields: DiscountFields = {
     code: 'TEN',
@@ -66,7 +66,7 @@ test('a discount is not changed', () => {
   })
 })
 
-test('an order and an account keep the field', () => {
+test('an order and an account keep a field from a newer release when they are changed', () => {
   const { voter, addField } = openShop()
   const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
   voter.run({ kind: 'account.create', account })
@@ -79,7 +79,7 @@ test('an order and an account keep the field', () => {
   expect(voter.shop.accounts.get(user)).toMatchObject({ passwordHash: 'h2', origin: 'new' })
 })
 
-test('the primary warns once of each field that a command drops, and of no other', async () => {
+test('the primary warns once about each field from a newer release that a command drops, and about no other field', async () => {
   const cluster = await stockedCluster(1)
   const { parts, stores } = cluster.hosts[0]!
   const order = await sell(cluster)
@@ -115,13 +115,13 @@ test('the primary warns once of each field that a command drops, and of no other
   ])
 })
 
-test('an order intent in a cart is refused, so it is not proposed without the field', () => {
+test('an order intent with a field from a newer release fails to parse, so it is never proposed without that field', () => {
   const text = canonicalIntent(intent({ tags: [], dots: [] }))
   expect(() => parseIntent(text)).not.toThrow()
   expect(() => parseIntent(text.replace(/}}$/, ',"origin":"new"}}'))).toThrow('not canonical')
 })
 
-test('a setting and the checkout settings lose the field with a warning', async () => {
+test('rewriting a setting or the checkout settings drops a field from a newer release, and logs a warning', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const host = cluster.hosts[0]!
   const { quotes, settings } = host.api

@@ -27,7 +27,7 @@ function isRevoked(users: Users, id: string): boolean {
 }
 
 describe('guests', () => {
-  test('get an id and a home server', async () => {
+  test('a new guest gets an id and a home server', async () => {
     const cluster = await startCluster({ nodes: 2 })
     const { user, assignment } = await cluster.run(cluster.host('n1').api.users.createGuest())
     expect(user.kind).toBe('guest')
@@ -35,7 +35,7 @@ describe('guests', () => {
     expect(assignment.serverSet).toContainEqual(assignment.home)
   })
 
-  test('get an id whose server set has a live member, in a bounded number of attempts', async () => {
+  test('a new guest gets an id whose home server is alive, and creation gives up after a bounded number of attempts if none is', async () => {
     const nodeConfig = { serverSetSize: 1 }
     const cluster = await stockedCluster(2, { hasOwnVoters: true, nodeConfig })
     const [dead, alive, via] = cluster.hosts as [Host, Host, Host]
@@ -53,7 +53,7 @@ describe('guests', () => {
     expect(draw.mock.calls.length).toBeLessThan(200)
   })
 
-  test('expire after the limit; accounts never do', async () => {
+  test('a guest expires after 30 days, but an account never does', async () => {
     const { cluster, users } = await begin()
     cluster.setClusterTime(0)
     const bornDaysAgo = (days: number): UserId =>
@@ -64,7 +64,7 @@ describe('guests', () => {
 })
 
 describe('accounts', () => {
-  test('one account per normalized e-mail; login works on another node', async () => {
+  test('an e-mail address identifies the same account on every node, regardless of case and surrounding spaces', async () => {
     const cluster = await startCluster({ nodes: 2 })
     const [one, two] = cluster.hosts.map(({ api }) => api.users) as [Users, Users]
     const { user } = await cluster.run(one.register({ email: ' Ada@Example.test ', password, name: ' Ada ' }))
@@ -77,7 +77,7 @@ describe('accounts', () => {
     expect((await cluster.run(two.describe(user.id))).user).toEqual(user)
   })
 
-  test('decomposed and composed letters are the same e-mail', async () => {
+  test('an e-mail address is the same whether its accented letters are composed or decomposed in Unicode', async () => {
     const { cluster, users } = await begin()
     await cluster.run(users.register({ email: 'rene\u0301@example.test', password }))
     await expect(
@@ -85,14 +85,14 @@ describe('accounts', () => {
     ).rejects.toMatchObject({ code: 'email-taken' })
   })
 
-  test('a retry with the same id gets the same account', async () => {
+  test('retrying a registration with the same request id returns the same account', async () => {
     const { cluster, users } = await begin()
     const input = { email, password, id: 'account:1' as CommandId }
     const first = await cluster.run(users.register(input))
     expect((await cluster.run(users.register(input))).user).toEqual(first.user)
   })
 
-  test('a retry after erasure creates one new account; one after a password change is rejected', async () => {
+  test('a retried registration creates a new account if the first was erased, and fails if the account’s password has changed', async () => {
     const { cluster, users, erasures } = await begin()
     const input = { email, password, id: 'account:1' as CommandId }
     const erased = (await cluster.run(users.register(input))).user.id
@@ -104,7 +104,7 @@ describe('accounts', () => {
     await expect(cluster.run(users.register(input))).rejects.toMatchObject({ code: 'email-taken' })
   })
 
-  test('a committed registration with no home server is not reported rejected, and can retry', async () => {
+  test('if the account is created but no home server can be assigned, registration reports an unknown outcome and can be retried', async () => {
     const { cluster, users } = await begin(3)
     const input = { email, password, id: 'register-1' as CommandId }
     const { homes } = cluster.host('n1').parts
@@ -115,7 +115,7 @@ describe('accounts', () => {
     expect((await cluster.run(users.logIn({ email: input.email, password }))).user).toEqual(user)
   })
 
-  test('invalid input never reaches the log', async () => {
+  test('a registration with an invalid e-mail address is rejected before anything is proposed to the log', async () => {
     const { cluster, users } = await begin()
     const run = vi.spyOn(cluster.host('n1').parts.log, 'propose')
     for (const wrong of ['x', `${'x'.repeat(260)}@example.test`]) {
@@ -126,7 +126,7 @@ describe('accounts', () => {
     expect(run.mock.calls).toEqual([])
   })
 
-  test('an unknown e-mail is indistinguishable from a wrong password', async () => {
+  test('a login with an unknown e-mail address fails in the same way as one with a wrong password', async () => {
     const { cluster, users } = await begin()
     await cluster.run(users.register({ email, password }))
     const verify = vi.spyOn(cluster.host('n1').parts.hasher, 'verify')
@@ -157,7 +157,7 @@ describe('accounts', () => {
     expect((await cluster.run(users.describe(user.id))).user).toEqual(user)
   })
 
-  test('describing a deleted account fails', async () => {
+  test('reading the profile of an account that does not exist fails as unauthorized', async () => {
     const cluster = await startCluster({ nodes: 1 })
     const user = cluster.account()
     await expect(cluster.run(cluster.host('n1').api.users.describe(user))).rejects.toMatchObject({
@@ -191,7 +191,7 @@ describe('account changes', () => {
     expect(outcomes).toMatchObject([{ status: 'fulfilled' }, { reason: { code: 'conflict' } }])
   })
 
-  test('erasure requires the password and frees the e-mail', async () => {
+  test('deleting an account requires its password, and makes its e-mail address available again', async () => {
     const { cluster, users, erasures } = await begin(2)
     const { user } = await cluster.run(users.register({ email, password }))
     await expect(
@@ -208,7 +208,7 @@ describe('account changes', () => {
     expect(again.user.id).not.toBe(user.id)
   })
 
-  test('are not available to guests', async () => {
+  test('a guest cannot change a password', async () => {
     const { cluster, users } = await begin()
     await expect(
       cluster.run(users.changePassword({ user: cluster.guest(), current: password, password })),
@@ -225,7 +225,7 @@ describe('a guest’s cart', () => {
     return { cluster, users: api.users, absorbs }
   }
 
-  test('is merged at registration and at login, unless it has expired', async () => {
+  test('is merged into the account’s cart at registration and at login, unless the guest has expired', async () => {
     const { cluster, users, absorbs } = await absorbing()
     const first = cluster.guest()
     const second = cluster.guest()
@@ -239,7 +239,7 @@ describe('a guest’s cart', () => {
     ])
   })
 
-  test('is merged later if its home server is unreachable; the login succeeds', async () => {
+  test('is merged later if its home server is unreachable, and the login still succeeds', async () => {
     const { cluster, users, absorbs } = await absorbing()
     absorbs.mockRejectedValue(new SoukError('no-home', 'away'))
     const guest = cluster.guest()
@@ -253,7 +253,7 @@ describe('a guest’s cart', () => {
 })
 
 describe('logout', () => {
-  test('applies locally before it is acknowledged, survives a restart, and reaches other nodes', async () => {
+  test('a logout takes effect on its node before the response, survives a restart, and reaches the other nodes', async () => {
     const cluster = await startCluster({ nodes: 2 })
     const [one, two] = cluster.hosts as [Host, Host]
     const logout = one.api.users.revoke('token', wallStartMs + dayMs)
@@ -270,7 +270,7 @@ describe('logout', () => {
     expect(isRevoked(one.api.users, 'other')).toBe(false)
   })
 
-  test('is acknowledged only after an fsync that does not block', async () => {
+  test('a logout is acknowledged only after an fsync, which does not block the event loop', async () => {
     const { cluster, users } = await begin()
     const fsync = Promise.withResolvers<void>()
     const { local } = cluster.host('n1').stores.connections
@@ -285,7 +285,7 @@ describe('logout', () => {
     await cluster.run(logout)
   })
 
-  test('spreads by gossip without a primary, and reaches the log once there is one, even after a crash', async () => {
+  test('a logout spreads by gossip while there is no primary, and is committed to the log once there is one, even after a crash', async () => {
     const cluster = await stockedCluster(2, { hasOwnVoters: true })
     const [one, two, ...voters] = cluster.hosts as [Host, Host, ...Host[]]
     const ids = Array.from({ length: 250 }, (_, number) => `token-${number}`)
@@ -306,7 +306,7 @@ describe('logout', () => {
     expect(run.mock.calls.filter(([{ kind }]) => kind === 'tokens.revoke')).toEqual([])
   })
 
-  test('invalid revocations are neither stored nor relayed; valid ones are never dropped', async () => {
+  test('a node ignores gossiped logouts that are expired or malformed, and stores any number of valid ones', async () => {
     const cluster = await startCluster({ nodes: 1 })
     const { api, parts } = cluster.host('n1')
     const hear = (...tokens: { id: string; expiresAtMs: number }[]) =>
@@ -343,7 +343,7 @@ describe('logout', () => {
 })
 
 describe('events', () => {
-  test('reach the user’s listeners until they unsubscribe', async () => {
+  test('a user’s events reach that user’s listeners until they unsubscribe', async () => {
     const cluster = await startCluster({ nodes: 1 })
     const ada = cluster.guest()
     const bob = cluster.guest()
@@ -363,7 +363,7 @@ describe('events', () => {
     expect(received).toEqual(['ada', 'ada'])
   })
 
-  test('a throwing listener does not block the others, and its error surfaces', async () => {
+  test('if one listener throws, the other listeners still get the event, and the error is rethrown', async () => {
     const { userEvents: events } = (await startCluster({ nodes: 1 })).host('n1').parts
     const received: string[] = []
     const ada = 'gada' as UserId

@@ -28,7 +28,7 @@ const erase = { kind: 'account.erase', user, previousHash: 'h1' } as const
 const guest = `g1-${'0'.repeat(24)}` as UserId
 
 describe('commands', () => {
-  test('addresses are saved, replaced and deleted, and erased with the account', () => {
+  test('an account’s addresses can be saved, replaced and deleted, and are erased with the account', () => {
     const backend = createStateMachine()
     const { shop } = backend
     const run = (body: CommandBody) => backend.run(body)
@@ -60,7 +60,7 @@ describe('commands', () => {
     expect(shop.accounts.digest()).toEqual('0'.repeat(64))
   })
 
-  test('a guest’s orders, including later ones, belong to the first linked account', () => {
+  test('a guest’s orders, including later ones, belong to the first account that the guest was linked to', () => {
     const backend = createStateMachine()
     const { shop } = backend
     const run = (body: CommandBody) => backend.run(body)
@@ -106,7 +106,7 @@ test('a guest who registers after ordering sees the order on any node', async ()
   })
 })
 
-test('erasing an account deletes its guest’s cart', async () => {
+test('erasing an account also deletes the cart of the guest who logged in to it', async () => {
   const customer = await newCustomer(2)
   const { cluster } = customer
   await customer.add()
@@ -126,7 +126,7 @@ test('erasing an account deletes its guest’s cart', async () => {
   expect(await cluster.until(() => holders().length === 0)).toBe(true)
 })
 
-test('an account sees its guest’s pending order, which still gets placed', async () => {
+test('an order that a guest submitted during an outage is visible to the account after login, and is placed once the voters return', async () => {
   const customer = await newCustomer()
   const { cluster, home } = customer
   cluster.mayLog = /Orders are waiting/

@@ -28,7 +28,7 @@ test('a password change succeeds on a node whose disk is too full to apply it', 
   expect(known.id).toBe(user.id)
 })
 
-test('a password reset whose login fails does not claim that nothing happened', async () => {
+test('if the password is reset but the following login fails, the error is outcome-unknown and a retry succeeds', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const { api, parts } = cluster.host('n1')
   const { user } = await cluster.run(api.users.register({ email, password }))
@@ -38,7 +38,7 @@ test('a password reset whose login fails does not claim that nothing happened', 
   expect((await cluster.run(api.users.resetPassword(reset))).user.id).toBe(user.id)
 })
 
-test('the deletion of an account does not stop halfway for lack of a home server', async () => {
+test('an account can be deleted even if no home server is available for it', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const { api, parts } = cluster.host('n1')
   const { user } = await cluster.run(api.users.register({ email, password }))
@@ -48,7 +48,7 @@ test('the deletion of an account does not stop halfway for lack of a home server
   await expect(cluster.run(login)).rejects.toMatchObject({ code: 'unauthorized' })
 })
 
-test('a gossiped logout reaches all nodes even if its origin never returns', async () => {
+test('a gossiped logout reaches all nodes even if the node that received the request never comes back', async () => {
   const cluster = await startCluster({ nodes: 6, eligible: 3 })
   const [a, b, c, via, other, away] = cluster.hosts as [Host, Host, Host, Host, Host, Host]
   const session = { id: 'stolen', user: 'gx' as UserId, since: 0 }

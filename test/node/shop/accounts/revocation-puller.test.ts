@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { revocationChanges } from '#node/shop/accounts/messages.ts'
 import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 
-test('an erasure is sent once, however many pages of logouts precede it', async () => {
+test('when a node pulls revocations page by page, an erased account appears only in its own page, not in the earlier pages of logouts', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const node = cluster.host('n1')
   const begin = 1_000

@@ -37,7 +37,7 @@ async function expectRefused(
   expect(cluster.nowMs - requestedAtMs).toBeLessThanOrEqual(refusedWithinMs)
 }
 
-test('password change, logout everywhere and erasure each revoke a stolen session, despite many other logouts', async () => {
+test('changing the password, logging out everywhere and deleting the account each revoke a stolen session on all nodes, even amid many other logouts', async () => {
   const cluster = await startCluster({ nodes: 5, eligible: 3 })
   const [via, , other, , away] = cluster.hosts as [Host, Host, Host, Host, Host]
   const { users, erasures } = via.api

@@ -8,7 +8,7 @@ import { diffValues } from '#util/audit.ts'
 
 const zoe = { kind: 'person', name: 'Zoë' }
 
-test('each kind of command is audited, or is known not to come from staff', () => {
+test('every command writes to the audit log, unless it is on the list of commands that staff never trigger', () => {
   const others = [...application.commands.byKind].flatMap(([kind, command]) =>
     'audit' in command ? [] : kind,
   )
@@ -41,7 +41,7 @@ test('each kind of command is audited, or is known not to come from staff', () =
   ])
 })
 
-test('a change at any node is recorded by its own log entry on every voter; a repeat is not', async () => {
+test('a staff change at any node is audited on every voter without an extra log entry, and a change with no effect is not audited', async () => {
   const cluster = await stockedCluster(3)
   const { api } = cluster.up.find((host) => host !== cluster.primary)!
   const appliedIndex = () => cluster.primary!.stores.shop.applied().index
@@ -61,7 +61,7 @@ test('a change at any node is recorded by its own log entry on every voter; a re
   expect(read()).toMatchObject([entries, entries, entries])
 })
 
-test('a task that a request leaves behind does not act in its name', async () => {
+test('a change made by a background task after its request has ended is not attributed to that request’s staff member', async () => {
   const cluster = await stockedCluster(1)
   const { api } = cluster.primary!
   const ended = Promise.withResolvers<void>()
@@ -71,7 +71,7 @@ test('a task that a request leaves behind does not act in its name', async () =>
   expect((await cluster.run(api.audit.list({ q: 'zoë', limit: 9 }))).items).toEqual([])
 })
 
-test('a search finds an entry behind many others, and pages end', async () => {
+test('a search of the audit log finds a few matches among many entries, and its last page has no next cursor', async () => {
   const cluster = await stockedCluster(1)
   const { api, stores } = cluster.primary!
   const entry = { at: '2026-01-01', actor: zoe, action: 'export.downloaded', changes: [] }
@@ -86,7 +86,7 @@ test('a search finds an entry behind many others, and pages end', async () => {
   expect(second.next).toBeNull()
 })
 
-test('the objects of a list are compared by name, and a secret field has no values', () => {
+test('a diff matches the objects in a list by their names, and omits the values of secret fields', () => {
   const first = { name: 'DHL', price: 490, countries: ['DE'] }
   const second = { name: 'UPS', price: 900 }
   const before = { rates: [first, second], key: { secret: 'a' } }
@@ -103,20 +103,23 @@ test('the objects of a list are compared by name, and a secret field has no valu
 const padding = (count: number, text: string) =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [`text${index}`, text]))
 
-test.each([22, 5_000])('a change is recorded behind %i others', (count) => {
-  const changes = diffValues({ texts: {} }, { texts: { ...padding(count, 'same'), bank: 'Other Bank' } })
-  expect(JSON.stringify(changes)).toContain('Other Bank')
-  expect(changes.length).toBeLessThanOrEqual(1_000)
-})
+test.each([22, 5_000])(
+  'a diff still shows a changed field that comes after %i other changed fields',
+  (count) => {
+    const changes = diffValues({ texts: {} }, { texts: { ...padding(count, 'same'), bank: 'Other Bank' } })
+    expect(JSON.stringify(changes)).toContain('Other Bank')
+    expect(changes.length).toBeLessThanOrEqual(1_000)
+  },
+)
 
-test('a long text is recorded from its first difference to its last, and no further', () => {
+test('the diff of a long text shows only the part from the first to the last difference, with a little context', () => {
   const [head, middle, tail] = ['h', 'm', 't'].map((letter) => letter.repeat(1_000))
   const [change] = diffValues({ text: `${head}a${middle}b${tail}` }, { text: `${head}A${middle}B${tail}` })
   expect(change?.after).toBe(`…${'h'.repeat(100)}A${middle}B${'t'.repeat(100)}…`)
   expect(change?.before).toHaveLength(200)
 })
 
-test('a page of large entries ends early, and the next continues it', async () => {
+test('a page of the audit log ends early if its entries are large, and the next page continues where it ended', async () => {
   const cluster = await stockedCluster(1)
   const { api, stores } = cluster.primary!
   const changes = [{ field: 'css', before: null, after: 'x'.repeat(400_000) }]
@@ -132,7 +135,7 @@ test('a page of large entries ends early, and the next continues it', async () =
   ])
 })
 
-test('the name of one object in a list hides no change of another', () => {
+test('a diff still shows a change if two objects in a list have the same name, and a third is named like the suffix that tells them apart', () => {
   const list = (price: number) => [{ name: 'Post' }, { name: 'Post', price }, { name: 'Post#2' }]
   expect(diffValues(list(5), list(0))).toEqual([{ field: 'Post#2.price', before: '5', after: '0' }])
 })

@@ -47,24 +47,32 @@ test.each([
   { from: '2025-06-01', to: '2025-06-02' },
   { q: 'ö ZOË "z"' },
   { q: 'ount.cr' },
-])('a search for %j reads only the tail and the ranges with a match', (query) => {
-  const shop = createIndexedShop()
-  const one = vi.spyOn(shop['connection'], 'one')
-  expect(search(shop, query)).toEqual(rare)
-  const reads = one.mock.calls.filter(([sql]) => sql.includes('FROM audit_log'))
-  expect(reads.length).toBe(2 * rangeLengthMax + 10)
-})
+])(
+  'a search of the audit log for %j reads only the unindexed newest entries and the indexed ranges that contain a match',
+  (query) => {
+    const shop = createIndexedShop()
+    const one = vi.spyOn(shop['connection'], 'one')
+    expect(search(shop, query)).toEqual(rare)
+    const reads = one.mock.calls.filter(([sql]) => sql.includes('FROM audit_log'))
+    expect(reads.length).toBe(2 * rangeLengthMax + 10)
+  },
+)
 
-test('an entry too large for a summary is found, and so is one that a recovery has renumbered', () => {
+test('a search of the audit log finds an entry that is too large to index', () => {
   const changes = [{ field: 'css', before: null, after: `${'x'.repeat(300_000)} teal` }]
   const shop = createIndexedShop((id) => ({ ...createEntry(id), ...(id === 7 && { changes }) }))
   expect(search(shop, { q: 'teal' })).toEqual([7])
+  expect(search(shop, { limit: 150 })).toHaveLength(count)
+})
+
+test('a search of the audit log finds an entry that was rewritten after it was indexed, as a recovery does', () => {
+  const shop = createIndexedShop()
   shop['connection'].run(`UPDATE audit_log SET json = json_set(json, '$.subject', '77777') WHERE id = 300`)
   expect(search(shop, { q: '77777' })).toEqual([77_777])
   expect(search(shop, { limit: 150 })).toHaveLength(count)
 })
 
-test('the primary summarizes the entries of an earlier release', async () => {
+test('the primary indexes existing audit entries in the background, such as those that an earlier release wrote', async () => {
   const cluster = await stockedCluster(1)
   const { shop } = cluster.primary!.stores
   appendAll(shop)

@@ -13,7 +13,7 @@ let cluster: SimulatedCluster
 const settled = (): boolean => cluster.areCartsSettled()
 
 describe('acknowledgement', () => {
-  test('a change has two replicas before the response, and three soon after', async () => {
+  test('a cart change is stored on two replicas before the response, and on all three soon after', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node, acks } = await cluster.add(user, cluster.host('n1'))
@@ -27,27 +27,30 @@ describe('acknowledgement', () => {
     expect(node.parts.metrics.value('cart_changes_total')).toBe(1)
   })
 
-  test.each(['the home server', 'a replica'])('the response waits for the fsync of %s', async (who) => {
-    cluster = await stockedCluster(3)
-    const user = cluster.guest()
-    const home = await cluster.findHome(user, cluster.host('n1'))
-    const readHash = (host: Host) => host.stores.local.carts.head(user)?.hash
-    const durableHashes = new Set<string | undefined>()
-    for (const host of cluster.hosts.filter((host) => (host === home) === (who === 'the home server')))
-      host.stores.connections.local.flushed = async () => {
-        const hash = readHash(host)
-        await pause(host.running.clock, 200)
-        durableHashes.add(hash)
+  test.each(['the home server', 'a replica'])(
+    'the response to a cart change waits for the fsync on %s',
+    async (who) => {
+      cluster = await stockedCluster(3)
+      const user = cluster.guest()
+      const home = await cluster.findHome(user, cluster.host('n1'))
+      const readHash = (host: Host) => host.stores.local.carts.head(user)?.hash
+      const durableHashes = new Set<string | undefined>()
+      for (const host of cluster.hosts.filter((host) => (host === home) === (who === 'the home server')))
+        host.stores.connections.local.flushed = async () => {
+          const hash = readHash(host)
+          await pause(host.running.clock, 200)
+          durableHashes.add(hash)
+        }
+      // A replica merges the first change of a cart, and appends the second.
+      for (const change of ['first', 'second']) {
+        expect((await cluster.add(user, home)).acks).toBeGreaterThanOrEqual(2)
+        expect(durableHashes.has(readHash(home)), change).toBe(true)
+        await cluster.runFor(1_000)
       }
-    // A replica merges the first change of a cart, and appends the second.
-    for (const change of ['first', 'second']) {
-      expect((await cluster.add(user, home)).acks).toBeGreaterThanOrEqual(2)
-      expect(durableHashes.has(readHash(home)), change).toBe(true)
-      await cluster.runFor(1_000)
-    }
-  })
+    },
+  )
 
-  test('reports one ack when no other member is up, and catches up when one returns', async () => {
+  test('a cart change reports one ack if no other member is up, and is replicated when the members return', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -75,7 +78,7 @@ describe('acknowledgement', () => {
     expect(cluster.quantities(user)).toEqual([2, 2, 2])
   })
 
-  test('an unresponsive member adds no delay if another responds, and a bounded one otherwise', async () => {
+  test('an unreachable replica does not delay a cart change if another replica responds, and delays it by at most a second otherwise', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -90,7 +93,7 @@ describe('acknowledgement', () => {
     expect(cluster.nowMs - againAtMs).toBeLessThan(1_100)
   })
 
-  test('each of many concurrent changes soon has two replicas', async () => {
+  test('each of many concurrent cart changes soon has two replicas', async () => {
     cluster = await stockedCluster(2)
     const node = cluster.host('n1')
     const users = Array.from({ length: 250 }, () => cluster.findGuestWithServerSet('n1', 'n2'))
@@ -102,7 +105,7 @@ describe('acknowledgement', () => {
     expect(cluster.nowMs - beganAtMs).toBeLessThan(500)
   })
 
-  test('stores newer home assignments from an ack in parallel', async () => {
+  test('when replicas report newer home assignments for many carts at once, the former home server stores them in parallel rather than one by one', async () => {
     cluster = await stockedCluster(2)
     const [via, home] = cluster.hosts as [Host, Host]
     const users = Array.from({ length: 20 }, () => cluster.guest())
@@ -121,7 +124,7 @@ describe('acknowledgement', () => {
     expect(cluster.nowMs - beganAtMs).toBeLessThan(500)
   })
 
-  test('a change is in two zones before the response, unless the other zone is down', async () => {
+  test('a cart change is stored in two zones before the response, unless the other zone is down', async () => {
     cluster = await stockedCluster(3, { zones: 'aab' })
     const [, , far] = cluster.hosts as [Host, Host, Host]
     for (let round = 0; round < 20; round += 1) {
@@ -135,7 +138,7 @@ describe('acknowledgement', () => {
     expect(cluster.nowMs - beganAtMs).toBeLessThan(200)
   })
 
-  test('a single node wants only one ack', async () => {
+  test('in a single-node cluster, a cart change with one ack counts as fully replicated', async () => {
     cluster = await stockedCluster(1)
     const user = cluster.guest()
     const { home: node, acks } = await cluster.add(user, cluster.host('n1'))
@@ -147,7 +150,7 @@ describe('acknowledgement', () => {
 describe.each([1, 2, 3])('--cart-acks %i', (cartAcks) => {
   const othersOf = (node: Host): Host[] => cluster.hosts.filter((other) => other !== node)
 
-  test('waits for that many acks, and reports the actual number if it is lower', async () => {
+  test('a cart change waits for that many replicas, and reports the actual number if fewer are up', async () => {
     cluster = await stockedCluster(3, { nodeConfig: { cartAcks } })
     const user = cluster.guest()
     const { home: node, acks } = await cluster.add(user, cluster.host('n1'))
@@ -170,7 +173,7 @@ describe.each([1, 2, 3])('--cart-acks %i', (cartAcks) => {
     expect(cluster.quantities(user)).toEqual([3, 3, 3])
   })
 
-  test('a takeover is complete after S − W + 1 responses, and has every acknowledged change', async () => {
+  test('a new home server reports a cart as complete, with every acknowledged change, once it has read (replicas − acks + 1) replicas', async () => {
     // The voters stay up, because a complete cart also needs their response.
     cluster = await stockedCluster(3, { hasOwnVoters: true, nodeConfig: { cartAcks } })
     const user = cluster.guest()
@@ -202,7 +205,7 @@ describe.each([1, 2, 3])('--cart-acks %i', (cartAcks) => {
   })
 })
 
-test('a takeover does not need a previous home server from before the cluster grew', async () => {
+test('after a cluster grew from one node to three, a new home server reports a cart as complete although the original node is down', async () => {
   cluster = await stockedCluster(1)
   for (let count = 1; count < 3; count += 1) await cluster.join()
   const [first, second, third] = cluster.hosts as [Host, Host, Host]

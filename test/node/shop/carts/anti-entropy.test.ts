@@ -43,7 +43,7 @@ describe('sync', () => {
     expect(await cluster.until(settled, 10_000)).toBe(true)
   })
 
-  test('batches the changes of many carts into one message per destination', async () => {
+  test('the changes of many carts are batched into one message per destination', async () => {
     // Its capacity makes it the home server of nearly all these users.
     cluster = await stockedCluster(4, { hasOwnVoters: true, capacities: [100] })
     const cartsCount = cartsPerMessageMax
@@ -80,7 +80,7 @@ describe('sync', () => {
     expect(passedOn).toEqual(expect.arrayContaining(syncs.map(({ envelope }) => envelope)))
   })
 
-  test('the primary opens no envelope, and the receiver rejects a damaged one', async () => {
+  test('the primary relays a damaged message of carts without checking it, and the receiver rejects it', async () => {
     cluster = await stockedCluster(2, { hasOwnVoters: true })
     const [from, to] = cluster.hosts as [Host, Host]
     const envelope = { ...seal({ items: [], membersVersion: 1, incarnation: '' }), digest: '0' }
@@ -90,7 +90,7 @@ describe('sync', () => {
     expect(cluster.sent.findLast(({ request }) => request.kind === 'cart-relay')?.to).toBe(to.id)
   })
 
-  test('the primary is not asked about carts that have arrived, or about guests without carts', async () => {
+  test('nothing is relayed through the primary for carts that are already replicated, or for guests without a cart', async () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
     const node = cluster.host('n1')
     await cluster.run(node.api.users.createGuest())
@@ -102,7 +102,7 @@ describe('sync', () => {
     expect(cluster.sent.filter(({ request }) => request.kind === 'cart-relay')).toEqual([])
   })
 
-  test('a primary outside the server set keeps no replica', async () => {
+  test('a primary that relays a cart stores no replica of it unless it is in the cart’s server set', async () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
     const user = cluster.guest()
     const { home } = await cluster.add(user, cluster.host('n1'))
@@ -114,7 +114,7 @@ describe('sync', () => {
     expect(holders(user)).toEqual(['n1', 'n2', 'n3'])
   })
 
-  test('goes directly while there is no primary', async () => {
+  test('carts are sent directly to their replicas while there is no primary', async () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
     const voters = cluster.hosts.slice(3)
     for (const voter of voters) voter.kill()
@@ -128,7 +128,7 @@ describe('sync', () => {
     expect(await cluster.until(() => lagging.parts.carts.localView(user)?.total === 2_000, 10_000)).toBe(true)
   })
 
-  test('sends nothing while nothing changes, even if a member is down', async () => {
+  test('no sync messages are sent while no cart changes, even if a member is down', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -142,7 +142,7 @@ describe('sync', () => {
     expect(node.parts.carts.counts().undelivered).toBe(1)
   })
 
-  test('the next member replicates what a crashed home server could not', async () => {
+  test('if the home server crashes before a change has reached every replica, another replica delivers it', async () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -171,7 +171,7 @@ describe('members', () => {
     expect(await cluster.until(() => kept.every(isThere), 60_000)).toBe(true)
   })
 
-  test('a new member gets a cart from members that disagree about its home server', async () => {
+  test('a new member gets a cart even if the existing members disagree about which of them is its home server', async () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
     const user = cluster.findGuestWithServerSet('n1')
     cluster.host('n1').loadPercent = 90
@@ -195,7 +195,7 @@ describe('members', () => {
     expect(await cluster.until(() => newcomer.parts.carts.localView(user) !== null)).toBe(true)
   })
 
-  test('former members drop their replicas only after the new members have them', async () => {
+  test('members that have left a cart’s server set delete their replicas only after the new members have the cart', async () => {
     cluster = await stockedCluster(3)
     const users = await shoppers(12)
     for (let count = 0; count < 2; count += 1) await cluster.join()
@@ -225,7 +225,7 @@ describe('members', () => {
     expect(cluster.nowMs - beganAtMs).toBeLessThan(10_000)
   })
 
-  test('hands off the carts of shoppers who order continuously', async () => {
+  test('carts move to new members even while their shoppers keep ordering', async () => {
     cluster = await stockedCluster(3)
     const users = await shoppers(6)
     const at = cluster.host('n1')
@@ -243,7 +243,7 @@ describe('members', () => {
     expect(isMoved()).toBe(true)
   })
 
-  test('a node rejects a cart of a server set that it is not in', async () => {
+  test('a node rejects a cart if it is not in that cart’s server set', async () => {
     cluster = await stockedCluster(5)
     const user = cluster.findGuestWithServerSet('n1', 'n2', 'n3')
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -267,7 +267,7 @@ describe('members', () => {
     await expect(cluster.run(pull)).rejects.toMatchObject({ code: 'conflict' })
   })
 
-  test('invalid bytes are rejected and counted, and change nothing', async () => {
+  test('a cart update with invalid bytes is rejected, is counted in a metric, and changes nothing', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))

@@ -9,7 +9,7 @@ import type { CartStore } from '#node/shop/carts/store.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
 
-test('no event checks the whole backlog in one tick, and all carts are eventually replicated', async () => {
+test('with a large replication backlog, no failover or returning member makes a node check all carts in one tick, and all carts are eventually replicated', async () => {
   const count = 1_200
   const cluster = await stockedCluster(3)
   const n1 = cluster.host('n1')
@@ -92,7 +92,7 @@ function createBacklog(
 }
 const user = (number: number): UserId => `${number}` as UserId
 
-test('the backlog keeps its counts without a sweep, yields during one, and starves no cart', async () => {
+test('a backlog of 12,000 carts reports its counts without a scan, yields to the event loop during a scan, and gives every cart its turn', async () => {
   const { backlog, time } = createBacklog(a, a)
   for (; time.nowMs < 12_000; time.nowMs += 1) backlog.add(user(time.nowMs), time.nowMs < 2 ? [] : [b])
   time.nowMs = 20_000
@@ -122,7 +122,7 @@ test('the backlog keeps its counts without a sweep, yields during one, and starv
   expect((await backlog.sweep(2, false)).due).toEqual(['3', '4'])
 })
 
-test('the home server syncs first, then the server set in order, then other nodes', async () => {
+test('the home server is the first to sync a cart, then the other members of the server set in order, then other nodes', async () => {
   const findRank = async (self: MemberId, home: MemberId | null): Promise<number> => {
     const { backlog, time } = createBacklog(self, home)
     backlog.add(user(1))
@@ -136,7 +136,7 @@ test('the home server syncs first, then the server set in order, then other node
   expect(await ranks(d)).toEqual([1, 2, 3, 0])
 })
 
-test('a node outside the server set is no replica, and keeps its entry until it deletes the cart', () => {
+test('a copy on a node outside the cart’s server set does not count as a replica, and stays in that node’s backlog until it is deleted', () => {
   const { backlog } = createBacklog(d, a)
   backlog.add(user(1), [b])
   expect(backlog.counts()).toMatchObject({ undelivered: 1, underReplicated: 1 })
@@ -145,7 +145,7 @@ test('a node outside the server set is no replica, and keeps its entry until it 
   expect(backlog.get(user(1))?.holders).toEqual([d, b, a, c])
 })
 
-test('a watermark confirms only its own range of its own incarnation', async () => {
+test('a home server’s heartbeat confirms only the edits in its announced range of sequence numbers, and not those from before its restart', async () => {
   const { backlog } = createBacklog(b, a, { incarnation: 'second', after: 1, through: 3 })
   for (const sequence of [1, 2, 3, 4])
     backlog.add(user(sequence), [a], { member: a, incarnation: 'second', sequence })
@@ -154,7 +154,7 @@ test('a watermark confirms only its own range of its own incarnation', async () 
   expect([1, 2, 3, 4, 5].filter((number) => backlog.get(user(number)) !== undefined)).toEqual([1, 4, 5])
 })
 
-test('a replica waits for the watermark as long as heartbeats take in a large cluster', async () => {
+test('when heartbeats are slow, a replica waits correspondingly longer for the home server’s confirmation before it syncs a cart itself', async () => {
   const { backlog, time } = createBacklog(b, a, undefined, 10_000)
   backlog.add(user(1), [a])
   backlog.acknowledge(user(1), 'hash', [a])

@@ -32,7 +32,7 @@ async function prepare() {
   return { cluster, node, peer, copy, request, send, getHash }
 }
 
-test('a row is not stored if it is damaged, or its user erased or expired', async () => {
+test('a copied cart is not stored if it is damaged, or if its user was erased or has expired', async () => {
   const { cluster, node, copy, send, getHash } = await prepare()
   const erased = { ...copy, user: cluster.account() }
   const damaged = { ...copy, user: cluster.account(), row: { ...copy.row, edits: ['AAAA'] } }
@@ -44,7 +44,7 @@ test('a row is not stored if it is damaged, or its user erased or expired', asyn
   expect(copies.map(({ user }) => getHash(user))).toEqual([null, null, null, null, copy.hash])
 })
 
-test('a row replaces no cart, and is confirmed only with the same content and assignment', async () => {
+test('a copied cart never overwrites an existing one, and is acknowledged only if the stored content and home assignment are the same', async () => {
   const { peer, copy, send, getHash } = await prepare()
   const probe = { ...copy, row: undefined }
   expect(await send(probe)).toEqual(['absent'])
@@ -58,7 +58,7 @@ test('a row replaces no cart, and is confirmed only with the same content and as
   expect(getHash(copy.user)).toBe(copy.hash)
 })
 
-test('a row is not confirmed before it is durable', async () => {
+test('a copied cart is not acknowledged before it is durable', async () => {
   const { cluster, node, copy, request, send, getHash } = await prepare()
   const flush = Promise.withResolvers<void>()
   node.stores.connections.local.flushed = () => flush.promise
@@ -69,7 +69,7 @@ test('a row is not confirmed before it is durable', async () => {
   expect(await cluster.run(first)).toEqual(['stored'])
 })
 
-test('a row is not stored if its cart is created or erased while the page is read', async () => {
+test('a copied cart is not stored if the receiver creates or erases that user’s cart while it processes the batch', async () => {
   const { cluster, node, copy, send, getHash } = await prepare()
   const erased = { ...copy, user: cluster.account() }
   const { local } = node.running.disk.stores as Host['stores']
@@ -91,7 +91,7 @@ test('a row is not stored if its cart is created or erased while the page is rea
   expect(getHash(erased.user)).toBeNull()
 })
 
-test('a full disk confirms no row of a page', async () => {
+test('a receiver with a full disk acknowledges none of the copied carts in a batch', async () => {
   const { cluster, node, copy, send } = await prepare()
   const copies = Array.from({ length: 400 }, () => ({ ...copy, user: cluster.guest() }))
   node.running.disk.fill(['local'])
@@ -100,7 +100,7 @@ test('a full disk confirms no row of a page', async () => {
   expect(new Set(await send(...copies))).toEqual(new Set(['stored']))
 })
 
-test('a row that makes the receiver the home server counts as a takeover', async () => {
+test('a node that becomes a user’s home server through a copied cart lists that user among its recent takeovers', async () => {
   const { cluster, node, peer, copy, send } = await prepare()
   await cluster.runFor(10_000)
   await send({ ...copy, assignment: { epoch: 2, home: node.id } })

@@ -68,7 +68,7 @@ function watchBacklogs(users: readonly UserId[]): () => number {
   return () => Math.max(...backlogs().map((backlog) => users.filter((user) => backlog.get(user)).length))
 }
 
-test('a new member gets each cart once, and no node loads, caches or relays it', async () => {
+test('a joining member receives each of its carts exactly once, as a raw row that no node loads, caches or relays through the primary', async () => {
   const cluster = await stockedCluster(3)
   const users = await fill(cluster, 2_000)
   const assignment = { epoch: 4, home: cluster.host('n1').id }
@@ -103,7 +103,7 @@ async function joinTwo(count: number) {
   return { cluster, users, sender: cluster.host('n1'), second, third }
 }
 
-test('two new members send each other no cart that their sender has confirmed', async () => {
+test('two members that join together do not send each other the carts that the original sender has confirmed both of them have', async () => {
   const { cluster, users, sender } = await joinTwo(900)
   await cluster.waitFor('it has begun', () => getCopies(cluster).length > 0)
   await expectPlaced(cluster, users)
@@ -114,7 +114,7 @@ test('two new members send each other no cart that their sender has confirmed', 
 })
 
 test.each(['runs on', 'restarts'])(
-  'a hand-off survives the death of its sender, if the member that has the carts %s',
+  'if the node that hands off carts dies, the new member that got them all passes them on to the other new member (the first new member %s)',
   async (fate) => {
     const { cluster, users, sender, second, third } = await joinTwo(1_300)
     const { rpc } = third.parts
@@ -139,23 +139,26 @@ test.each(['runs on', 'restarts'])(
   },
 )
 
-test.each(['comes', 'never comes'])('idle carts wait for a second voter that %s', async (fate) => {
-  const cluster = await stockedCluster(1)
-  const [idle] = (await fill(cluster, 1)) as [UserId]
-  const first = cluster.host('n1')
-  const second = cluster.addHost()
-  const receive = vi.spyOn(second.start().replica.parts.primaryTracker, 'receive').mockReturnValue()
-  await cluster.runFor(quietMs)
-  expect(has(second, idle)).toBe(false)
-  expect(first.parts.carts.counts().underReplicated).toBeGreaterThan(0)
-  expect(await cluster.add(cluster.guest(), first)).toMatchObject({ acks: 2 })
-  if (fate === 'comes') receive.mockRestore()
-  else cluster.scheduler.jump(secondVoterWaitMsMax)
-  await cluster.waitFor('the cart has moved', () => has(second, idle))
-  expect(first.parts.raftDriver.config.voters).toHaveLength(fate === 'comes' ? 2 : 1)
-})
+test.each(['comes', 'never comes'])(
+  'a single voter holds back the hand-off of idle carts until the joining member becomes a voter or the wait times out (the second voter %s)',
+  async (fate) => {
+    const cluster = await stockedCluster(1)
+    const [idle] = (await fill(cluster, 1)) as [UserId]
+    const first = cluster.host('n1')
+    const second = cluster.addHost()
+    const receive = vi.spyOn(second.start().replica.parts.primaryTracker, 'receive').mockReturnValue()
+    await cluster.runFor(quietMs)
+    expect(has(second, idle)).toBe(false)
+    expect(first.parts.carts.counts().underReplicated).toBeGreaterThan(0)
+    expect(await cluster.add(cluster.guest(), first)).toMatchObject({ acks: 2 })
+    if (fate === 'comes') receive.mockRestore()
+    else cluster.scheduler.jump(secondVoterWaitMsMax)
+    await cluster.waitFor('the cart has moved', () => has(second, idle))
+    expect(first.parts.raftDriver.config.voters).toHaveLength(fate === 'comes' ? 2 : 1)
+  },
+)
 
-test('a second voter that restarts does not make idle carts wait longer', async () => {
+test('the time limit for holding back a hand-off is not extended when the future second voter restarts', async () => {
   const cluster = await stockedCluster(1)
   const users = await fill(cluster, entriesPerMemberMax + 1_000)
   const second = cluster.addHost()
@@ -172,7 +175,7 @@ test('a second voter that restarts does not make idle carts wait longer', async 
   expect(cluster.host('n1').parts.raftDriver.config.voters).toHaveLength(1)
 })
 
-test('a hand-off reads only the carts that move, each once', async () => {
+test('a hand-off reads only the carts that move to another member, and each only once', async () => {
   const records = vi.spyOn(CartTable.prototype, 'records')
   onTestFinished(() => records.mockRestore())
   const cluster = await stockedCluster(3)
@@ -187,7 +190,7 @@ test('a hand-off reads only the carts that move, each once', async () => {
   await expectPlaced(cluster, users)
 })
 
-test('a cart that moves costs few statements and messages, even if it returns to its home server', async () => {
+test('handing off a cart takes about eight SQL statements and a small fraction of a message, even if the cart returns to its home server', async () => {
   const cluster = await stockedCluster(4, { hasOwnVoters: true })
   const returning = cluster.host('n4')
   const setCapacity = (capacity: number) =>
@@ -221,7 +224,7 @@ test('a cart that moves costs few statements and messages, even if it returns to
   await expectPlaced(cluster, users)
 })
 
-test('a hand-off deletes 50 carts per transaction, and pauses for a quarter of the time that a page took', async () => {
+test('a node that has handed off its carts deletes them 50 per transaction, and pauses between pages in proportion to how long they took', async () => {
   const cluster = await stockedCluster(4, { hasOwnVoters: true })
   const leaving = cluster.host('n4')
   await fill(cluster, 900)
@@ -243,7 +246,7 @@ test('a hand-off deletes 50 carts per transaction, and pauses for a quarter of t
   expect(Math.max(...gaps.slice(-8).map(({ waitedMs }) => waitedMs))).toBeGreaterThanOrEqual(300)
 })
 
-test('a hand-off survives a full receiver, a restart and more changes of the members', async () => {
+test('a hand-off completes despite a full disk at the receiver, a restart of the sender, and further members joining', async () => {
   const cluster = await stockedCluster(1)
   const users = await fill(cluster, 1_000)
   const first = cluster.host('n1')
@@ -263,7 +266,7 @@ test('a hand-off survives a full receiver, a restart and more changes of the mem
   await expectPlaced(cluster, users)
 })
 
-test('a cart that changes or is erased during its copy ends up as on the other members', async () => {
+test('a cart that is changed or erased while its copy is in flight ends up in the same state on the new member as on the others', async () => {
   const cluster = await stockedCluster(1)
   const first = cluster.host('n1')
   const changed = cluster.guest()
@@ -293,7 +296,7 @@ test('a cart that changes or is erased during its copy ends up as on the other m
   expect(has(second, erased)).toBe(false)
 })
 
-test('a removed member hands off the only replicas, and spends no work on deleting them', async () => {
+test('a removed member hands off the carts of which it has the only replicas, and does not bother to delete them', async () => {
   const cluster = await stockedCluster(2, { nodeConfig: { serverSetSize: 1, cartAcks: 1 } })
   const [staying, leaving] = cluster.hosts as [Host, Host]
   const content = await createContent(cluster)
@@ -323,7 +326,7 @@ test('a restart does not repeat the finished part of a hand-off', async () => {
   expect(getCopies(cluster).length).toBeLessThan(4_000)
 })
 
-test('a dead receiver fills only its share of the backlog, and gets the rest when it returns', async () => {
+test('if a new member dies during a hand-off, the sender’s in-memory backlog stays bounded, and the member gets all carts when it returns', async () => {
   const cluster = await stockedCluster(1)
   const users = await fill(cluster, 1.6 * entriesPerMemberMax)
   const countEntries = watchBacklogs(users)
@@ -336,7 +339,7 @@ test('a dead receiver fills only its share of the backlog, and gets the rest whe
   await expectPlaced(cluster, users)
 })
 
-test('changes for a member that is down leave the backlog, and survive a restart', async () => {
+test('a member that was down gets all missed cart changes, even if they overflowed the sender’s in-memory backlog and the sender restarted', async () => {
   const cluster = await stockedCluster(3)
   const { state, edits, hash } = await createContent(cluster)
   const [node, peer, away] = cluster.hosts as [Host, Host, Host]
@@ -357,7 +360,7 @@ test('changes for a member that is down leave the backlog, and survive a restart
   await cluster.poll('it has all carts', () => away.stores.local.carts.count() === users.length + 1)
 })
 
-test('a former member keeps its replica until all live members, and enough of them, have the cart', async () => {
+test('a node that has left a cart’s server set keeps its replica until all live members of the set, and at least --cart-acks members, have the cart', async () => {
   const cluster = await stockedCluster(4, { hasOwnVoters: true })
   const user = cluster.findGuestWithServerSet('n1', 'n2', 'n3')
   const [leaving, second, third, next] = cluster.hosts as [Host, Host, Host, Host]
@@ -379,7 +382,7 @@ test('a former member keeps its replica until all live members, and enough of th
   expect(await isKeptAfter(() => next.kill())).toBe(false)
 })
 
-test('a home server that gets a handed-off cart back at the same epoch reads it from a quorum', async () => {
+test('a home server that handed off and deleted a cart reads it from a quorum again when it regains the same home assignment', async () => {
   const cluster = await stockedCluster(4, { hasOwnVoters: true })
   const user = cluster.guest()
   const { home } = await cluster.add(user, cluster.host('n1'))

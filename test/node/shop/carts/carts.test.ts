@@ -14,7 +14,7 @@ const toOrderId = (digit: string): OrderId => `o${digit.repeat(32)}` as OrderId
 const settled = (): boolean => cluster.areCartsSettled()
 
 describe('changes', () => {
-  test('a retry with the same key is applied once, even on another home server', async () => {
+  test('a cart change that is retried with the same idempotency key is applied once, even on another home server', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'), 2, 'key-1')
@@ -26,7 +26,7 @@ describe('changes', () => {
     expect(again.home.parts.carts.localView(user)?.total).toBe(2_000)
   })
 
-  test('refuses unknown and unsaleable SKUs and changes nothing', async () => {
+  test('adding a SKU that is unknown or not for sale is refused and leaves the cart unchanged', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -69,7 +69,7 @@ describe('changes', () => {
     expect(cluster.quantities(user)).toEqual([2, 2, 2])
   })
 
-  test('a failed write changes nothing, and the next change uses a new writer id', async () => {
+  test('a cart change whose write fails changes nothing, and the next change uses a new CRDT writer id', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -85,7 +85,7 @@ describe('changes', () => {
     ).toBe(2)
   })
 
-  test('the home server compacts a grown cart, and the replicas adopt it', async () => {
+  test('the home server compacts a cart that has grown large, and the replicas adopt the compacted cart', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     let home = cluster.host('n1')
@@ -115,7 +115,7 @@ describe('takeover', () => {
     expect(cluster.nowMs - beganAtMs).toBeLessThan(300)
   })
 
-  test('without a read quorum the cart is served incomplete after 1 s, until a member returns', async () => {
+  test('without a read quorum, a new home server serves the cart as incomplete after one second, until a member returns', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -141,7 +141,7 @@ describe('takeover', () => {
     expect((await cluster.run(next.parts.carts.viewAtHome(user))).total).toBe(2_000)
   })
 
-  test('a request stops waiting for a quorum read that reveals a newer home server', async () => {
+  test('a request stops waiting for the cart’s quorum read as soon as that read reveals a newer home server', async () => {
     cluster = await stockedCluster(3, { nodeConfig: { cartAcks: 1 } })
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -156,7 +156,7 @@ describe('takeover', () => {
     expect(cluster.nowMs - beganAtMs).toBeLessThan(100)
   })
 
-  test('a change to an incomplete cart is reported as incomplete, even if the rest came since', async () => {
+  test('a change that was applied to an incomplete cart is reported as incomplete, even if the missing items arrive before the response', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -183,7 +183,7 @@ describe('takeover', () => {
     expect((await cluster.run(next.api.carts.view(user))).total).toBe(1_000)
   })
 
-  test('a member added during a home server outage reports incomplete, even after a restart', async () => {
+  test('members that joined while a cart’s only replica was down report the cart as incomplete, even after they restart', async () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
     const user = cluster.findGuestWithServerSet('n1', 'n2', 'n3')
     const { home } = await cluster.add(user, cluster.host('n1'))
@@ -201,7 +201,7 @@ describe('takeover', () => {
     expect(cluster.quantities(user)).toContain(1)
   })
 
-  test('concurrent home servers merge, and merged items are reported despite a lost response', async () => {
+  test('changes made at two home servers during a partition are merged, and the notice about the merged items is repeated in case a response is lost', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -230,7 +230,7 @@ describe('takeover', () => {
     expect(next.parts.metrics.value('cart_merges_total')).toBeGreaterThan(0)
   })
 
-  test('a restarted home server serves its cart under the same assignment', async () => {
+  test('a restarted home server keeps serving its cart under the same home assignment', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -245,7 +245,7 @@ describe('takeover', () => {
 })
 
 describe('a changed price', () => {
-  test('is shown with its previous price until an order is placed, even after a takeover', async () => {
+  test('after an order is refused for a price change, the cart shows the old price until an order is placed, even on a new home server', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -308,7 +308,7 @@ describe('a changed price', () => {
 })
 
 describe('order outcomes and erasures', () => {
-  test('an outcome reaches the server set even if the home server dies right after the order', async () => {
+  test('an order’s outcome reaches the cart’s replicas even if the home server dies right after the order', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home } = await cluster.add(user, cluster.host('n1'))
@@ -330,7 +330,7 @@ describe('order outcomes and erasures', () => {
     expect(cluster.quantities(user)).toEqual([0, 0, 0])
   })
 
-  test('an erased account’s cart is deleted on every member, even one that was down, for good', async () => {
+  test('an erased account’s cart is permanently deleted on every member, even one that was down', async () => {
     cluster = await stockedCluster(3)
     const password = 'correct horse'
     const { users, erasures } = cluster.host('n1').api
@@ -353,7 +353,7 @@ describe('order outcomes and erasures', () => {
       expect(stores.local.revocations.has({ id: 'any', user, since: 99 })).toBe(true)
   })
 
-  test('a replica that arrives during the erasure does not recreate the cart', async () => {
+  test('a replica that arrives while the account is being erased does not recreate its cart', async () => {
     cluster = await stockedCluster(2)
     const user = cluster.account()
     const { home } = await cluster.add(user, cluster.host('n1'))
@@ -380,7 +380,7 @@ describe('order outcomes and erasures', () => {
     expect(other.stores.local.carts.head(user)).toBeNull()
   })
 
-  test('a change that waits for the lock during the erasure does not recreate the cart', async () => {
+  test('a change that waits for the cart’s lock while the account is being erased does not recreate the cart', async () => {
     cluster = await stockedCluster(2)
     const user = cluster.account()
     const { home } = await cluster.add(user, cluster.host('n1'))
@@ -394,7 +394,7 @@ describe('order outcomes and erasures', () => {
     expect(home.stores.local.carts.head(user)).toBeNull()
   })
 
-  test('a guest merge into an erased account is abandoned', async () => {
+  test('a guest’s cart is not merged into an account that has been erased', async () => {
     cluster = await stockedCluster(3)
     const password = 'correct horse'
     const guest = cluster.guest()

@@ -10,22 +10,25 @@ let cluster: SimulatedCluster
 test.each([
   ['was there before', false],
   ['was made just now', true],
-])('a user who %s, two members were replaced, and one of the earlier set is down', async (_when, isNew) => {
-  cluster = await stockedCluster(4, { hasOwnVoters: true })
-  const [one, second, third, last] = cluster.hosts as [Host, Host, Host, Host]
-  await cluster.replace(second)
-  await cluster.replace(third)
-  last.kill()
-  const isConcerned = (user: UserId): boolean =>
-    one.parts.homes.earlierSets(user).some((set) => set.includes(last.id) && !set.includes(one.id))
-  let user = cluster.guest()
-  while (!isConcerned(user)) user = cluster.guest()
-  await cluster.run(one.parts.homes.assign(user, { isNew }))
-  const home = await cluster.findHome(user, one)
-  expect(await cluster.run(home.parts.carts.viewAtHome(user))).toMatchObject({ complete: isNew, total: 0 })
-})
+])(
+  'if a member of a cart’s earlier server set is down, the empty cart counts as complete only for a brand-new user (the user %s)',
+  async (_when, isNew) => {
+    cluster = await stockedCluster(4, { hasOwnVoters: true })
+    const [one, second, third, last] = cluster.hosts as [Host, Host, Host, Host]
+    await cluster.replace(second)
+    await cluster.replace(third)
+    last.kill()
+    const isConcerned = (user: UserId): boolean =>
+      one.parts.homes.earlierSets(user).some((set) => set.includes(last.id) && !set.includes(one.id))
+    let user = cluster.guest()
+    while (!isConcerned(user)) user = cluster.guest()
+    await cluster.run(one.parts.homes.assign(user, { isNew }))
+    const home = await cluster.findHome(user, one)
+    expect(await cluster.run(home.parts.carts.viewAtHome(user))).toMatchObject({ complete: isNew, total: 0 })
+  },
+)
 
-test('if the bootstrap node crashes early, its carts are complete on the next home server', async () => {
+test('if the first node of a cluster crashes early, its carts are complete on their next home server', async () => {
   cluster = await stockedCluster(3)
   const founder = cluster.primary as Host
   const other = cluster.hosts.find((one) => one !== founder) as Host
@@ -36,7 +39,7 @@ test('if the bootstrap node crashes early, its carts are complete on the next ho
   expect(await cluster.run(home.parts.carts.viewAtHome(user))).toMatchObject({ complete: true, total: 1_000 })
 })
 
-test('a change is reported incomplete if the home server learns of a successor meanwhile', async () => {
+test('a cart change is reported as incomplete if the home server learns during the change that another node has replaced it', async () => {
   cluster = await stockedCluster(3)
   const user = cluster.guest()
   const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -93,7 +96,7 @@ test('a minority that missed a membership change does not report its stale cart 
   expect(await cluster.run(next.parts.carts.viewAtHome(user))).toMatchObject({ complete: false, total: 0 })
 })
 
-test('a cart is not complete while only removed members have its last change', async () => {
+test('a cart is reported as incomplete if its last change was stored only on members that have been removed', async () => {
   cluster = await stockedCluster(5, { hasOwnVoters: true })
   const last = cluster.host('n1')
   const home = cluster.host('n4')
@@ -129,7 +132,7 @@ describe('earlier server sets', () => {
   const areForgotten = (user: UserId): boolean =>
     cluster.up.every(({ parts }) => parts.homes.earlierSets(user).length === 0)
 
-  test('leave the read quorum once all members have completed their hand-off', async () => {
+  test('are no longer needed for a read quorum once all members have completed their hand-off', async () => {
     const user = await replaced([])
     expect(areForgotten(user)).toBe(false)
     expect(await cluster.until(() => areForgotten(user), 30_000)).toBe(true)
@@ -144,7 +147,7 @@ describe('earlier server sets', () => {
     expect(cluster.nowMs - beganAtMs).toBeLessThan(1_000)
   })
 
-  test('stay in the read quorum until a member that was down has handed off, so its cart is not lost', async () => {
+  test('stay in the read quorum until a member that was down has handed off its carts, so that none is lost', async () => {
     const user = await replaced(['n4'])
     await cluster.runFor(60_000)
     expect(areForgotten(user)).toBe(false)

@@ -15,7 +15,7 @@ const settled = (): boolean => cluster.areCartsSettled()
 const holders = (user: UserId): Host[] =>
   cluster.hosts.filter((node) => node.stores.local.carts.head(user) !== null)
 
-test('merging into the account’s cart is idempotent, and includes late additions', async () => {
+test('merging a guest’s cart into an account’s cart is idempotent, and includes items that reach the guest’s cart after the login', async () => {
   cluster = await stockedCluster(5)
   const guest = cluster.findGuestWithServerSet('n1', 'n2')
   const account = cluster.account()
@@ -32,7 +32,7 @@ test('merging into the account’s cart is idempotent, and includes late additio
   expect(await cluster.until(() => home.parts.carts.localView(account)?.total === 3_250, 20_000)).toBe(true)
 })
 
-test('a merge completes later if the guest’s server set was unreachable at login, even if that node crashes', async () => {
+test('if the guest’s replicas are unreachable at login, the cart is merged later, even if the node that handled the login crashes', async () => {
   cluster = await stockedCluster(6, { nodeConfig: { serverSetSize: 2 } })
   const guest = cluster.findGuestWithServerSet('n1', 'n2')
   await cluster.add(guest, cluster.host('n1'), 2)
@@ -63,7 +63,7 @@ test('a merge completes later if the guest’s server set was unreachable at log
   expect(await cluster.until(() => settled() && holders(guest).length === 2, 60_000)).toBe(true)
 })
 
-test('includes changes that only a previous home server of the guest had', async () => {
+test('the account’s cart eventually gets the guest’s changes that only a crashed home server had at login', async () => {
   cluster = await stockedCluster(3)
   const guest = cluster.guest()
   const { home: first } = await cluster.add(guest, cluster.host('n1'))
@@ -86,7 +86,7 @@ test('includes changes that only a previous home server of the guest had', async
   expect(await cluster.until(() => total() === 2_000, 60_000)).toBe(true)
 })
 
-test('expired guests’ carts are deleted by cluster time, not by a wall clock', async () => {
+test('the carts of expired guests are deleted according to cluster time, not a node’s wall clock', async () => {
   cluster = await stockedCluster(3)
   const guest = cluster.guest()
   const account = cluster.account()

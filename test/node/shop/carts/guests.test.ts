@@ -14,7 +14,7 @@ let cluster: SimulatedCluster
 const createLock = () => ({ release: () => undefined, [Symbol.dispose]: () => undefined })
 const deleted = (node: Host): number => node.parts.metrics.value('guests_deleted_total')
 
-test('expired guests without a cart are deleted in batches, thousands a second, and counted', async () => {
+test('the home assignments of expired guests without a cart are deleted quickly in batches of 50, and counted in a metric', async () => {
   cluster = await stockedCluster(1)
   const node = cluster.host('n1')
   const { local } = node.stores
@@ -37,7 +37,7 @@ test('expired guests without a cart are deleted in batches, thousands a second, 
   expect(local.assignments.page(null, 10).map(({ user }) => user)).toEqual([young])
 })
 
-test('an erased account and an expired guest have an empty cart, also while guests are deleted', async () => {
+test('reading the cart of an erased account or an expired guest returns an empty cart without assigning a home server, even while expired guests are being deleted', async () => {
   cluster = await stockedCluster(3)
   const gone = [cluster.guest(), cluster.account()] as const
   cluster.setClusterTime(dayMs)
@@ -60,7 +60,7 @@ test('an erased account and an expired guest have an empty cart, also while gues
   }
 })
 
-test('a late change is merged from this member’s replica, not from the guest’s home server', async () => {
+test('when a guest’s cart changes after the login, a node sends its own replica to the account’s home server instead of relying on the guest’s home server', async () => {
   const scheduler = new Scheduler()
   const guest = 'g1-1' as UserId
   const account = 'a1' as UserId
@@ -109,7 +109,7 @@ async function logIn(): Promise<{ guest: UserId; account: UserId; home: Host }> 
   return { guest, account, home }
 }
 
-test('no restart, failover or join loads or merges a merged guest’s cart; late changes merge', async () => {
+test('a fully merged guest cart is not loaded or merged again on a restart, failover or join, but a later change to it is still merged', async () => {
   cluster = await stockedCluster(3)
   const { guest, account } = await logIn()
   for (let count = 0; count < 9; count += 1) await logIn()
@@ -140,7 +140,7 @@ test('no restart, failover or join loads or merges a merged guest’s cart; late
   await cluster.waitFor('it is marked again', areAllMarked)
 })
 
-test('a guest’s cart gets no mark while the merge is under-replicated or it holds an intent', async () => {
+test('a guest’s cart is not marked as fully merged while the merge lacks replicas, or while the cart holds a pending order', async () => {
   cluster = await stockedCluster(2, { hasOwnVoters: true })
   cluster.host('n2').kill()
   await cluster.runFor(5_000)

@@ -28,7 +28,7 @@ function createItem(
 const stored = (node: Host, user: UserId): Buffer =>
   Buffer.from(storedCart(node.stores.local, user)?.encode() ?? [])
 
-test(`${updates} malformed carts from members`, async () => {
+test(`a node survives ${updates} randomly corrupted cart updates from a peer, and a rejected update never changes the cart`, async () => {
   // Disable anti-entropy, which could change the cart or cause rejections during a round.
   cluster = await stockedCluster(3, { seed, nodeConfig: { cartSyncIntervalMs: 3_600_000 } })
   const draw = generator(seed)
@@ -80,7 +80,7 @@ test(`${updates} malformed carts from members`, async () => {
   expect((await cluster.add(user, node)).acks).toBeGreaterThanOrEqual(2)
 })
 
-test('a rejected item does not affect the rest of its batch', async () => {
+test('one rejected cart in a replication message does not affect the other carts in it', async () => {
   cluster = await stockedCluster(3)
   const [node, peer] = cluster.hosts as [Host, Host]
   const users = [cluster.guest(), cluster.guest(), cluster.guest()] as const
@@ -97,7 +97,7 @@ test('a rejected item does not affect the rest of its batch', async () => {
   expect(users.filter((user) => node.stores.local.carts.head(user) !== null)).toEqual([users[0], users[2]])
 })
 
-test('a redelivered batch, in any order, changes nothing and is acknowledged again', async () => {
+test('a batch of carts that is delivered again, in any order, changes nothing and is acknowledged again', async () => {
   cluster = await stockedCluster(3)
   const [node, peer] = cluster.hosts as [Host, Host]
   const users = Array.from({ length: 5 }, () => cluster.guest())
@@ -116,7 +116,7 @@ test('a redelivered batch, in any order, changes nothing and is acknowledged aga
   expect(users.map((user) => stored(node, user))).toEqual(before)
 })
 
-test('a delta with a wrong claimed hash is not appended unchecked', async () => {
+test('a delta whose claimed content hash is wrong is merged normally instead of being trusted and appended', async () => {
   cluster = await stockedCluster(3)
   const user = cluster.guest()
   const { home } = await cluster.add(user, cluster.host('n1'))

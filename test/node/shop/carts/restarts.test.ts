@@ -26,7 +26,7 @@ async function order(cluster: SimulatedCluster, user: UserId, at: Host, hash = '
   return (await cluster.run(at.api.orders.place(user, request))).order
 }
 
-test('a guest who is created at a starting node finds there what another node has added', async () => {
+test('a guest who is created at a node that is still starting sees there the item that was added through another node', async () => {
   const { cluster, first, stopped } = await stopOne()
   cluster.network.dialDelayMs = () => slowDialMs
   stopped.start()
@@ -36,7 +36,7 @@ test('a guest who is created at a starting node finds there what another node ha
   expect(await cluster.run(stopped.api.carts.view(user))).toMatchObject({ total: 1_000 })
 })
 
-test('a change at a starting node gets its acks, and the other nodes show it', async () => {
+test('a cart change at a node that is still starting is stored on two replicas, and is visible on the other nodes', async () => {
   const { cluster, first, stopped } = await stopOne()
   const user = await createGuest(cluster, first)
   cluster.network.dialDelayMs = () => slowDialMs
@@ -45,7 +45,7 @@ test('a change at a starting node gets its acks, and the other nodes show it', a
   expect(await cluster.run(first.api.carts.view(user))).toMatchObject({ total: 1_000 })
 })
 
-test('a starting node that is still the assigned home server shows what it has missed', async () => {
+test('a restarting home server shows the cart changes that were made elsewhere while it was down', async () => {
   const cluster = await stockedCluster(3)
   const [first, , home] = cluster.hosts as [Host, Host, Host]
   const user = await createGuest(cluster, home)
@@ -79,7 +79,7 @@ test.for([
 })
 
 test.for(['empty', 'outdated'])(
-  'a home server that was replaced without being told does not refuse an order of its %s cart',
+  'a home server that does not know it was replaced lets an order succeed although its own copy of the cart is %s',
   async (state) => {
     const cluster = await stockedCluster(3)
     const [, former, next] = cluster.hosts as [Host, Host, Host]
@@ -95,7 +95,7 @@ test.for(['empty', 'outdated'])(
   },
 )
 
-test('a home server that learns of its successor without a read quorum refuses no order', async () => {
+test('a home server that learns it was replaced, but can’t reach a read quorum, fails an order with a retryable error instead of refusing it', async () => {
   const cluster = await stockedCluster(3, { nodeConfig: { cartAcks: 1 } })
   const [third, former, next] = cluster.hosts as [Host, Host, Host]
   const user = await createGuest(cluster, former)
@@ -106,7 +106,7 @@ test('a home server that learns of its successor without a read quorum refuses n
   )
 })
 
-test('a passed-over home server learns of it before its successor acknowledges a change', async () => {
+test('a replaced home server stops serving its stale cart before the new home server acknowledges a change', async () => {
   const cluster = await stockedCluster(3)
   // n1 needs the ack of n2, and sends its edits to n3 in a later batch.
   const [next, , former] = cluster.hosts as [Host, Host, Host]

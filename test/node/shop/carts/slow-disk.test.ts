@@ -67,14 +67,14 @@ function slowDown(cluster: SimulatedCluster, hosts: readonly Host[]): () => void
   }
 }
 
-test('a backup', async () => {
+test('on a slow disk, a backup reads only a few carts per event loop tick', async () => {
   const cluster = await createCluster()
   const expectShortTicks = slowDown(cluster, cluster.hosts)
   await cluster.run(takeBackup(cluster.host('n1')))
   expectShortTicks()
 })
 
-test('a hand-off, at the senders and the receiver', async () => {
+test('on a slow disk, a hand-off reads only a few carts per event loop tick, at both the senders and the receiver', async () => {
   const cluster = await createCluster()
   cluster.addHost().start()
   const expectShortTicks = slowDown(cluster, cluster.hosts)
@@ -85,7 +85,7 @@ test('a hand-off, at the senders and the receiver', async () => {
   expectShortTicks()
 })
 
-test('the check of the changes that were unconfirmed before a restart', async () => {
+test('on a slow disk, a restarted node that checks its unconfirmed changes reads only a few carts per event loop tick', async () => {
   const cluster = await createCluster((index) => 10 + index)
   const node = cluster.host('n1')
   node.kill()
@@ -96,7 +96,7 @@ test('the check of the changes that were unconfirmed before a restart', async ()
   expectShortTicks()
 })
 
-test('guest expiry', async () => {
+test('on a slow disk, deleting expired guests reads only a few carts per event loop tick', async () => {
   const cluster = await createCluster()
   const expectShortTicks = slowDown(cluster, cluster.hosts)
   cluster.setClusterTime(38 * dayMs)

@@ -21,7 +21,7 @@ function createSlowStore(isHome = (of: UserId) => of === user) {
   return { scheduler, local, store, add }
 }
 
-test('the stored sequence number does not pass a change that is still being written', async () => {
+test('the store’s latest durable sequence number does not include a change that is still being written', async () => {
   const { scheduler, store, add } = createSlowStore()
   await add('A')
   const edit = { kind: 'add', variant: 'B' as VariantId, quantity: 1 } as const
@@ -44,7 +44,7 @@ test('a cart reads as absent while its deletion is in flight', async () => {
   }
 })
 
-test('a document is unloaded when it is no longer used', async () => {
+test('a cart’s document is unloaded from memory when it is no longer used', async () => {
   const { scheduler, store, add } = createSlowStore()
   store.start()
   await add('A')
@@ -55,7 +55,7 @@ test('a document is unloaded when it is no longer used', async () => {
   expect(store.read(user).contents().lines).toHaveLength(1)
 })
 
-test('a replica stores the first change of a cart as its home server encoded it', async () => {
+test('a replica stores a new cart’s bytes exactly as the home server encoded them, without loading the document', async () => {
   const home = createSlowStore()
   await home.add('A')
   const { bytes, hash } = home.store.readFullState(user) as { bytes: Uint8Array; hash: string }
@@ -72,7 +72,7 @@ test('a replica stores the first change of a cart as its home server encoded it'
 /** More users than the document cache holds. */
 const manyUsers = Array.from({ length: 2_100 }, (_, number) => `u${number}` as UserId)
 
-test('replicas for other home servers evict no document that this node serves', async () => {
+test('storing replicas for other home servers does not evict the cached documents of the carts that this node serves', async () => {
   const { store, add } = createSlowStore()
   await add('A')
   for (const other of manyUsers) await add('A', [other])

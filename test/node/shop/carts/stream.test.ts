@@ -38,7 +38,7 @@ async function createCarts(cluster: SimulatedCluster, count: number): Promise<Us
 }
 
 test.each([3, 5])(
-  'on %i nodes an edit is sent once to each replica, and nobody asks about it',
+  'in a cluster of %i nodes, each cart edit is sent exactly once to each replica, with no follow-up checks',
   async (nodes) => {
     const cluster = await stockedCluster(nodes)
     const users = await createCarts(cluster, 10)
@@ -54,7 +54,7 @@ test.each([3, 5])(
   },
 )
 
-test('the member whose ack no response needs gets many edits in one message', async () => {
+test('edits are batched into fewer messages for the replica whose ack the shopper’s response does not wait for', async () => {
   const cluster = await stockedCluster(3)
   const users = await createCarts(cluster, 30)
   const home = cluster.host('n1')
@@ -69,7 +69,7 @@ test('the member whose ack no response needs gets many edits in one message', as
   expect(fewer).toBeLessThan(served.length)
 })
 
-test('a cart that changes without pause does not count as overdue', async () => {
+test('a cart that is edited continuously does not count as lagging in replication', async () => {
   const cluster = await stockedCluster(3)
   const [user] = (await createCarts(cluster, 1)) as [UserId]
   const home = await cluster.findHome(user, cluster.host('n1'))
@@ -79,7 +79,7 @@ test('a cart that changes without pause does not count as overdue', async () => 
   expect(takeItems(cluster).filter(({ bytes }) => bytes === null)).toEqual([])
 })
 
-test('a member that missed an edit gets the whole cart before its ack counts', async () => {
+test('a replica that missed an edit is sent the whole cart before its ack for the next edit counts', async () => {
   const cluster = await stockedCluster(3, { nodeConfig: { cartSyncIntervalMs: 600_000 } })
   const [user] = (await createCarts(cluster, 1)) as [UserId]
   const home = await cluster.findHome(user, cluster.host('n1'))
@@ -96,7 +96,7 @@ test('a member that missed an edit gets the whole cart before its ack counts', a
   expect(stale.parts.carts.localView(user)?.total).toBe(3_000)
 })
 
-test('a restarted node asks only about the carts above its stored watermark', async () => {
+test('a restarted node checks with its peers only the carts that changed after its last stored replication progress', async () => {
   const cluster = await stockedCluster(3)
   const [user] = (await createCarts(cluster, 20)) as [UserId]
   const home = await cluster.findHome(user, cluster.host('n1'))
@@ -112,7 +112,7 @@ test('a restarted node asks only about the carts above its stored watermark', as
   expect(listUsers(cluster)).toEqual(new Set([user]))
 })
 
-test('a node asks about all carts if its last run had another size of server sets', async () => {
+test('a node checks all its carts with its peers if it restarts with a different server set size', async () => {
   const cluster = await stockedCluster(3)
   const users = await createCarts(cluster, 2)
   const node = cluster.host('n2')
@@ -124,7 +124,7 @@ test('a node asks about all carts if its last run had another size of server set
   expect(listUsers(cluster)).toEqual(new Set(users))
 })
 
-test('a node that restarts during a hand-off still brings its carts to the new member', async () => {
+test('a node that restarts during a hand-off still delivers its carts to the new member', async () => {
   const cluster = await stockedCluster(1)
   const users = await createCarts(cluster, 5)
   const first = cluster.host('n1')
@@ -137,7 +137,7 @@ test('a node that restarts during a hand-off still brings its carts to the new m
   await cluster.waitFor('it has all carts', () => second.stores.local.carts.count() === users.length)
 })
 
-test('many large concurrent edits are split into messages that fit a frame', async () => {
+test('many large concurrent edits are split into messages that each fit into a network frame', async () => {
   const scheduler = new Scheduler()
   const messages: (readonly CartTransfer[])[] = []
   const bytes = new Uint8Array(100_000).toBase64()
@@ -167,7 +167,7 @@ test('many large concurrent edits are split into messages that fit a frame', asy
   for (const items of messages) expect(JSON.stringify(items).length).toBeLessThan(frameSizeBytesMax)
 })
 
-test('members back off from a cart that one of them cannot store', async () => {
+test('if a replica’s disk is full, the other members retry the cart with backoff, and deliver it once there is space', async () => {
   const cluster = await stockedCluster(3)
   const [user] = (await createCarts(cluster, 1)) as [UserId]
   const home = await cluster.findHome(user, cluster.host('n1'))
@@ -183,7 +183,7 @@ test('members back off from a cart that one of them cannot store', async () => {
   expect(cluster.quantities(user)).toEqual([2, 2, 2])
 })
 
-test('a cart that changes without pause does not block a hand-off with three acks', async () => {
+test('with --cart-acks 3, a cart that is edited continuously does not block the completion of a hand-off', async () => {
   const cluster = await stockedCluster(3, { nodeConfig: { cartAcks: 3 } })
   await cluster.runFor(quietMs)
   const user = cluster.findGuestWithServerSet('n1')

@@ -8,7 +8,7 @@ import type { Host } from '#test/sim/machines/host.ts'
 
 let cluster: SimulatedCluster
 
-test('a subscription on another node survives a failover and a rebalancing', async () => {
+test('a node’s subscription to live updates of a cart keeps working when the cart’s home server fails or is rebalanced', async () => {
   cluster = await stockedCluster(5)
   const user = cluster.guest()
   const { home } = await cluster.add(user, cluster.host('n1'))

@@ -34,7 +34,7 @@ function readStored({ shop }: TestStateMachine, name: string): unknown {
 }
 
 describe('a batch of changes', () => {
-  test('creates one version and digest, with the command’s timestamp', () => {
+  test('creates one catalog version and digest, with the command’s timestamp', () => {
     const shop = createStateMachine()
     expect(shop.shop.versions.current()).toEqual({ version: 0, digest: emptyDigest })
     const outcome = shop.change(replace('lamp'), replace('chair', { status: 'draft' }))
@@ -97,7 +97,7 @@ describe('a batch of changes', () => {
     expect(shop.shop.versions.current().digest).toBe(computeCatalogDigest(shop.shop.products.texts()))
   })
 
-  test('the digest is independent of the order and history of changes', () => {
+  test('the catalog digest depends only on the resulting products, not on the changes that led to them', () => {
     const one = createStateMachine()
     const two = createStateMachine()
     const options = [
@@ -226,7 +226,7 @@ describe('merge', () => {
     expect([...shop.shop.products.texts()].filter((text) => !text.includes('fine'))).toEqual(before)
   })
 
-  test('a variant can move to another product within one batch after its owner releases it', () => {
+  test('a variant can move to another product within one batch, after its old product has dropped it', () => {
     const shop = createStateMachine()
     shop.change(replace('a', { variants: [variant('s')] }))
     const early = shop.change(
@@ -251,7 +251,7 @@ describe('If-Match', () => {
     [2, /^updated$/],
     ['*' as const, /^updated$/],
     ['none' as const, failed],
-  ])('%s on a product at version 2', (ifMatch, expected) => {
+  ])('If-Match %s is checked against the version of an existing product, which is 2', (ifMatch, expected) => {
     const shop = createStateMachine()
     shop.change(replace('lamp'))
     shop.change(merge('lamp', { title: 'x' }))
@@ -264,7 +264,7 @@ describe('If-Match', () => {
     [1, failed],
     ['*' as const, failed],
     ['none' as const, /^created$/],
-  ])('%s on no product', (ifMatch, expected) => {
+  ])('for a product that does not exist, only If-Match none succeeds (given: %s)', (ifMatch, expected) => {
     const change: ProductChange = { ...replace('lamp'), ifMatch } as ProductChange
     expect(outcomes(createStateMachine().change(change))[0]).toMatch(expected)
   })
@@ -279,7 +279,7 @@ describe('If-Match', () => {
   })
 })
 
-test('a version stays small enough for the broadcast', () => {
+test('changes that would make a catalog version too large to broadcast are rejected, and the others are applied', () => {
   const shop = createStateMachine()
   const description = 'x'.repeat(100_000)
   const names = Array.from({ length: 30 }, (_, n) => `p${n}`)

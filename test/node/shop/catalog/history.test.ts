@@ -24,7 +24,7 @@ function merge(name: string, fields: object, more: object = {}): ProductChange {
 }
 
 describe('applying', () => {
-  test('records the author, node, time and changed fields', () => {
+  test('a history entry records the author, node, time and changed fields', () => {
     const shop = createStateMachine()
     const run = (changes: ProductChange[], by: string) =>
       shop.run({ kind: 'catalog.write', changes, by, node: 'n2' as never })
@@ -53,7 +53,7 @@ describe('applying', () => {
     expect(items[0]?.at).toMatch(/^\d{4}-.*Z$/)
   })
 
-  test('the node is optional, and a product created and deleted in one batch leaves no entry', () => {
+  test('a history entry may lack a node, and a product that is created and deleted in one batch leaves no entry', () => {
     const shop = createStateMachine()
     shop.change(merge('a', { ...lampFields, variants: [variant('A', 1)] }), merge('b', lampFields), {
       op: 'delete',
@@ -62,7 +62,7 @@ describe('applying', () => {
     expect(shop.shop.history.page({ limit: 10 }).items).toMatchObject([{ handle: 'a', node: null }])
   })
 
-  test('paginates newest first, for all products or one', () => {
+  test('the change history is paginated newest first, for all products or for one', () => {
     const shop = createStateMachine()
     for (const title of ['1', '2', '3']) {
       shop.change(merge('a', { title, variants: [variant('A', 1)] }))
@@ -84,7 +84,7 @@ describe('applying', () => {
     expect(() => shop.shop.history.page({ limit: 3, cursor: 'x' })).toThrow('cursor')
   })
 
-  test('drops the oldest entries at the size limit', () => {
+  test('the change history drops its oldest entries at the size limit', () => {
     const statements: unknown[][] = []
     const table = new HistoryTable(
       { run: (...all: unknown[]) => statements.push(all) } as never,
@@ -97,7 +97,7 @@ describe('applying', () => {
     ])
   })
 
-  test('is included in full snapshots but not in catalog snapshots', async () => {
+  test('the change history is included in full snapshots but not in catalog-only snapshots', async () => {
     const shop = createStateMachine()
     shop.change(merge('a', lampFields))
     for (const [kind, count] of [
@@ -162,7 +162,7 @@ describe('product diff', () => {
 })
 
 describe('over HTTP', () => {
-  test('GET history of all and of one product; the name comes from Souk-Admin', async () => {
+  test('the API returns the change history of all products or of one, with the author’s name from the Souk-Admin header', async () => {
     const { app } = await stockedShop()
     await fetchFrom(app, '/api/admin/products/lamp', {
       method: 'PATCH',

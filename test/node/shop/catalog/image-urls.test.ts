@@ -17,7 +17,7 @@ test.each([
   ['<img alt="src=//y"src="//a" src="//z" srcset="//b 2x">', 'https://a', '<img alt="src=//y"@  >'],
   ['<img src="data:image/gif;base64,AA" alt data-src="//a">', 'https://a', '<img @ alt >'],
   ['<img srcset="//a 1x, //b 2x">', 'https://a', '<img @>'],
-])('the image in %j is found and replaced', (description, url, replaced) => {
+])('the remote image in the HTML %j is found and replaced with its copy', (description, url, replaced) => {
   const before = fields('Lamp', { description: `<p>1 < 2</p>${description}` })
   expect([...findRemoteUrls(before)]).toEqual([url])
   const after = applyImageCopies(before, [copyOf(url)])
@@ -31,23 +31,23 @@ test.each([
   '<iframe src="https://a.example/"></iframe> &lt;img src="https://a.example/1.jpg"&gt;',
   '<img src="data:image/png;base64,AAAA"><img src="1.jpg"><img src="ftp://a.example/1.jpg"><img src><img',
   `<img src="${copy}">`,
-])('%j has no remote image', (description) => {
+])('no remote image is found in the HTML %j', (description) => {
   expect(findRemoteUrls(fields('Lamp', { description })).size).toBe(0)
 })
 
-test('copies that the product no longer uses are forgotten', () => {
+test('a product stops remembering the image copies that it no longer uses', () => {
   const known = [copyOf('https://a.example/1.jpg')]
   expect(applyImageCopies(fields('Lamp', { images: [{ src: copy, alt: '' }] }), known).copies).toEqual(known)
   expect(applyImageCopies(fields('Lamp'), known).copies).toEqual([])
 })
 
-test('an image added again beside its copy appears once, but two images with equal content both stay', () => {
+test('a remote image that is added again next to its own copy is dropped, but a different URL with the same content is kept', () => {
   const before = fields('Lamp', { images: [copy, 'https://a'].map((src) => ({ src, alt: '' })) })
   expect(applyImageCopies(before, [copyOf('https://a')]).fields.images).toHaveLength(1)
   expect(applyImageCopies(before, [copyOf('https://b')], [copyOf('https://a')]).fields.images).toHaveLength(2)
 })
 
-test('a description that would become too long keeps its URLs', () => {
+test('a description keeps its remote image URLs if replacing them would make it too long', () => {
   const before = fields('Lamp', { description: '<img src=//a>'.padEnd(descriptionLengthMax) })
   expect(applyImageCopies(before, [copyOf('https://a')])).toEqual({ fields: before, copies: [] })
 })

@@ -40,7 +40,7 @@ function nodes(...names: string[]): Node[] {
   return all
 }
 
-test('finds a job by id, and lists the jobs of all responding nodes', async () => {
+test('an import job is found by its id on any node, and the list has the jobs of all nodes that respond', async () => {
   const all = nodes('a', 'b', 'c')
   for (const { finder } of all) {
     expect(await finder.find('of b')).toEqual([{ id: 'of b' }])

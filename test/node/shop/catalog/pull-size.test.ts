@@ -5,7 +5,7 @@ import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 import { replace } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 
-test('a non-voter pulls large versions one by one, because it applies a pull in one turn', async () => {
+test('a non-voter pulls large catalog versions one per request, so that applying them does not block the event loop', async () => {
   const cluster = await startCluster({ nodes: 2, eligible: 1 })
   const [voter, other] = cluster.hosts as [Host, Host]
   other.kill()

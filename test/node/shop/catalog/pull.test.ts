@@ -8,7 +8,7 @@ import { replace } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { SoukError } from '#util/errors.ts'
 
-test('a new member whose snapshot never comes pulls more versions than fit in a response', async () => {
+test('if a new member’s full snapshot never arrives, it eventually pulls the catalog instead, in several requests', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const primary = cluster.primary as Host
   for (let count = 0; count <= versionsPerPullMax + 100; count += 50) {
@@ -30,7 +30,7 @@ test.for([
   ['replays a short history', replayedSizeBytesMax, 0, false],
   ['gets a snapshot instead of a long history', replayedSizeBytesMax + 1, 1, false],
   ['turns to the primary if no other disk has space for a snapshot', replayedSizeBytesMax + 1, 1, true],
-] as const)('a new non-voter %s', async ([, sizeBytes, snapshots, areDisksFull]) => {
+] as const)('to get the catalog, a new non-voter %s', async ([, sizeBytes, snapshots, areDisksFull]) => {
   const cluster = await startCluster({ nodes: 3 })
   await cluster.waitForVoters()
   await cluster.changeCatalog(replace('thing'))
@@ -45,7 +45,7 @@ test.for([
   expect(metrics.value('snapshots_installed_total')).toBe(snapshots)
 })
 
-test('a member that missed a broadcast pulls the version as soon as it is announced', async () => {
+test('a member that missed the broadcast of a catalog version pulls it as soon as it is announced', async () => {
   const cluster = await startCluster({ nodes: 2, hasOwnVoters: true })
   await cluster.waitForVoters()
   const pulls = (): number => cluster.host('n1').running.replica.parts.metrics.value('catalog_pulls_total')

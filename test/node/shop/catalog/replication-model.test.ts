@@ -81,7 +81,7 @@ function tryApply(shop: ShopDatabase, record: CatalogVersionRecord): boolean {
 const step = fc.record({ name: fc.constantFrom('a', 'b', 'c'), title: fc.constantFrom('One', 'Two', '') })
 const delivery = fc.record({ place: fc.nat({ max: versionsMax - 1 }), isForged: fc.boolean() })
 
-test('a non-voter applies every version up to the first gap, in any delivery order', () => {
+test('whatever order catalog versions arrive in, a non-voter applies all of them up to the first missing one', () => {
   fc.assert(
     fc.property(
       fc.array(step, { minLength: 1, maxLength: versionsMax }),

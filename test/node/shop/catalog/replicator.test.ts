@@ -24,23 +24,26 @@ const digest = (character: string): Digest => character.repeat(64) as Digest
 const own = { version: 5, digest: digest('5') }
 
 const cases: [string, number, string, string, 'log' | 'broadcast', VersionAction][] = [
-  ['the next one', 6, '5', '6', 'broadcast', 'apply'],
-  ['the next one on other rows', 6, 'x', '6', 'broadcast', 'diverged'],
-  ['a later one', 7, '6', '7', 'broadcast', 'gap'],
-  ['the own one', 5, '4', '5', 'broadcast', 'agrees'],
-  ['the own one, other content', 5, '4', 'x', 'broadcast', 'diverged'],
-  ['an older one', 4, '3', 'x', 'broadcast', 'stale'],
-  ['the next one at a follower of the log', 6, '5', '6', 'log', 'gap'],
-  ['the next one on other rows at a follower of the log', 6, 'x', '6', 'log', 'diverged'],
-  ['a later one at a follower of the log', 9, '8', '9', 'log', 'gap'],
-  ['the own one at a follower of the log', 5, '4', '5', 'log', 'agrees'],
-  ['another own one at a follower of the log', 5, '4', 'x', 'log', 'diverged'],
+  ['the next version is applied', 6, '5', '6', 'broadcast', 'apply'],
+  ['the next version with another previous digest diverges', 6, 'x', '6', 'broadcast', 'diverged'],
+  ['a later version is a gap', 7, '6', '7', 'broadcast', 'gap'],
+  ['the current version agrees', 5, '4', '5', 'broadcast', 'agrees'],
+  ['the current version with another digest diverges', 5, '4', 'x', 'broadcast', 'diverged'],
+  ['an older version is stale', 4, '3', 'x', 'broadcast', 'stale'],
+  ['a voter leaves the next version to the log', 6, '5', '6', 'log', 'gap'],
+  ['at a voter, another previous digest diverges', 6, 'x', '6', 'log', 'diverged'],
+  ['at a voter, a later version is a gap', 9, '8', '9', 'log', 'gap'],
+  ['at a voter, the current version agrees', 5, '4', '5', 'log', 'agrees'],
+  ['at a voter, another current digest diverges', 5, '4', 'x', 'log', 'diverged'],
 ]
 
-test.each(cases)('%s', (_name, version, previous, result, feed, expected) => {
-  const record = { version, previousDigest: digest(previous), digest: digest(result) }
-  expect(classifyVersion({ own, feed, record })).toBe(expected)
-})
+test.each(cases)(
+  'a node chooses the right action for a received catalog version: %s',
+  (_name, version, previous, result, feed, expected) => {
+    const record = { version, previousDigest: digest(previous), digest: digest(result) }
+    expect(classifyVersion({ own, feed, record })).toBe(expected)
+  },
+)
 
 describe('applyVersion', () => {
   function history(): { records: CatalogVersionRecord[]; primary: ReturnType<typeof createStateMachine> } {

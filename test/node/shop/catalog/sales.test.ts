@@ -29,7 +29,7 @@ function setUp() {
   return { machine, read, set }
 }
 
-describe('the prior price', () => {
+describe('the prior price (the lowest price in the 30 days before a reduction)', () => {
   type Step = [day: number, patch: VariantPatch, status?: ProductStatus]
   // prettier-ignore
   const cases: [string, number | undefined, ...Step[]][] = [
@@ -53,13 +53,13 @@ describe('the prior price', () => {
     ['an interrupted sale', 100, [0, prices(100)], [1, prices(80, 100)], [2, {}, 'draft'], [3, {}, 'active']],
     ['an ended sale', undefined, [0, prices(100)], [1, prices(80, 100)], [2, prices(100)]],
   ]
-  test.each(cases)('of %s is %s', (_name, expected, ...steps) => {
+  test.each(cases)('after %s is %s', (_name, expected, ...steps) => {
     const { read, set } = setUp()
     for (const step of steps) set(...step)
     expect(read().priorPrice?.amount).toBe(expected)
   })
 
-  test('is the compare-at price only for a product that an import creates', () => {
+  test('is taken from the compare-at price only when an import creates the product', () => {
     const { machine, read } = setUp()
     const load = (patch: VariantPatch) =>
       machine.change({ ...change(patch), trustsCompareAtPrices: true } as ProductChange)
@@ -69,7 +69,7 @@ describe('the prior price', () => {
     expect(read().priorPrice).toEqual(usd(35))
   })
 
-  test('reaches a node without the log, as does the history', () => {
+  test('and the price history are replicated to a node that gets the catalog by broadcast', () => {
     const { machine, set } = setUp()
     const { shop } = createStateMachine()
     for (const patch of [prices(90), prices(100), prices(80, 100)]) {
@@ -79,7 +79,7 @@ describe('the prior price', () => {
     expect(shop.products.text(handle('lamp'))).toBe(machine.shop.products.text(handle('lamp')))
   })
 
-  test('never exceeds the lowest price of 30 days, and is exact for few prices', () => {
+  test('is never above the true lowest price of the last 30 days, and equals it unless the price history had to be shortened', () => {
     const periodSeconds = (30 * dayMs) / 1_000
     const steps = fc.array(fc.tuple(fc.integer({ min: -3, max: 20 }), fc.nat(periodSeconds / 4)), {
       size: 'large',
@@ -111,14 +111,14 @@ describe('the end of a sale', () => {
 
   test.each<[string, VariantPatch, number]>([
     ['restores the regular price', {}, 100],
-    ['survives a file with the same prices', prices(80, 100), 100],
+    ['is kept by an import with the same prices', prices(80, 100), 100],
     ['restores an edited regular price', { compareAtPrice: usd(110) }, 110],
-    ['still comes after a new sale price that names it', { price: usd(75), saleEndsAt }, 100],
-    ['still comes after a new sale price that does not name it', { price: usd(90) }, 100],
-    ['does not come after a change that clears it', { price: usd(90), saleEndsAt: null }, 90],
-    ['leaves a price that is no reduction', { price: usd(100) }, 100],
-    ['leaves a price above the regular one', { price: usd(120), saleEndsAt }, 120],
-    ['leaves a price that was made the regular one', { compareAtPrice: null }, 80],
+    ['is kept by a new sale price with the same end', { price: usd(75), saleEndsAt }, 100],
+    ['is kept by a new sale price without an end', { price: usd(90) }, 100],
+    ['is canceled by a change that clears the end date', { price: usd(90), saleEndsAt: null }, 90],
+    ['does not change a price that is no longer reduced', { price: usd(100) }, 100],
+    ['does not change a price above the regular one', { price: usd(120), saleEndsAt }, 120],
+    ['does not change a price that was made the regular one', { compareAtPrice: null }, 80],
   ])('%s', (_name, edit, expected) => {
     const { machine, read, set } = setUp()
     set(0, sale)
@@ -129,11 +129,15 @@ describe('the end of a sale', () => {
     expect(machine.change(merge('lamp', {})).version).toBeUndefined()
   })
 
-  test('needs a reduction, and is not undone by an old copy of the product', () => {
-    const { read, set } = setUp()
+  test('is rejected for a variant whose price is not reduced', () => {
+    const { set } = setUp()
     expect(set(0, { ...prices(80), saleEndsAt }).result).toMatchObject({
       value: { outcomes: [{ outcome: 'rejected' }] },
     })
+  })
+
+  test('takes effect at once if a change, such as an old export, sets a sale that is already over', () => {
+    const { read, set } = setUp()
     set(9, sale)
     expect(read()).toMatchObject({ ...prices(100), saleEndsAt: null })
   })
@@ -146,7 +150,7 @@ describe('the end of a sale', () => {
     expect(items.map(({ by }) => by)).toEqual(['Sale schedule', 'test'])
   }
 
-  test('comes once, on time, after a failover and after a restore', async () => {
+  test('happens on time and exactly once, even after a failover or a restore', async () => {
     const cluster = await startCluster({ nodes: 3 })
     const endsMs = cluster.primary!.api.clusterTime.calendarMs() + 10_000
     await cluster.changeCatalog(change({ ...sale, saleEndsAt: new Date(endsMs).toISOString() }))
@@ -172,7 +176,7 @@ describe('a scheduled sale', () => {
     return { ...shop, sale }
   }
 
-  test('changes nothing before its start, and then is a sale with its end and its prior price', () => {
+  test('changes nothing before its start, and then sets the sale price, the end date and the prior price', () => {
     const { machine, read, set, sale } = schedule()
     set(1, { price: usd(110) })
     expect(read()).toMatchObject({ ...prices(110), saleEndsAt: null, scheduledSale: sale })
@@ -186,17 +190,20 @@ describe('a scheduled sale', () => {
     expect(read()).toMatchObject(prices(110))
   })
 
-  test('replaces a running sale, and is skipped if it has passed', () => {
+  test('replaces a running sale when it starts', () => {
     const running = schedule()
-    const passed = schedule()
     running.set(1, prices(70, 100))
     running.set(3, {})
     expect(running.read()).toMatchObject(prices(80, 100))
+  })
+
+  test('is skipped if its end has already passed', () => {
+    const passed = schedule()
     passed.set(5, {})
     expect(passed.read()).toMatchObject({ ...prices(100), saleEndsAt: null })
   })
 
-  test('must be a reduction, and goes when it no longer is', () => {
+  test('is rejected unless it lowers the price, and is dropped if the regular price later falls below it', () => {
     const { read, set, sale } = schedule()
     for (const wrong of [{ price: usd(100) }, { endsAt: sale.startsAt }])
       expect(set(1, { scheduledSale: { ...sale, ...wrong } }).result).toMatchObject({

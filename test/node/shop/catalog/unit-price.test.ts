@@ -38,7 +38,7 @@ test.each([
   [1e9, '100 cm per 1 ft', 304_800_000],
   [1e9, '25.4 mm per 1 in', 1e9],
   [1e9, '1 m2 per 1 ft2', 92_903_040],
-])('%i for %s is %i', (amount, text, expected) => {
+])('a price of %i for %s gives the unit price %i', (amount, text, expected) => {
   expect(computeUnitPrice(amount, measurementSchema.parse(measure(text)))).toBe(expected)
 })
 
@@ -50,11 +50,11 @@ test.each([
   ['1 g per 0.5 kg', 'referenceValue'],
   ['1 mg per 2 kg', 'referenceValue'],
   ['1 g per 1 l', 'referenceUnit'],
-])('%s is refused at %s', (text, field) => {
+])('the measurement %s is rejected with an error at the field %s', (text, field) => {
   expect(measurementSchema.safeParse(measure(text)).error?.issues).toMatchObject([{ path: [field] }])
 })
 
-test('a measurement reaches a non-voter', async () => {
+test('a variant’s unit price measurement is replicated to a non-voter', async () => {
   const unitPriceMeasurement = measure('62.5 g per 1 kg')
   const cluster = await stockedCluster(4)
   const { api } = cluster.hosts.find(({ parts }) => parts.stores.shop.replicationMode() !== 'log') as Host

@@ -59,7 +59,7 @@ function toOutcome({ result }: TestOutcome): unknown {
   return result.ok ? (result.value as CatalogChangeResult).outcomes[0] : result
 }
 
-describe('matching', () => {
+describe('matching the variants of a change to existing variants', () => {
   const parse = (text: string) => text.split(' ').map((one) => sized(...(one.split('/') as [string, string])))
   test.each([
     ['a repeated SKU by options', 'A/S A/M', 'A/M A/L A/S', 'id1 new id0'],
@@ -71,7 +71,7 @@ describe('matching', () => {
     ['the only variant with another SKU', 'A/', 'B/', 'id0'],
     ['a SKU before the lack of options', 'A/ B/M', 'B/', 'id1'],
     ['equal variants in their order', 'A/ A/', 'A/ A/ A/', 'id0 id1 new'],
-  ])('%s', (_name, before, after, expected) => {
+  ])('matches %s', (_name, before, after, expected) => {
     const variants = withIds(parse(before))
     const matches = matchVariants(parse(after), variants)
     expect(matches.map((match) => match?.id ?? 'new').join(' ')).toBe(expected)
@@ -85,7 +85,7 @@ describe('matching', () => {
   )
   const getSize = ({ options }: VariantPatch): string | undefined => options?.['Size']
 
-  test('uses each variant once, keeps a size that is unique, and recognizes an unchanged list', () => {
+  test('for any two lists, no variant is matched twice, a unique size keeps its variant, and an unchanged list matches itself', () => {
     const property = fc.property(patches, patches, (before, after) => {
       const variants = withIds(before)
       expect(matchVariants(before, variants)).toEqual(variants)
@@ -105,7 +105,7 @@ describe('matching', () => {
     fc.assert(property, { numRuns: cases(300) })
   })
 
-  test('an id outranks everything, and an unknown one is new', () => {
+  test('a variant id takes precedence over SKU and options, and an unknown id creates a new variant', () => {
     const variants = withIds([sized('A', 'S'), sized('B', 'M')])
     const after = [
       sized('B', 'M'),
@@ -116,8 +116,8 @@ describe('matching', () => {
   })
 })
 
-describe('ids', () => {
-  test('survive a merge, a replacement and another SKU, and are never given again', () => {
+describe('variant ids', () => {
+  test('stay the same through a merge, a replacement and a change of SKU, and are never reused after a deletion', () => {
     const shop = createStateMachine()
     shop.change(clog(sized('A', 'S'), sized('A', 'M'), sized('', 'L')))
     const ids = readIds(shop)
@@ -133,7 +133,7 @@ describe('ids', () => {
     expect(ids).not.toContain(readIds(shop)[0])
   })
 
-  test('differ between shops, so that one can import the export of another', () => {
+  test('differ between shops, so that one shop can import the export of another', () => {
     const one = createStateMachine()
     const other = createStateMachine()
     other.extraTimeMs = 1
@@ -145,7 +145,7 @@ describe('ids', () => {
     ).toMatchObject({ outcome: 'created' })
   })
 
-  test('the history names a variant as the merchant knows it', () => {
+  test('the change history identifies a variant by its SKU or option values instead of its id', () => {
     const shop = createStateMachine()
     const list = (amount: number) =>
       clog(sized('A', 'S', amount), sized('A', 'M'), sized('', 'L', amount), sized('B', 'XL', amount))
@@ -156,14 +156,14 @@ describe('ids', () => {
   })
 })
 
-describe('a change that names some variants', () => {
+describe('a change that lists only some of a product’s variants', () => {
   function createClog(): TestStateMachine {
     const shop = createStateMachine()
     shop.change(clog({ ...sized('S', 'S', 10), barcode: '1' }, { ...sized('M', 'M', 14), barcode: '2' }))
     return shop
   }
 
-  test('keeps the others in their places if asked to', () => {
+  test('keeps the other variants in their positions if keepsOtherVariants is set', () => {
     const shop = createClog()
     const [small, medium] = read(shop)
     const outcome = shop.change(keeping(sized('L', 'L', 19), { sku: sku('M'), price: usd(15) }))
@@ -174,7 +174,7 @@ describe('a change that names some variants', () => {
     ])
   })
 
-  test('otherwise deletes them, with their option values', () => {
+  test('by default deletes the other variants and their option values', () => {
     const shop = createClog()
     expect(toOutcome(shop.change(clog({ sku: sku('M') })))).toMatchObject({ variantsDeleted: 1 })
     expect(shop.shop.products.get(handle('clog'))?.options).toEqual([{ name: 'Size', values: ['M'] }])
@@ -184,11 +184,14 @@ describe('a change that names some variants', () => {
     [{ sku: sku('X'), price: usd(1) }, /does not identify one of the product's variants/],
     [{ ...sized('X', ''), options: { Color: 'Red' } }, /has the options Color, but/],
     [{ sku: sku('S'), compareAtPrice: { amount: 1, currency: 'EUR' } }, /is in EUR/],
-  ])('is rejected if %j does not fit', (patch, reason) => {
-    expect(inEnglish(toOutcome(createClog().change(keeping(patch))))).toMatchObject({
-      reason: expect.stringMatching(reason),
-    })
-  })
+  ])(
+    'is rejected if the variant %j is inconsistent with the product’s other variants or the shop’s currency',
+    (patch, reason) => {
+      expect(inEnglish(toOutcome(createClog().change(keeping(patch))))).toMatchObject({
+        reason: expect.stringMatching(reason),
+      })
+    },
+  )
 })
 
 describe('storage', () => {
@@ -207,7 +210,7 @@ describe('storage', () => {
     } as const,
   }
 
-  test('omits defaults', () => {
+  test('a product’s stored JSON omits the attributes that have their default values', () => {
     const shop = createStateMachine()
     shop.change(replace('clog', { variants: [variant('A', 5)] }))
     expect(shop.shop.products.text(handle('clog'))).toContain(
@@ -216,7 +219,7 @@ describe('storage', () => {
     )
   })
 
-  test('the most variants fit a change and a broadcast, with all attributes', () => {
+  test('a product with the maximum number of variants, each with all attributes, fits into one change and one broadcast', () => {
     const shop = createStateMachine()
     const patches = Array.from({ length: variantsMax }, (_, index) => ({
       ...sized('CLOG', `${index}`),
@@ -247,7 +250,7 @@ describe('storage', () => {
     expect(references).toMatchObject([{ name }])
   })
 
-  test('an order line has the id and the SKU, and the digest covers both', () => {
+  test('an order line stores both the variant’s id and its SKU, and the orders digest matches', () => {
     const shop = createStateMachine()
     shop.change(clog({ ...variant('A'), sku: null }, variant('B')))
     const lines = readIds(shop).map((id) => intentLine(id, 1, 1_000))
@@ -260,7 +263,7 @@ describe('storage', () => {
     expect(shop.shop.orders.state()).toEqual(computeOrdersDigest([order]))
   })
 
-  test('a deleted variant keeps its label, whether from the log, a broadcast or a snapshot', async () => {
+  test('a deleted variant’s SKU and title remain available, whether the node learned of the deletion from the log, a broadcast or a snapshot', async () => {
     const shop = createStateMachine()
     const created = shop.change(clog({ ...sized('A', 'S'), title: 'Small' }, sized('', 'M')))
     const ids = readIds(shop)

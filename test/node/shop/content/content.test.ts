@@ -3,7 +3,7 @@ import type { ContentPage } from '#node/shop/content/content-page.ts'
 import { legalSetting } from '#node/shop/content/legal.ts'
 import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 
-test('a legal text needs a page that exists and is not empty', async () => {
+test('a legal text such as the terms counts as missing unless its page exists and is not empty', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const { content } = cluster.hosts[0]!.api
   const setPages = (...pages: ContentPage[]) => cluster.run(content.replacePages(pages, null))
@@ -20,7 +20,7 @@ test('a legal text needs a page that exists and is not empty', async () => {
   }
 })
 
-test('a shop without rates offers the withdrawal function until it is turned off', async () => {
+test('a shop without shipping rates offers the EU withdrawal form by default, until staff turn it off', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const { content } = cluster.hosts[0]!.api
   expect(content.offersWithdrawal()).toBe(true)

@@ -57,21 +57,24 @@ const erasures: CommandBody[] = [
   { kind: 'orders.erase', orders: [order] },
 ]
 
-test.each(closings)('an open order keeps its contact until it is closed: %s', (_name, steps) => {
-  for (const erasure of erasures) {
-    const { voter, place, personal } = openShop()
-    place(1)
-    voter.run(erasure)
-    for (const step of steps) {
-      expect(personal()).toEqual(expect.arrayContaining(pending))
-      expect(voter.run(step).result.ok).toBe(true)
+test.each(closings)(
+  'an erased customer’s open order keeps its contact data until the order is closed: %s',
+  (_name, steps) => {
+    for (const erasure of erasures) {
+      const { voter, place, personal } = openShop()
+      place(1)
+      voter.run(erasure)
+      for (const step of steps) {
+        expect(personal()).toEqual(expect.arrayContaining(pending))
+        expect(voter.run(step).result.ok).toBe(true)
+      }
+      expect(personal()).toEqual([])
+      expect(voter.shop.accounts.erasedIndex()).toBe(voter.index)
     }
-    expect(personal()).toEqual([])
-    expect(voter.shop.accounts.erasedIndex()).toBe(voter.index)
-  }
-})
+  },
+)
 
-test('an order committed after its account was erased keeps its contact only if it is placed', () => {
+test('an order that is committed after its account was erased keeps its contact data if it is placed, but not if it is refused', () => {
   const { voter, place, personal } = openShop()
   voter.run({ kind: 'account.erase', user })
   place(1)
@@ -81,14 +84,14 @@ test('an order committed after its account was erased keeps its contact only if 
   expect(voter.shop.accounts.erasedIndex()).toBe(voter.index)
 })
 
-test('erases nothing if the password was changed concurrently', () => {
+test('deleting an account erases nothing if its password was changed concurrently', () => {
   const { voter, place, personal } = openShop()
   place(1)
   expect(voter.run({ kind: 'account.erase', user, previousHash: 'h0' }).result.ok).toBe(false)
   expect(personal()).toEqual([contact, 'Ring'])
 })
 
-test('erases many orders and guests in bounded batches, and misses none', () => {
+test('an account with many orders and linked guests is erased completely, in batches of bounded size', () => {
   const { voter, place } = openShop()
   const { shop } = voter
   const guests = Array.from({ length: 300 }, (_, number) => guest(number))
@@ -108,7 +111,7 @@ test('erases many orders and guests in bounded batches, and misses none', () => 
   expect(shop.erasures.since(0, 99).flatMap((erasure) => erasure.guests)).toEqual(guests)
 })
 
-test('the next command erases the order that the first one has left', () => {
+test('if an account has more orders than one command erases, the follow-up command erases the rest', () => {
   const { voter, place } = openShop()
   for (let number = 0; number <= ordersPerCommandMax; number += 1) place(number, { verdict: 'cart-changed' })
   const countLeft = (): number => voter.shop['connection'].all('SELECT 1 FROM order_contacts').length

@@ -48,7 +48,7 @@ async function read(cluster: SimulatedCluster, id: OrderId): Promise<OrderRecord
   return (await cluster.run(cluster.host('n1').api.orders.get(id))).order
 }
 
-test('staff erase exactly the account, its guests and guest orders, including on a member that is down', async () => {
+test('when staff erase an e-mail address, its account, guests and orders are erased and nothing else, even on a member that was down', async () => {
   const cluster = await stockedCluster(4, { eligible: 3 })
   const { api } = cluster.host('n1')
   const linked = cluster.guest()
@@ -80,7 +80,7 @@ test('staff erase exactly the account, its guests and guest orders, including on
   ).toBe(1)
 })
 
-test('an idle shop finishes erasing an account with many orders, and compacts a long log', async () => {
+test('an idle shop finishes erasing an account with many orders in the background, and purges its data from a long Raft log', async () => {
   const limits = { logEntriesMax: 20_000, logStepEntriesMax: 20, snapshotChunkSizeBytes: 65_536 }
   const cluster = await stockedCluster(1, { limits })
   const { api, parts } = cluster.host('n1')
@@ -96,7 +96,7 @@ test('an idle shop finishes erasing an account with many orders, and compacts a 
   await expectPurged(cluster)
 })
 
-test('a former voter drops its old rows and log, and can vote again', async () => {
+test('after an erasure, a former voter purges its leftover rows and Raft log, and can later become a voter again', async () => {
   const cluster = await stockedCluster(4)
   const { api } = cluster.primary as Host
   const user = (await cluster.run(api.users.register({ email, password }))).user.id
@@ -111,7 +111,7 @@ test('a former voter drops its old rows and log, and can vote again', async () =
   await cluster.waitFor('it votes again', () => cluster.voters().includes(former.name))
 })
 
-test('a former primary does not restart its log from its uncommitted last entry', async () => {
+test('a former primary that discards its Raft log after an erasure restarts the log from a committed entry, not from its own uncommitted last entry', async () => {
   const cluster = await stockedCluster(4)
   const former = cluster.primary as Host
   const others = cluster.hosts.filter((host) => host !== former)
@@ -137,7 +137,7 @@ test('a former primary does not restart its log from its uncommitted last entry'
   await cluster.waitFor('it votes again', () => cluster.voters().includes(former.name))
 })
 
-test('another account’s cart retains no e-mail address from a refused or delayed order', async () => {
+test('erasing an e-mail address removes it from another account’s cart, where a refused or delayed order had stored it as the contact', async () => {
   const customer = await newCustomer(2)
   const { cluster, home } = customer
   cluster.mayLog = /Orders are waiting/
@@ -163,7 +163,7 @@ test('another account’s cart retains no e-mail address from a refused or delay
   expect(cluster.quantities(user).slice(0, 2)).toEqual([3, 3])
 })
 
-test('a restore repeats recorded erasures, but keeps the contact of orders open in the backup', async () => {
+test('a restore repeats the erasures made since the backup, but an order that is open in the backup keeps its contact data until it closes', async () => {
   const cluster = await stockedCluster(1)
   const host = cluster.host('n1')
   const user = cluster.account()
@@ -178,18 +178,21 @@ test('a restore repeats recorded erasures, but keeps the contact of orders open 
   await expectPurged(restored)
 })
 
-test.each(['previous', 'current'])('erasing the %s address purges a previous address', async (which) => {
-  const cluster = await stockedCluster(3)
-  const { users, erasures } = cluster.host('n1').api
-  const { user } = await cluster.run(users.register({ email, password }))
-  const current = 'ada@example.com'
-  await cluster.run(users.changeEmail(user.id, { email: current, password }))
-  await cluster.run(erasures.erase('unknown@example.com'))
-  expect(findAddress(cluster)).toContain('n1 shop')
-  const isPrevious = which === 'previous'
-  expect(await cluster.run(erasures.erase(isPrevious ? email.toUpperCase() : current))).toMatchObject(
-    isPrevious ? { account: null, formerAccounts: [user.id] } : { account: user.id, formerAccounts: [] },
-  )
-  await expectPurged(cluster)
-  expect(await cluster.run(users.listAfter(null))).toMatchObject(isPrevious ? [{ email: current }] : [])
-})
+test.each(['previous', 'current'])(
+  'after an account changed its e-mail address, erasing the %s address purges the old address from all files',
+  async (which) => {
+    const cluster = await stockedCluster(3)
+    const { users, erasures } = cluster.host('n1').api
+    const { user } = await cluster.run(users.register({ email, password }))
+    const current = 'ada@example.com'
+    await cluster.run(users.changeEmail(user.id, { email: current, password }))
+    await cluster.run(erasures.erase('unknown@example.com'))
+    expect(findAddress(cluster)).toContain('n1 shop')
+    const isPrevious = which === 'previous'
+    expect(await cluster.run(erasures.erase(isPrevious ? email.toUpperCase() : current))).toMatchObject(
+      isPrevious ? { account: null, formerAccounts: [user.id] } : { account: user.id, formerAccounts: [] },
+    )
+    await expectPurged(cluster)
+    expect(await cluster.run(users.listAfter(null))).toMatchObject(isPrevious ? [{ email: current }] : [])
+  },
+)

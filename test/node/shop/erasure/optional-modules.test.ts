@@ -47,12 +47,12 @@ async function listModulesWithText(cluster: SimulatedCluster): Promise<string[]>
   return Object.keys(writers).filter((name) => files.some((bytes) => bytes.includes(`Ada in ${name}`)))
 }
 
-test('this test knows every optional module', () => {
+test('the erasure test below covers every optional module', () => {
   const optional = application.modules.slice(essentialModules.length)
   expect(optional.map(({ name }) => name)).toEqual(Object.keys(writers))
 })
 
-test('an erasure leaves no text of an optional module, also not in a shop restored from an earlier backup', async () => {
+test('an erasure removes a person’s data from every optional module, also in a shop that is restored from an earlier backup', async () => {
   const cluster = await stockedCluster(1)
   const { api, stores } = cluster.primary!
   for (const [name, write] of Object.entries(writers))

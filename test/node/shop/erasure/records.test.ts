@@ -40,7 +40,7 @@ async function findAfterPurge(cluster: SimulatedCluster, text = email): Promise<
     .map(({ name }) => name)
 }
 
-test('they leave every file, also of a non-voter that lags, and of a restored backup', async () => {
+test('erased personal records are purged from every database file, including those of a lagging non-voter and of a restored backup', async () => {
   const since = vi.spyOn(RecordsTable.prototype, 'since')
   onTestFinished(() => since.mockRestore())
   const cluster = await stockedCluster(2, { eligible: 1 })
@@ -69,7 +69,7 @@ test('they leave every file, also of a non-voter that lags, and of a restored ba
   }
 })
 
-test('a deleted record leaves the files with the next erasure or day, and its successor stays', async () => {
+test('a deleted personal record is purged from the files by the next erasure or within a day, and a newer record in its slot is kept', async () => {
   const cluster = await stockedCluster(1)
   const {
     api,
@@ -90,7 +90,7 @@ test('a deleted record leaves the files with the next erasure or day, and its su
   expect(await findAfterPurge(cluster, 'bob@example.org')).toEqual([])
 })
 
-test('deleting an account erases the records of its address only if that is verified', async () => {
+test('deleting an account erases the personal records of its e-mail address only if the address is verified', async () => {
   const cluster = await stockedCluster(1)
   const { api, stores } = cluster.primary!
   const password = 'correct horse'

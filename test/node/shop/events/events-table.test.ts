@@ -21,7 +21,7 @@ const listEvents = ({ shop }: TestStateMachine): unknown[] =>
     .after(0, 99)
     .map(({ number, type, subject, subjectVersion }) => [number, type, subject, subjectVersion])
 
-test('a new shop’s feed starts with shop.opened, and has one event per changed product', () => {
+test('a new shop’s event feed starts with shop.opened, and gets one event per changed product', () => {
   const voter = createStateMachine()
   voter.change(replace('lamp'), replace('desk'))
   voter.change(replace('lamp', { variants: [variant('lamp-sku', 900)] }), remove('desk'))
@@ -34,7 +34,7 @@ test('a new shop’s feed starts with shop.opened, and has one event per changed
   ])
 })
 
-test('an account has events for what changed, and none for a logout or an unknown account', () => {
+test('each change to an account adds one event, but a logout or a password reset for an unknown account adds none', () => {
   const voter = createStateMachine()
   const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
   voter.run({ kind: 'account.create', account })
@@ -53,7 +53,7 @@ test('an account has events for what changed, and none for a logout or an unknow
   ])
 })
 
-test('a node does not start if a module can append a type that none declares', () => {
+test('a node refuses to start if a module can append an event type that no module declares', () => {
   const reviews = defineModule({
     name: 'reviews',
     needs: [eventsModule],

@@ -33,7 +33,7 @@ async function order(cluster: SimulatedCluster, user: UserId, key: string): Prom
   return (await cluster.run(api.orders.place(user, request))).order.id
 }
 
-test('an order event names the transition, and a new tracking number is not a second shipment', async () => {
+test('each change of an order adds an event of the matching type, and a new tracking number is order.changed rather than a second order.shipped', async () => {
   const cluster = await stockedCluster(3)
   const { api } = cluster.hosts[0] as Host
   const start = await cluster.run(api.feed.read({ after: 'latest', types: [], limit: 1 }))
@@ -55,7 +55,7 @@ test('an order event names the transition, and a new tracking number is not a se
   ])
 })
 
-test('any node serves order, account and product events, with orders as of the event', async () => {
+test('any node serves the order, account and product events, and each order event shows the order as it was at that time', async () => {
   const cluster = await stockedCluster(5, { eligible: 3 })
   const { api } = cluster.hosts[4] as Host
   const start = await cluster.run(api.feed.read({ after: 'latest', types: [], limit: 1 }))
@@ -95,7 +95,7 @@ test('any node serves order, account and product events, with orders as of the e
   expect(JSON.stringify(after)).not.toMatch(/Ada|ada@example/)
 })
 
-test('a reader that switches nodes sees one event order across failovers', async () => {
+test('a client that reads the feed from different nodes during failovers gets every event once and in the same order', async () => {
   const cluster = await stockedCluster(3)
   const guests = [cluster.guest(), cluster.guest()] as const
   const placed: string[] = []
@@ -119,7 +119,7 @@ test('a reader that switches nodes sees one event order across failovers', async
   expect(new Set(rows).size).toBe(1)
 })
 
-test('rejects a cursor that has expired or is from another shop', async () => {
+test('the feed rejects a cursor that has expired or is from another shop', async () => {
   const cluster = await stockedCluster(1)
   const { stores, api } = cluster.hosts[0] as Host
   // The feed retains two million events, so this expires the first.
@@ -132,7 +132,7 @@ test('rejects a cursor that has expired or is from another shop', async () => {
   await expect(read((newest ?? 0) + 1)).rejects.toMatchObject({ code: 'other-timeline', data: { newest } })
 })
 
-test('numbers skipped by a restore do not count toward the retention limit', () => {
+test('event numbers that a restore skipped do not count toward the feed’s retention limit', () => {
   const { shop } = createStateMachine()
   shop.transaction((tables) => {
     const { events } = tables
@@ -147,7 +147,7 @@ test('numbers skipped by a restore do not count toward the retention limit', () 
   })
 })
 
-test('a page ends near a megabyte, however long the histories of its orders are', async () => {
+test('a page of the feed ends at about a megabyte, even if its orders have long histories', async () => {
   const cluster = await stockedCluster(1)
   const { api } = cluster.hosts[0] as Host
   const id = await order(cluster, cluster.guest(), 'key')

@@ -83,7 +83,7 @@ function due(queue: DeliveryQueue, nowMs: number): number[] {
   return found
 }
 
-test('sends one event per subject at a time, with limited concurrency', () => {
+test('a delivery queue sends the events of one subject (such as an order) one at a time, and limits its total concurrency', () => {
   const queue = createQueue('abacab')
   expect(due(queue, 0)).toEqual([1, 2, 4])
   queue.recordOutcome(1, 'accepted', 10, 0)
@@ -91,7 +91,7 @@ test('sends one event per subject at a time, with limited concurrency', () => {
   expect(due(createQueue('abcdefghijkl'), 0)).toHaveLength(connectionsMax)
 })
 
-test('a rejected event backs off without blocking other subjects', () => {
+test('a rejected event is retried with backoff, and does not block the events of other subjects', () => {
   const queue = createQueue('aab')
   const waits: number[] = []
   expect(due(queue, 1)).toEqual([1, 3])
@@ -106,7 +106,7 @@ test('a rejected event backs off without blocking other subjects', () => {
   expect(waits.at(-1)).toBe(3_600_000)
 })
 
-test('after concurrent timeouts, probes the receiver after a second with one new event and one retry', () => {
+test('after all attempts in flight time out, the queue waits a second and then sends only one new event and one retry', () => {
   const queue = createQueue('abcdefghijkl')
   const sent = due(queue, 0)
   for (const number of sent) queue.recordOutcome(number, 'unavailable', 5, 1)
@@ -128,7 +128,7 @@ test('an event that always times out does not block the others', () => {
   expect(new Set(accepted)).toEqual(new Set([2, 3, 4, 5, 6]))
 })
 
-test('a new primary resumes the active and the deferred events without extending their retry window', () => {
+test('a new primary resumes the events that were in flight or awaiting a retry, without extending their retry window', () => {
   const feed = new Feed('abcda')
   const queue = feed.fill(feed.resume())
   due(queue, 1)
@@ -145,7 +145,7 @@ test('a new primary resumes the active and the deferred events without extending
   expect(next.progress()).toMatchObject({ cursor: 5, deferredCount: 0, dropped: [{ event: 1 }] })
 })
 
-test('a checkpoint not based on the last changes nothing, and a new run deletes the old rows', () => {
+test('a delivery checkpoint with an outdated revision is ignored, and one that starts a new run deletes the old run’s deferred events', () => {
   const feed = new Feed('aa')
   feed.checkpoint(feed.fill(feed.resume()))
   const rows = feed.table.deferredRows(initialProgress)
@@ -165,12 +165,12 @@ function findDropTimeMs(outcome: DeliveryOutcome): number | null {
   return null
 }
 
-test('no e-mail is dropped in an outage, and only after two weeks while all are rejected', () => {
+test('an e-mail is never dropped while the server is down, is dropped after two weeks if the server rejects all e-mails, and after three days if it is rate-limited', () => {
   const times = (['unavailable', 'rejected', 'held'] as const).map(findDropTimeMs)
   expect(times).toEqual([null, longRetryWindowMs, retryWindowMs])
 })
 
-test('an e-mail is dropped after three days of rejections of its own, not of an outage', () => {
+test('an e-mail is dropped after the server has rejected it for three days, not counting an earlier outage', () => {
   const queue = createQueue('a', mailPolicy)
   const attempt = (outcome: DeliveryOutcome, nowMs: number) =>
     queue.recordOutcome(queue.next(nowMs)!, outcome, nowMs, 0)
@@ -183,7 +183,7 @@ test('an e-mail is dropped after three days of rejections of its own, not of an 
   expect(queue.progress()).toMatchObject({ deferredCount: 0, failingSinceMs: 0, dropped: [{ event: 1 }] })
 })
 
-test('an event without an e-mail does not end an outage', () => {
+test('skipping an event that has no e-mail does not count as the SMTP server having recovered', () => {
   const queue = createQueue('ab', mailPolicy)
   due(queue, 1)
   queue.recordOutcome(1, 'unavailable', 1, 0)
@@ -192,17 +192,20 @@ test('an event without an e-mail does not end an outage', () => {
   expect(due(queue, 2)).toEqual([])
 })
 
-test.each(policies)('%s that wait for an earlier one leave capacity for other subjects', (_name, policy) => {
-  const queue = createQueue('a'.repeat(20), policy)
-  expect(due(queue, 1)).toEqual([1])
-  expect(queue.capacity).toEqual(2 * policy.connectionsMax)
-})
+test.each(policies)(
+  '%s that wait behind an earlier event of the same subject do not use up the queue’s capacity for other subjects',
+  (_name, policy) => {
+    const queue = createQueue('a'.repeat(20), policy)
+    expect(due(queue, 1)).toEqual([1])
+    expect(queue.capacity).toEqual(2 * policy.connectionsMax)
+  },
+)
 
 test('a password reset does not wait for a deferred e-mail about the same account', () => {
   expect(due(createQueue('aa', mailPolicy, 'account.password-forgotten'), 1)).toEqual([1, 2])
 })
 
-test('queuing a rejected event again ends its backoff, and so does a new event of its subject', () => {
+test('a rejected event is retried at once if it is queued again, or if a new event about the same subject arrives', () => {
   const queue = createQueue('a', mailPolicy)
   const event = { number: 1, subject: 'a', type: 'order.placed' }
   due(queue, 1)
@@ -226,7 +229,7 @@ const floods = [
 ] as const
 
 test.each(policies.flatMap(([name, policy]) => floods.map((flood) => [name, ...flood, policy] as const)))(
-  '%s: an event behind %i that are %s after %i s is sent within %i s, and checkpoints stay small',
+  '%s: behind %i events whose attempts are %s after %i s, a new event is still sent within %i s, and checkpoints stay small',
   (_name, count, outcome, durationSeconds, limitSeconds, policy) => {
     const feed = new Feed(distinct(count + 1), policy)
     const queue = feed.resume()
@@ -247,7 +250,7 @@ test.each(policies.flatMap(([name, policy]) => floods.map((flood) => [name, ...f
   },
 )
 
-test('without checkpoints, a queue stops before it has more changes than one can hold', () => {
+test('if no checkpoint is saved, the queue stops sending before it has more changes than fit into one checkpoint', () => {
   const feed = new Feed(distinct(500))
   const queue = feed.resume()
   for (let turn = 0; turn < 100; turn += 1)

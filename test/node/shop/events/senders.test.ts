@@ -82,7 +82,7 @@ async function startSale({ cluster, primary }: Awaited<ReturnType<typeof openSho
   return peaks
 }
 
-test('all other members share a sale, within the connections of the SMTP server', async () => {
+test('the e-mails of a burst of orders are spread over all members other than the primary, within the SMTP connection limit', async () => {
   const shop = await openShop(6)
   const peaks = await startSale(shop)
   await shop.cluster.waitFor('all have arrived', () => shop.mails.length === 72)
@@ -90,7 +90,7 @@ test('all other members share a sale, within the connections of the SMTP server'
   expect(peaks.values().reduce((sum, peak) => sum + peak)).toBe(smtpConnections.standard)
 })
 
-test('a limit that the SMTP URL sets also holds for slow e-mails', async () => {
+test('a connection limit set in the SMTP URL is respected even if e-mails are slow', async () => {
   const { cluster, primary } = await openShop(3, 3)
   let startedCount = 0
   for (const host of cluster.up) host.composeMail = () => new Promise(() => void (startedCount += 1))
@@ -99,7 +99,7 @@ test('a limit that the SMTP URL sets also holds for slow e-mails', async () => {
   expect(startedCount).toBe(3)
 })
 
-test('a password reset does not wait behind a sale', async () => {
+test('a password reset e-mail does not wait behind the e-mails of a burst of orders', async () => {
   const shop = await openShop(3)
   const { cluster, primary, mails } = shop
   await cluster.run(primary.api.users.register({ email: 'ada@sim.test', password: 'correct horse' }))
@@ -123,29 +123,32 @@ test.for([
   { fault: 'killed', step: 'has its permit', meanwhile: 2 },
   { fault: 'paused', step: 'has its permit', meanwhile: 0 },
   { fault: 'cut off', step: 'has its permit', meanwhile: 1 },
-] as const)('a sender that is $fault while it $step loses and reorders nothing', async (given) => {
-  const { cluster, primary, others, mails } = await openShop(3)
-  interceptOnce(others, given.step, (host) => faults[given.fault](cluster, host))
-  const id = await order(cluster, primary)
-  await cluster.run(primary.api.orders.change(id, { to: 'paid', reference: 'p' }))
-  await cluster.runFor(6_000)
-  const listOwn = () => mails.filter(({ to }) => to === 'ada@sim.test')
-  expect(listOwn()).toHaveLength(given.meanwhile)
-  await order(cluster, primary, 'other@sim.test')
-  await cluster.runFor(500)
-  expect(mails.some(({ to }) => to === 'other@sim.test')).toBe(true)
-  cluster.network.heal()
-  for (const host of others) cluster.network.resume(host.id)
-  await cluster.until(() => listOwn().some(({ subject }) => subject.startsWith('order.paid')), 90_000)
-  await cluster.runFor(1_000)
-  const types = listOwn().map(({ subject }) => subject.split(' ')[0])
-  expect(types.join()).toMatch(
-    given.step === 'renders' ? /^order.placed,order.paid$/ : /^(order.placed,)+order.paid$/,
-  )
-  expect(new Set(listOwn().map(({ messageId }) => messageId)).size).toBe(2)
-})
+] as const)(
+  'if the member that sends an e-mail is $fault while it $step, no e-mail is lost or reordered',
+  async (given) => {
+    const { cluster, primary, others, mails } = await openShop(3)
+    interceptOnce(others, given.step, (host) => faults[given.fault](cluster, host))
+    const id = await order(cluster, primary)
+    await cluster.run(primary.api.orders.change(id, { to: 'paid', reference: 'p' }))
+    await cluster.runFor(6_000)
+    const listOwn = () => mails.filter(({ to }) => to === 'ada@sim.test')
+    expect(listOwn()).toHaveLength(given.meanwhile)
+    await order(cluster, primary, 'other@sim.test')
+    await cluster.runFor(500)
+    expect(mails.some(({ to }) => to === 'other@sim.test')).toBe(true)
+    cluster.network.heal()
+    for (const host of others) cluster.network.resume(host.id)
+    await cluster.until(() => listOwn().some(({ subject }) => subject.startsWith('order.paid')), 90_000)
+    await cluster.runFor(1_000)
+    const types = listOwn().map(({ subject }) => subject.split(' ')[0])
+    expect(types.join()).toMatch(
+      given.step === 'renders' ? /^order.placed,order.paid$/ : /^(order.placed,)+order.paid$/,
+    )
+    expect(new Set(listOwn().map(({ messageId }) => messageId)).size).toBe(2)
+  },
+)
 
-test('a webhook request whose sender stays cut off is repeated by another, before the next', async () => {
+test('if the member that sends a webhook request stays cut off, another member repeats the request before the order’s next event is sent', async () => {
   const cluster = await stockedCluster(3)
   const primary = cluster.primary!
   const receiver = new WebhookReceiver(cluster, cluster.random.fork('receiver'))
@@ -158,7 +161,7 @@ test('a webhook request whose sender stays cut off is repeated by another, befor
   expect(types).toEqual(['order.placed', 'order.placed', 'order.paid'])
 })
 
-test('what was rendered before an erasure is not sent after it', async () => {
+test('an e-mail is not sent if its recipient is erased while it is being rendered', async () => {
   const { cluster, primary, others, mails } = await openShop(3)
   await cluster.run(primary.api.users.register({ email: 'ada@sim.test', password: 'correct horse' }))
   interceptOnce(others, 'renders', () => void primary.api.erasures.erase('ada@sim.test'), 2_000)
@@ -168,7 +171,7 @@ test('what was rendered before an erasure is not sent after it', async () => {
   expect(mails).toEqual([])
 })
 
-test('what was rendered before staff discarded it is not sent', async () => {
+test('an e-mail is not sent if staff discard the waiting e-mails while it is being rendered', async () => {
   const { cluster, primary, others, mails } = await openShop(3)
   const discard = () => void primary.api.mail.discard()
   interceptOnce(others, 'renders', discard, 2_000)
@@ -177,7 +180,7 @@ test('what was rendered before staff discarded it is not sent', async () => {
   expect(mails).toEqual([])
 })
 
-test('a primary that has lost its lease permits nothing', async () => {
+test('a primary that has lost its lease does not permit a sender to transmit, so the e-mail is not sent twice', async () => {
   const { cluster, primary, mails } = await openShop(5)
   const isolate = ({ id }: Host) => {
     const rest = cluster.up.map((host) => host.id).filter((other) => other !== id && other !== primary.id)
@@ -189,7 +192,7 @@ test('a primary that has lost its lease permits nothing', async () => {
   expect(mails).toHaveLength(1)
 })
 
-test('members that can’t send are avoided, and the primary sends if no other can', async () => {
+test('members that can’t send e-mail are avoided, and the primary sends it if no other member can', async () => {
   const { cluster, primary, others, mails } = await openShop(3)
   const [without, broken] = others as [Host, Host]
   cluster.network.hasSmtp = (node) => node !== without.name
@@ -217,7 +220,7 @@ function refuseHosts(cluster: SimulatedCluster, isRefused: (name: string) => boo
 }
 
 test.for(['554 5.7.1 relay access denied', '550 Administrative prohibition', '421 go away'])(
-  'e-mails go out if only the primary does not get “%s”',
+  'e-mails are delivered through the primary if the SMTP server refuses all other members with “%s”',
   async (reply) => {
     const { cluster, primary, mails } = await openShop(4)
     refuseHosts(cluster, (name) => name !== primary.name, reply)
@@ -229,7 +232,7 @@ test.for(['554 5.7.1 relay access denied', '550 Administrative prohibition', '42
   },
 )
 
-test('retries that are minutes apart still reach every member', () => {
+test('the retries of an e-mail rotate through all members, even if they are minutes apart', () => {
   const [primary, ...others] = ['n1', 'n2', 'n3'] as MemberId[] as [MemberId, ...MemberId[]]
   const choice = new SenderChoice()
   const chosen = Array.from({ length: 12 }, (_, turn) => {
@@ -240,7 +243,7 @@ test('retries that are minutes apart still reach every member', () => {
   expect(chosen.slice(-3)).toEqual(['n2', 'n3', 'n1'])
 })
 
-test('a member that gets an SMTP server ends the backoff at the primary', async () => {
+test('when a member gets an SMTP server, the primary retries the waiting e-mails without waiting for their backoff', async () => {
   const { cluster, primary, others, mails } = await openShop(2)
   cluster.network.hasSmtp = () => false
   await order(cluster, primary)
@@ -250,7 +253,7 @@ test('a member that gets an SMTP server ends the backoff at the primary', async 
   expect(mails).toHaveLength(2)
 })
 
-test('a sender that stops gracefully repeats no e-mail', async () => {
+test('a member that shuts down gracefully while it is sending causes no duplicate e-mail', async () => {
   const { cluster, primary, others, mails } = await openShop(3)
   refuseHosts(cluster, () => false, '')
   cluster.network.mailServer.refuse = ({ senderName }) => {

@@ -19,7 +19,7 @@ const createRangeReader =
   async (start, sizeBytes) =>
     bytes.subarray(start, start + sizeBytes)
 
-test('the smallest size that is wide enough is read, or else the largest', async () => {
+test('reading an image returns the smallest resolution that is wide enough, or else the largest', async () => {
   const widthFor = async (width: number): Promise<unknown> => {
     const found = await readSize(name, width, createRangeReader(file))
     return found && [found.width, found.height, found.bytes.byteLength]
@@ -31,7 +31,7 @@ test('the smallest size that is wide enough is read, or else the largest', async
   expect(await readSize(name, 1, async () => null)).toBeNull()
 })
 
-test('a usual photo takes one read, and a larger one two, of which the second is verified too', async () => {
+test('a small resolution of an image takes one disk read, and a large one takes a second read, whose hash is verified too', async () => {
   const photo = encodeImageFile([
     { width: 320, height: 320, bytes: Buffer.alloc(20_000, 1) },
     { width: 2048, height: 2048, bytes: Buffer.alloc(500_000, 2) },
@@ -45,7 +45,7 @@ test('a usual photo takes one read, and a larger one two, of which the second is
   expect(await readSize(photo.name, 2048, read)).toBeNull()
 })
 
-test('rejects a modified, truncated or extended file', async () => {
+test('an image file is rejected if it is modified, truncated or extended', async () => {
   expect(isValidImageFile(name, file)).toBe(true)
   expect(computeImageName(file)).toEqual(name)
   for (const at of [0, 5, 200, file.byteLength - 1]) {
@@ -63,7 +63,7 @@ test('rejects a modified, truncated or extended file', async () => {
   expect(await readSize(name, 640, createRangeReader(damaged))).toBeNull()
 })
 
-test('an image URL encodes name and size, and is found in a product’s JSON', () => {
+test('an image URL encodes the image’s name and size, and can be found in a product’s JSON', () => {
   const address = { name, width: 640, height: 320 }
   const src = formatImageUrl(address)
   expect(parseImageUrl(src)).toEqual(address)

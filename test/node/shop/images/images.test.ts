@@ -39,15 +39,18 @@ test('an image survives the crash of the node that acknowledged it', async () =>
   }
 })
 
-test.each(['the receiving node', 'a replica'])('an upload waits for the write of %s', async (who) => {
-  const cluster = await stockedCluster(3)
-  const [first, ...others] = cluster.hosts as [Host, ...Host[]]
-  const slow = who === 'a replica' ? others : [first]
-  for (const host of slow) slowDownImages(host, 200)
-  const { name, acks } = await cluster.run(first.api.images.add(createSizes(1)))
-  expect(acks).toBe(2)
-  expect(slow.some(({ images }) => images.files.has(name))).toBe(true)
-})
+test.each(['the receiving node', 'a replica'])(
+  'an image upload responds only after %s has written the file',
+  async (who) => {
+    const cluster = await stockedCluster(3)
+    const [first, ...others] = cluster.hosts as [Host, ...Host[]]
+    const slow = who === 'a replica' ? others : [first]
+    for (const host of slow) slowDownImages(host, 200)
+    const { name, acks } = await cluster.run(first.api.images.add(createSizes(1)))
+    expect(acks).toBe(2)
+    expect(slow.some(({ images }) => images.files.has(name))).toBe(true)
+  },
+)
 
 test('the upload result reports when there is only one replica', async () => {
   const cluster = await stockedCluster(3)
@@ -56,7 +59,7 @@ test('the upload result reports when there is only one replica', async () => {
   expect(await cluster.run(first.api.images.add(createSizes(1)))).toMatchObject({ acks: 1, wanted: 2 })
 })
 
-test('the second replica is placed in another zone', async () => {
+test('an uploaded image’s second replica is placed in another zone', async () => {
   const cluster = await stockedCluster(5, { zones: 'aaaab' })
   const { name } = await cluster.run((cluster.hosts[0] as Host).api.images.add(createSizes(1)))
   expect(holders(cluster, name)).toEqual(['n1', 'n5'])
@@ -128,7 +131,7 @@ test('a corrupt image is fetched again, and a file with a wrong hash is rejected
   expect(await cluster.run(second.api.images.size('0'.repeat(32) as ImageName, 160))).toBeNull()
 })
 
-test('an image is deleted after 90 days without a reference', async () => {
+test('an image is deleted after nothing has referred to it for 90 days', async () => {
   const cluster = await stockedCluster(1)
   const [host] = cluster.hosts as [Host]
   const named = await cluster.run(host.api.images.add(createSizes(1)))

@@ -61,7 +61,7 @@ async function addSlowNode(cluster: SimulatedCluster, writeMs: number): Promise<
   return host
 }
 
-test('a move to three new machines keeps all images, also those that no product refers to', async () => {
+test('replacing all three nodes one by one keeps all images, including those that no product refers to', async () => {
   const cluster = await stockedCluster(3)
   const old = [...cluster.hosts]
   await refer(cluster, (await upload(cluster, old[0] as Host, 300)).slice(0, 5))
@@ -80,7 +80,7 @@ test('a move to three new machines keeps all images, also those that no product 
   }
 })
 
-test('a new member reports a backlog until it has listed the images of its peers', async () => {
+test('a new member reports that it is behind until it has fetched the image lists of its peers', async () => {
   const cluster = await stockedCluster(3)
   await upload(cluster, cluster.host('n1'), 5)
   await waitUntilCopied(cluster, 5)
@@ -97,7 +97,7 @@ test('a new member reports a backlog until it has listed the images of its peers
   expect(added.images.files.size).toBe(5)
 })
 
-test('a removal is rejected, with progress, until the other members have the images', async () => {
+test('removing a member is refused, with a progress report, until the other members have all its images', async () => {
   const cluster = await stockedCluster(3)
   const [first, second] = cluster.hosts as Three
   await upload(cluster, first, 60)
@@ -120,7 +120,7 @@ test('a removal is rejected, with progress, until the other members have the ima
   await expect(upload(cluster, first, 1)).rejects.toMatchObject({ code: 'no-primary' })
 })
 
-test('steady uploads block neither a healthy status nor a removal', async () => {
+test('continuous image uploads prevent neither a healthy status nor the removal of a member', async () => {
   const cluster = await stockedCluster(4)
   const [first, second] = cluster.hosts as Three
   for (const host of cluster.hosts) slowDownImages(host, 20)
@@ -134,7 +134,7 @@ test('steady uploads block neither a healthy status nor a removal', async () => 
 })
 
 test.each([1, 2])(
-  'no upload that a member acknowledges during its removal is lost (--cart-acks %i)',
+  'an image upload that a member acknowledges while it is being removed is not lost (--cart-acks %i)',
   async (cartAcks) => {
     const cluster = await stockedCluster(4, { nodeConfig: { cartAcks } })
     const [first, leaving] = cluster.hosts as Three
@@ -155,7 +155,7 @@ test.each([1, 2])(
   },
 )
 
-test('a catalog change without new images causes no backlog', async () => {
+test('a catalog change without new images does not make a node report an image backlog', async () => {
   const cluster = await stockedCluster(1)
   const first = cluster.host('n1')
   await waitUntilHealthy(cluster)
@@ -177,7 +177,7 @@ test('a single node is healthy again once its lost image is uploaded again', asy
   expect(await cluster.until(() => readStatus(first) === 'The cluster is healthy.')).toBe(true)
 })
 
-test('the check for deleted files yields to the event loop', async () => {
+test('the check for externally deleted image files yields to the event loop', async () => {
   const imageStorage = new MemoryImageStorage()
   for (let index = 0; index < 10_000; index += 1)
     imageStorage.files.set(String(index) as ImageName, { file: new Uint8Array(), neededAtMs: 0 })
@@ -197,7 +197,7 @@ test('the check for deleted files yields to the event loop', async () => {
   expect(Math.max(...lostByTurn)).toBeLessThanOrEqual(2_000)
 })
 
-test('a removal detects image files that were just deleted from other members’ disks', async () => {
+test('removing a member detects image files that were just deleted from the other members’ disks', async () => {
   const cluster = await stockedCluster(3)
   const [first, ...others] = cluster.hosts as Three
   await upload(cluster, first, 3)
@@ -232,7 +232,7 @@ test('removing a dead member needs confirmation only if it may have the last cop
   await waitUntilCopied(cluster, 2)
 })
 
-test('a lost image shows in status and backups until its product changes; it blocks no removal', async () => {
+test('an image that no member has is reported in the status and in backups until no product refers to it, but does not block removing a member', async () => {
   const cluster = await stockedCluster(4)
   const [first, second] = cluster.hosts as Three
   await upload(cluster, first, 2)
@@ -250,7 +250,7 @@ test('a lost image shows in status and backups until its product changes; it blo
   await waitUntilHealthy(cluster)
 })
 
-test('the scrubber replaces a file that was corrupted while the node was down', async () => {
+test('the scrubber replaces an image file that was corrupted while the node was down', async () => {
   const cluster = await stockedCluster(3)
   const [first, second] = cluster.hosts as Three
   const [name] = (await upload(cluster, first, 1)) as [ImageName]
@@ -281,6 +281,6 @@ test.each([
   ['shrinks when responses queue', [200, 400, 600, 1_000], 1_000, 1],
   ['bounds the bytes under way', [10, 10, 10, 10], 4 * 1024 * 1024, 3],
   ['starts again after a round without a response', [], 0, 1],
-])('the fetch window %s', (_name, durationsMs, sizeBytes, expected) => {
+])('the number of concurrent image fetches %s', (_name, durationsMs, sizeBytes, expected) => {
   expect(nextWindow(durationsMs.map((durationMs) => ({ durationMs, sizeBytes })))).toBe(expected)
 })

@@ -23,14 +23,14 @@ async function start(nodes: number) {
   return { cluster, first: cluster.host('n1'), far, received }
 }
 
-test('an upload waits for its second copy, which crosses the link once', async () => {
+test('over a slow link, an upload waits for its second replica, and the image is transferred only once', async () => {
   const { cluster, first, received } = await start(2)
   expect(await cluster.run(first.api.images.add(sizes))).toMatchObject({ acks: 2 })
   // Base64 adds a third.
   expect(received.bytes).toBeLessThan(1.5 * sizeBytes)
 })
 
-test('a download continues at another member when its source dies', async () => {
+test('an image download resumes from another member when its source dies', async () => {
   const { cluster, first, far, received } = await start(3)
   far.kill()
   const { name } = await cluster.run(first.api.images.add(sizes))
@@ -41,11 +41,14 @@ test('a download continues at another member when its source dies', async () => 
   expect(received.bytes).toBeLessThan(1.6 * sizeBytes)
 })
 
-test.for(['request', 'response'])('a large %s on the bulk lane outlasts its timeout', async (large) => {
-  const { cluster, first, far } = await start(2)
-  const { name } = await cluster.run(first.api.images.add(sizes))
-  const filler = '.'.repeat(large === 'request' ? 400_000 : 0)
-  const request = { name, offset: 0, sizeBytesMax: large === 'response' ? 300_000 : 1, filler }
-  const response = far.parts.rpc.request(first.id, imageGetRpc, request, { timeoutMs: 2_000, lane: 'bulk' })
-  expect((await cluster.run(response)).bytes).not.toBeNull()
-})
+test.for(['request', 'response'])(
+  'a large %s on the bulk stream completes even if its transfer over a slow link takes longer than the RPC timeout',
+  async (large) => {
+    const { cluster, first, far } = await start(2)
+    const { name } = await cluster.run(first.api.images.add(sizes))
+    const filler = '.'.repeat(large === 'request' ? 400_000 : 0)
+    const request = { name, offset: 0, sizeBytesMax: large === 'response' ? 300_000 : 1, filler }
+    const response = far.parts.rpc.request(first.id, imageGetRpc, request, { timeoutMs: 2_000, lane: 'bulk' })
+    expect((await cluster.run(response)).bytes).not.toBeNull()
+  },
+)

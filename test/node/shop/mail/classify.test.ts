@@ -21,6 +21,9 @@ test.each([
   ['sender', '550 Sender address is not allowed', 'sender'],
   ['login', '535 5.7.8 Authentication failed', 'login'],
   ['login', '454 4.7.0 Temporary authentication failure', 'connection'],
-] as const)('at the %s, “%s” is the problem %s', (failedAt, text, problem) => {
-  expect(classifyResponse({ failedAt, status: Number(text.slice(0, 3)), text })).toBe(problem)
-})
+] as const)(
+  'a failure at the SMTP step %s with the reply “%s” is classified as the problem %s',
+  (failedAt, text, problem) => {
+    expect(classifyResponse({ failedAt, status: Number(text.slice(0, 3)), text })).toBe(problem)
+  },
+)

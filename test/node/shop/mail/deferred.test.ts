@@ -7,7 +7,7 @@ import type { Host } from '#test/sim/machines/host.ts'
 import type { Sku } from '#util/ids.ts'
 import { addresses, first, order, received, status, switchOn } from './mailing-cluster.ts'
 
-test('hundreds of deferred e-mails delay no other, outlast a failover, and are given up after three days', async () => {
+test('hundreds of e-mails that the SMTP server defers delay no other e-mail, survive a failover, and are dropped after three days', async () => {
   const cluster = await switchOn(await stockedCluster(3))
   const { mailServer } = cluster.network
   // Otherwise some of the merchant's copies are held, and given up too.

@@ -3,7 +3,7 @@ import { MailLimiter } from '#node/shop/mail/limiter.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import { dayMs, hourMs } from '#util/durations.ts'
 
-test('by default, a mailbox gets 10 e-mails in its window, and all together 100 in an hour', () => {
+test('by default, the limiter allows 10 e-mails per mailbox in its window, and 100 per hour in total', () => {
   const limiter = new MailLimiter(dayMs)
   const send = (nowMs: number, toAddress: (index: number) => string): number =>
     Array.from({ length: 120 }, (_, index) => toAddress(index)).filter((to) =>
@@ -19,7 +19,7 @@ test('by default, a mailbox gets 10 e-mails in its window, and all together 100 
   expect(send(dayMs, toOne)).toBe(10)
 })
 
-test('beyond the hourly limit, as many clients again get one e-mail each', () => {
+test('once the hourly limit of 100 e-mails is reached, up to 100 other clients can each still cause one e-mail', () => {
   const limiter = new MailLimiter(dayMs)
   let id = 0
   const send = (nowMs: number, toClient: (index: number) => string): number =>

@@ -13,7 +13,7 @@ import { composePlainMail } from '#test/sim/machines/mail-server.ts'
 import type { OrderId } from '#util/ids.ts'
 import { addresses, first, order, received, status, switchOn } from './mailing-cluster.ts'
 
-test('switching SMTP on sends no old e-mail, which can still be previewed', async () => {
+test('switching e-mail on sends nothing for earlier orders, but their e-mails can still be previewed', async () => {
   const cluster = await stockedCluster(1)
   const old = await order(cluster)
   await switchOn(cluster)
@@ -26,7 +26,7 @@ test('switching SMTP on sends no old e-mail, which can still be previewed', asyn
   expect(next).toBeNull()
 })
 
-test('previews are paged without gaps or repeats', async () => {
+test('paging through e-mail previews skips and repeats none', async () => {
   const cluster = await stockedCluster(1)
   const placed: string[] = []
   for (let count = 0; count < 12; count += 1) placed.unshift(await order(cluster))
@@ -38,7 +38,7 @@ test('previews are paged without gaps or repeats', async () => {
   expect(two.next).toBeNull()
 })
 
-test('a cluster without SMTP loses nothing, and the next primary sends each e-mail once', async () => {
+test('e-mails wait while no node has an SMTP server, and a new primary then sends each exactly once', async () => {
   const cluster = await switchOn(await stockedCluster(3))
   const before = await order(cluster)
   await cluster.runFor(3_000)
@@ -55,7 +55,7 @@ test('a cluster without SMTP loses nothing, and the next primary sends each e-ma
   expect(await status(cluster)).toMatchObject({ problem: null })
 })
 
-test('a wrong password drops nothing in a week, and a changed setting retries at once', async () => {
+test('e-mails wait for a week while the SMTP password is wrong, and are retried at once when the mail settings change', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   const { mailServer } = cluster.network
   mailServer.refuse = () => ({ failedAt: 'login', status: 535, text: '535 5.7.8 no' })
@@ -73,7 +73,7 @@ test('a wrong password drops nothing in a week, and a changed setting retries at
   expect(received(cluster).toSorted()).toEqual(placed.toSorted())
 })
 
-test('a refused recipient is listed, delays and repeats nothing else, and is resent anywhere', async () => {
+test('an e-mail whose recipient is refused is listed as undeliverable without affecting other e-mails, and can be resent from any node', async () => {
   const cluster = await switchOn(await stockedCluster(3))
   const { mailServer } = cluster.network
   mailServer.refuse = ({ to }) =>
@@ -98,23 +98,26 @@ test('a refused recipient is listed, delays and repeats nothing else, and is res
   expect((await status(cluster)).queues[0]?.state.givenUp).toEqual([])
 })
 
-test.each([1, 3])('a pause of all %i nodes repeats no e-mail', async (nodes) => {
-  const cluster = await switchOn(await stockedCluster(nodes))
-  const { network } = cluster
-  const placed: string[] = []
-  for (let turn = 0; turn < 3; turn += 1) {
-    placed.push(await order(cluster, `${turn}@sim.test`))
-    await cluster.waitFor('it arrives', () => received(cluster, `${turn}@sim.test`).length > 0)
-    for (const { id } of cluster.up) network.pause(id)
-    await cluster.runFor(2_000)
-    for (const { id } of cluster.up) network.resume(id)
-    await cluster.runFor(3_000 + 300 * turn)
-  }
-  expect(received(cluster, addresses.merchantAddress)).toEqual(placed)
-  expect(network.mailServer.mails).toHaveLength(6)
-})
+test.each([1, 3])(
+  'pausing and resuming all %i nodes does not cause an e-mail to be sent twice',
+  async (nodes) => {
+    const cluster = await switchOn(await stockedCluster(nodes))
+    const { network } = cluster
+    const placed: string[] = []
+    for (let turn = 0; turn < 3; turn += 1) {
+      placed.push(await order(cluster, `${turn}@sim.test`))
+      await cluster.waitFor('it arrives', () => received(cluster, `${turn}@sim.test`).length > 0)
+      for (const { id } of cluster.up) network.pause(id)
+      await cluster.runFor(2_000)
+      for (const { id } of cluster.up) network.resume(id)
+      await cluster.runFor(3_000 + 300 * turn)
+    }
+    expect(received(cluster, addresses.merchantAddress)).toEqual(placed)
+    expect(network.mailServer.mails).toHaveLength(6)
+  },
+)
 
-test('a primary that is paused and replaced repeats no e-mail that it sent a moment earlier', async () => {
+test('if the primary is paused and replaced, an e-mail that it sent a moment earlier is not sent again', async () => {
   const cluster = await switchOn(await stockedCluster(3))
   const { network } = cluster
   for (let turn = 0; turn < 3; turn += 1) {
@@ -130,7 +133,7 @@ test('a primary that is paused and replaced repeats no e-mail that it sent a mom
   expect(network.mailServer.mails).toHaveLength(6)
 })
 
-test('unpaid orders’ e-mails wait at a limit, which payment lifts and resets don’t share', async () => {
+test('e-mails about unpaid orders wait at the rate limit until the order is paid, and password resets have a separate limit', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   const { settings, orders, users } = first(cluster).api
   const limits = { unverifiedPerAddressMax: 2, unverifiedPerHourMax: 3 }
@@ -160,7 +163,7 @@ test('unpaid orders’ e-mails wait at a limit, which payment lifts and resets d
   expect((await settle()).toSorted()).toEqual(['bo', 'di'])
 })
 
-test('a client at the hourly limits delays no confirmation, copy or password reset of another', async () => {
+test('a client that has exhausted the hourly limits does not delay another client’s order confirmation, its merchant copy, or their password reset', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   const { settings, users } = first(cluster).api
   await cluster.run(settings.update(mailSetting, () => ({ ...addresses, unverifiedPerHourMax: 2 })))
@@ -180,7 +183,7 @@ test('a client at the hourly limits delays no confirmation, copy or password res
   expect(cluster.network.mailServer.mails.filter(({ to }) => to.endsWith('@victim.test'))).toHaveLength(4)
 })
 
-test('a client at the hourly limit delays no other client’s request to subscribe', async () => {
+test('a client that has exhausted the hourly limit does not delay the e-mail that confirms another client’s subscription', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   const { settings, subscribers } = first(cluster).api
   await cluster.run(settings.update(mailSetting, () => ({ ...addresses, unverifiedPerHourMax: 2 })))
@@ -193,7 +196,7 @@ test('a client at the hourly limit delays no other client’s request to subscri
   expect(cluster.network.mailServer.mails.filter(({ to }) => to.endsWith('@victim.test'))).toHaveLength(2)
 })
 
-test('the merchant’s copies of withdrawals wait at the hourly limit', async () => {
+test('the hourly limit holds back the merchant’s copies of withdrawal notices, but not the customers’ receipts', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   const { settings, withdrawals } = first(cluster).api
   first(cluster).composeMail = async (_event, audience) => {
@@ -224,7 +227,7 @@ test('an e-mail that fails to render is retried', async () => {
   expect(received(cluster)).toEqual([placed])
 })
 
-test('after e-mail is turned off, a new SMTP server gets none of the waiting e-mails', async () => {
+test('after e-mail is turned off and later on again, the e-mails that had been waiting are not sent', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   cluster.network.hasSmtp = () => false
   await order(cluster)
@@ -236,7 +239,7 @@ test('after e-mail is turned off, a new SMTP server gets none of the waiting e-m
   expect(received(cluster)).toEqual([placed])
 })
 
-test('a restored shop sends nothing that was waiting, and new e-mails under new Message-IDs', async () => {
+test('a restored shop does not send the e-mails that were waiting in its backup, and its new e-mails get new Message-IDs', async () => {
   const original = await switchOn(await stockedCluster(1))
   original.network.mailServer.refuse = ({ to }) =>
     to === 'ada@sim.test' ? { failedAt: 'recipient', status: 450, text: '450 4.2.2 later' } : null
@@ -272,7 +275,7 @@ test('two shops never share a Message-ID', async () => {
   expect(ids.size).toBe(4)
 })
 
-test('an e-mail whose document fails to render is retried, and delays no other', async () => {
+test('an e-mail whose attachment fails to render is retried, and delays no other e-mail', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   cluster.mayLog = /failed to render an e-mail/
   let render = (): Promise<Uint8Array> => Promise.reject(new Error('bug'))

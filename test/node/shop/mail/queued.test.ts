@@ -15,7 +15,7 @@ function queue(cluster: SimulatedCluster, key: string, cause: QueuedMail['cause'
   return cluster.run(cluster.up[0]!.api.mail.queue(key, { ...mail, cause }))
 }
 
-test('each key is sent once, across a failover, and only a purchase exceeds the limits', async () => {
+test('an extension’s e-mail is sent once per key even across a failover, and only e-mails about a purchase are exempt from the rate limits', async () => {
   const cluster = await stockedCluster(3)
   const { api } = cluster.primary!
   cluster.network.hasSmtp = () => true
@@ -40,16 +40,27 @@ test('each key is sent once, across a failover, and only a purchase exceeds the 
   }).toEqual({ repeated: 0, visitor: 1, shop: 1, purchase: 2 })
 })
 
-test('they name no image, expire, and visitors can’t crowd out purchases', async () => {
+test('an extension’s e-mail about a purchase is queued even when e-mails caused by visitors have reached their limit', async () => {
   const count = vi.spyOn(RecordsTable.prototype, 'count')
   onTestFinished(() => count.mockRestore())
   const cluster = await stockedCluster(1)
   count.mockReturnValue(queuedCountsMax.visitor)
-  const { api, parts, stores } = cluster.primary!
-  const { records } = stores.shop
   await expect(queue(cluster, 'a', 'visitor')).rejects.toMatchObject({ code: 'conflict' })
   await queue(cluster, 'a', 'purchase')
+  expect((await cluster.run(cluster.primary!.api.records.listPersonal(mail.to))).items).toHaveLength(1)
+})
+
+test('an image URL in an extension’s e-mail does not count as a reference to that image', async () => {
+  const cluster = await stockedCluster(1)
+  await queue(cluster, 'a', 'purchase')
+  const { records } = cluster.primary!.stores.shop
   expect([...records.texts()].flatMap(({ text }) => findImageNames(text))).toEqual([])
+})
+
+test('an extension’s e-mail is deleted a week after it was queued', async () => {
+  const cluster = await stockedCluster(1)
+  const { api, parts } = cluster.primary!
+  await queue(cluster, 'a', 'purchase')
   const listKept = async () => {
     await cluster.run(parts.log.submit(expireMails, {}))
     return (await cluster.run(api.records.listPersonal(mail.to))).items

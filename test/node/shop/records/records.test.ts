@@ -55,7 +55,7 @@ async function start(spec: Parameters<typeof startCluster>[0] = { nodes: 1 }) {
   return { cluster, host, records, write, replace }
 }
 
-test('a database with a tombstone passes the check at a node’s start', async () => {
+test('a database with a deleted record’s tombstone passes the integrity check at startup', async () => {
   const { host, write } = await start()
   await write((batch) => batch.put(guides, guide('hats')))
   await write((batch) => batch.delete(guides, 'hats'))
@@ -63,7 +63,7 @@ test('a database with a tombstone passes the check at a node’s start', async (
   expect(() => openMemory('shop.db', application.layout.schemas.shop, image).close()).not.toThrow()
 })
 
-test('a non-voter that was away learns of deletions, although their rows were reused', async () => {
+test('a non-voter that was down learns of deleted records, even though their rows were reused for new records', async () => {
   const { cluster, host, write, replace } = await start({ nodes: 2, eligible: 1 })
   const away = cluster.hosts[1]!
   await replace('a', 'b', 'c')
@@ -79,7 +79,7 @@ test('a non-voter that was away learns of deletions, although their rows were re
   expect(host.stores.connections.shop.numbers('SELECT count(*) FROM records')).toEqual([3])
 })
 
-test('a write beyond the limit names it and changes nothing, and a full list can still change', async () => {
+test('a write that exceeds a list’s count or size limit is refused as a whole with an error that states the limit, and a full list can still be edited', async () => {
   const { host, records, write, replace } = await start()
   await replace('a', 'b', 'c')
   const tooMany = write((batch) => [batch.put(manyGuides, guide('other')), batch.put(guides, guide('d'))])
@@ -95,7 +95,7 @@ test('a write beyond the limit names it and changes nothing, and a full list can
   expect(listHandles(host)).toBe('e,c,d')
 })
 
-test('a write depends on the list that it has read, on whichever node it runs', async () => {
+test('if several nodes concurrently add a record only if the list is empty, exactly one record is added', async () => {
   const { cluster, host } = await start({ nodes: 3, eligible: 1 })
   const addFirst = ({ api: { records, self } }: Host) =>
     records.write((batch) => records.list(guides).length === 0 && batch.put(guides, guide(self.node)))
@@ -103,7 +103,7 @@ test('a write depends on the list that it has read, on whichever node it runs', 
   expect(host.api.records.list(guides)).toHaveLength(1)
 })
 
-test('a stale revision is refused, a retry succeeds, and a lagging node accepts a newer one', async () => {
+test('a write with an outdated revision is refused unless it is a retry, and a lagging node accepts a revision that it has not seen yet', async () => {
   const { cluster, write } = await start({ nodes: 2, eligible: 1 })
   const { revision: first } = await write((batch) => batch.put(guides, guide('a', 'one')))
   const { records: lagging } = cluster.hosts[1]!.api
@@ -127,7 +127,7 @@ function createRenamer({ cluster, host }: Awaited<ReturnType<typeof start>>) {
   }
 }
 
-test('a revision from before the rename of one of its products is stale', async () => {
+test('renaming a product makes earlier revisions of the records that refer to it outdated, so a write with such a revision is refused', async () => {
   const started = await start()
   const { records, write } = started
   const rename = createRenamer(started)
@@ -145,7 +145,7 @@ test('a revision from before the rename of one of its products is stale', async 
   expect(records.find(guides, 'g')?.value).toEqual(guide('g', 'new', ['b']))
 })
 
-test('a record follows renamed products without being written, also when they swap handles', async () => {
+test('a record shows the new handles of renamed products without being rewritten, even when two products swap handles', async () => {
   const started = await start()
   const { records, write } = started
   const rename = createRenamer(started)
@@ -161,7 +161,7 @@ test('a record follows renamed products without being written, also when they sw
   expect(naming).toEqual({ a: ['g'], b: ['h'], c: ['g', 'h'] })
 })
 
-test('a product that takes the handle of a deleted one takes its place in a record', async () => {
+test('a product that is renamed to the handle of a deleted product replaces that product in the records that refer to it', async () => {
   const started = await start()
   const { records, write } = started
   await write((batch) => batch.put(guides, guide('g', '', ['deleted'])))
@@ -170,7 +170,7 @@ test('a product that takes the handle of a deleted one takes its place in a reco
   expect(records.listIdsWithProduct(guides, 'copy')).toEqual([])
 })
 
-test('an edit does the same work with 1 record and with 1,000', async () => {
+test('editing a record does the same amount of work in a list of 1 record as in a list of 1,000', async () => {
   const { host, records, write } = await start()
   const products = Array.from({ length: 300 }, (_, at) => `product-${at}`)
   const connection = host.stores.connections.shop
@@ -204,7 +204,7 @@ test('an edit does the same work with 1 record and with 1,000', async () => {
   expect(records.list(manyGuides)).toHaveLength(1_000)
 })
 
-test('a cached result that has read one record outlives a change of another', async () => {
+test('a cached result that depends on one record stays valid when another record changes', async () => {
   const { records, write, replace } = await start()
   await replace('a', 'b')
   const ofRecord = new ReadSet()
@@ -235,12 +235,12 @@ test('the audit log has each change of a record, without the values of its secre
   ])
 })
 
-test('the command can’t write a setting that the state machine trusts', () => {
+test('records.write rejects settings with a dot in their name, which only their own commands may change', () => {
   expect(writeRecords.body.safeParse(settingWrite('brand', '{}')).success).toBe(true)
   expect(writeRecords.body.safeParse(settingWrite('checkout.settings', '{}')).success).toBe(false)
 })
 
-test('there is a position between any two', () => {
+test('a list position can always be found between any two other positions', () => {
   const positions: string[] = []
   for (let step = 0; step < 500; step += 1) {
     const at = step < 200 ? Math.min(1, step) : (step * 7) % (positions.length + 1)
@@ -249,7 +249,7 @@ test('there is a position between any two', () => {
   expect([...new Set(positions)].sort()).toEqual(positions)
 })
 
-test('a write depends on which records name a product', async () => {
+test('if two concurrent writes each add a record only if no record refers to a product yet, only the first adds one', async () => {
   const { cluster, host } = await start()
   const { records } = host.api
   const addOnly = (handle: string) =>

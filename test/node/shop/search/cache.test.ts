@@ -105,49 +105,52 @@ function readResults(shop: ShopDatabase, queries: readonly string[]) {
   return [results, shop.textIndex.dictionary.size]
 }
 
-test.for(['en', 'de'])('a cache in %s that has caught up equals a fresh build', async (code) => {
-  const language = await loadLanguage(code)
-  const history = fc.record({ shared: changes, cached: changes, stored: changes, later: changes })
-  // The first row id decides whether the rows span two segments, and whether both databases use the same ids.
-  const firstId = fc.constantFrom(1, 2, segmentRows - 2)
-  await fc.assert(
-    fc.asyncProperty(
-      history,
-      firstId,
-      firstId,
-      fc.array(texts),
-      async (steps, cachedId, storedId, queries) => {
-        const all = [cachedId, storedId, storedId].map((id) => {
-          const stores = memoryStores()
-          put(stores.shop, product('first', 1))
-          stores.shop['connection'].run('UPDATE products SET id = ?', id)
-          stores.shop.textIndex.setLanguage(language)
-          apply(stores.shop, steps.shared)
-          return stores
-        })
-        const [writer, reader, fresh] = all.map(({ shop }) => shop) as [
-          ShopDatabase,
-          ShopDatabase,
-          ShopDatabase,
-        ]
-        readResults(writer, ['lamp'])
-        apply(writer, steps.cached)
-        readResults(writer, ['lamp'])
-        for (const shop of [reader, fresh]) apply(shop, steps.stored)
-        await copyStructures(writer, reader)
-        const expectFresh = () => expect(readResults(reader, words)).toEqual(readResults(fresh, words))
-        expectFresh()
-        for (const shop of [reader, fresh]) apply(shop, steps.later)
-        expect(readResults(reader, queries)).toEqual(readResults(fresh, queries))
-        expectFresh()
-        for (const stores of all) stores.close()
-      },
-    ),
-    { numRuns: cases(30) },
-  )
-})
+test.for(['en', 'de'])(
+  'a search index in the language %s that was restored from any cache file gives the same results as a freshly built index',
+  async (code) => {
+    const language = await loadLanguage(code)
+    const history = fc.record({ shared: changes, cached: changes, stored: changes, later: changes })
+    // The first row id decides whether the rows span two segments, and whether both databases use the same ids.
+    const firstId = fc.constantFrom(1, 2, segmentRows - 2)
+    await fc.assert(
+      fc.asyncProperty(
+        history,
+        firstId,
+        firstId,
+        fc.array(texts),
+        async (steps, cachedId, storedId, queries) => {
+          const all = [cachedId, storedId, storedId].map((id) => {
+            const stores = memoryStores()
+            put(stores.shop, product('first', 1))
+            stores.shop['connection'].run('UPDATE products SET id = ?', id)
+            stores.shop.textIndex.setLanguage(language)
+            apply(stores.shop, steps.shared)
+            return stores
+          })
+          const [writer, reader, fresh] = all.map(({ shop }) => shop) as [
+            ShopDatabase,
+            ShopDatabase,
+            ShopDatabase,
+          ]
+          readResults(writer, ['lamp'])
+          apply(writer, steps.cached)
+          readResults(writer, ['lamp'])
+          for (const shop of [reader, fresh]) apply(shop, steps.stored)
+          await copyStructures(writer, reader)
+          const expectFresh = () => expect(readResults(reader, words)).toEqual(readResults(fresh, words))
+          expectFresh()
+          for (const shop of [reader, fresh]) apply(shop, steps.later)
+          expect(readResults(reader, queries)).toEqual(readResults(fresh, queries))
+          expectFresh()
+          for (const stores of all) stores.close()
+        },
+      ),
+      { numRuns: cases(30) },
+    )
+  },
+)
 
-test('a restore of current rows leaves nothing to save', async () => {
+test('restoring an up-to-date cache file reloads no rows, so the file need not be saved again', async () => {
   const writer = memoryStores().shop
   const reader = memoryStores().shop
   for (const shop of [writer, reader]) put(shop, product('lamp', 1))
@@ -160,7 +163,7 @@ test('a restore of current rows leaves nothing to save', async () => {
 })
 
 test.for([`json = replace(json, 'Lamp', 'Wrong')`, `category = 'Wrong'`, `tags = '["wrong"]'`])(
-  'a row that was read with the damage %s is read again after its repair',
+  'a product row that was loaded while it was corrupt (%s) is reloaded after a snapshot repairs it',
   async (damage) => {
     const machines = [createStateMachine(), createStateMachine()] as const
     for (const machine of machines) machine.change(replace('a', { title: 'Lamp' }))
@@ -173,7 +176,7 @@ test.for([`json = replace(json, 'Lamp', 'Wrong')`, `category = 'Wrong'`, `tags =
   },
 )
 
-test('partial results never show a product for the words of another that had its row id', async () => {
+test('while an index restored from an outdated cache file catches up, a search never returns a product for the words of another product that had the same row id', async () => {
   const writer = memoryStores().shop
   const reader = memoryStores().shop
   put(writer, product('lamp', 1))
@@ -187,7 +190,7 @@ test('partial results never show a product for the words of another that had its
   expect(page).toMatchObject({ total: 0, nearest: { fits: 'partial' } })
 })
 
-test('a file with any flipped bit, missing end or other key is refused', async () => {
+test('a cache file is refused if any bit is flipped, if it is truncated, or if it was written with another key', async () => {
   const parts = [Int32Array.of(1, -2), ['a', '\ud800茶'], new Uint8Array(0), [], Float64Array.of(0.5)]
   const file = Buffer.concat(await encodeFile(new ManualClock(), 'key', parts))
   expect(await decode([file])).toEqual(parts)
@@ -226,7 +229,7 @@ describe('saving', () => {
     return { cache, structure, storage, disk, logger, clock, write, run }
   }
 
-  test('a burst is saved when it has ended, and other changes after ten minutes', async () => {
+  test('the cache file is saved as soon as a burst of changes has ended, and ten minutes after smaller changes', async () => {
     const { run, clock } = createCache()
     expect(await run(0, 1, 1)).toBe(0)
     expect(await run(0)).toBe(1)
@@ -238,7 +241,7 @@ describe('saving', () => {
     expect(await run(0)).toBe(3)
   })
 
-  test('parts are not saved if the structure changes while they are copied', async () => {
+  test('the cache file is not saved if the index changes while it is being copied', async () => {
     const { run, structure } = createCache()
     structure.save.mockImplementationOnce(function* () {
       structure.loadedRows += 1
@@ -248,7 +251,7 @@ describe('saving', () => {
     expect(await run(0, 0)).toBe(1)
   })
 
-  test('a full disk is logged, and tried again after ten minutes', async () => {
+  test('if the disk is full, the failed save is logged and retried after ten minutes', async () => {
     const { run, clock, disk, write, logger, storage } = createCache()
     disk.freeBytes = 1e6
     expect(await run(0, 0, 0, 0)).toBe(0)
@@ -262,24 +265,27 @@ describe('saving', () => {
     expect(storage.files.size).toBe(1)
   })
 
-  test('a small catalog neither reads nor writes', async () => {
+  test('a small catalog neither reads nor writes a cache file', async () => {
     const { cache, run, clock } = createCache({ rowsEnd: cachedRowsMin })
     expect(cache.restore()).toBeNull()
     await clock.advance(saveDelayMsMax)
     expect(await run(5_000, 0)).toBe(0)
   })
 
-  test.for(['en', 'de'])('a file in English is restored only in English: %s', async (code) => {
-    const { run, storage } = createCache()
-    await run(0, 0)
-    const { cache, structure } = createCache({ storage })
-    structure.cacheKey = code
-    await cache.restore()
-    expect(structure.restore).toHaveBeenCalledTimes(code === 'en' ? 1 : 0)
-  })
+  test.for(['en', 'de'])(
+    'a cache file written for English is restored only if the shop’s language is English (language: %s)',
+    async (code) => {
+      const { run, storage } = createCache()
+      await run(0, 0)
+      const { cache, structure } = createCache({ storage })
+      structure.cacheKey = code
+      await cache.restore()
+      expect(structure.restore).toHaveBeenCalledTimes(code === 'en' ? 1 : 0)
+    },
+  )
 })
 
-test('a killed node loads only the products that changed since its cache was saved', async () => {
+test('after a crash, a node loads only the products that changed since its search cache was saved', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const [host] = cluster.up as [(typeof cluster.up)[number]]
   for (let first = 0; first < cachedRowsMin; first += 200)

@@ -34,7 +34,7 @@ test.each([
   ['back pack', 'Backpack'],
   ['tshirt', 'T-Shirt'],
   ['knitted', 'Knit hat'],
-])('“%s” finds “%s”', (typed, title) => {
+])('a search for “%s” finds “%s”', (typed, title) => {
   const shop = openCatalog(titled('meant', title), titled('other', 'Something else'))
   expect(find(shop, typed)).toEqual({ handles: ['meant'], nearest: null })
 })
@@ -51,14 +51,14 @@ test.each([
   ['lmap', 'lamp'],
   ['red lmap', 'red lamp'],
   ['bakpa', 'backpack'],
-])('“%s” is corrected to “%s”', (typed, meant) => {
+])('the search text “%s” is corrected to “%s”', (typed, meant) => {
   const titles = ['Backpack', 'Headphones', 'Red lamp', 'T-Shirt', 'Lap desk']
   const shop = openCatalog(...titles.map((title, place) => titled(`p${place}`, title)))
   expect(find(shop, typed).handles).toEqual([])
   expect(find(shop, typed, { nearest: true }).nearest).toEqual({ q: meant, fits: 'all' })
 })
 
-test('corrects only a limited number of misspelled words per query', () => {
+test('a search corrects only a limited number of misspelled words', () => {
   const shop = openCatalog(
     titled('pack', 'Backpack'),
     titled('phones', 'Headphones'),
@@ -68,7 +68,7 @@ test('corrects only a limited number of misspelled words per query', () => {
   expect(nearest).toEqual({ q: 'backpack headphones lamp hedphones', fits: 'some' })
 })
 
-test('falls back to the products with the most words when none has all', () => {
+test('if no product has all words of a search, the products with the most words are returned', () => {
   const shop = openCatalog(
     titled('two', 'Green velvet sofa'),
     titled('one', 'Green chair'),
@@ -80,13 +80,13 @@ test('falls back to the products with the most words when none has all', () => {
   expect(find(shop, 'qqqqqq', { nearest: true })).toEqual({ handles: [], nearest: null })
 })
 
-test('never suggests a word from a draft or deleted product', () => {
+test('spelling correction never suggests a word from a draft or deleted product', () => {
   const shop = openCatalog(titled('secret', 'Rocket', { status: 'draft' }), titled('old', 'Rockat'))
   shop.transaction(({ products }) => products.delete(product('old', 1).handle))
   expect(find(shop, 'rockit', { nearest: true, status: 'active' }).nearest).toBeNull()
 })
 
-test('finds products by SKU, by handle, and by part of a SKU', () => {
+test('a search finds products by SKU, by handle, and by part of a SKU', () => {
   const shop = openCatalog(
     titled('brass-lamp', 'Lamp', { variants: [variant('LMP-0815-S'), variant('LMP-0815-M')] }),
     titled('other', 'Lump', { variants: [variant('LMP')] }),
@@ -97,7 +97,7 @@ test('finds products by SKU, by handle, and by part of a SKU', () => {
   expect(find(shop, 'LMP').handles).toEqual(['other', 'brass-lamp'])
 })
 
-test('ranks matches by field: title, vendor, category, tags, description', () => {
+test('matches are ranked by their field: title, vendor, category, tags, description', () => {
   const shop = openCatalog(
     titled('text', 'Aa', { description: 'lamp' }),
     titled('tag', 'Ab', { tags: ['lamp'] }),
@@ -129,7 +129,7 @@ test('synonyms match each other, including phrases, and the longest phrase wins'
   expect(find(shop, 'toilet').handles).toEqual(['paper'])
 })
 
-test('two nodes with the same catalog return the same results, regardless of their history', () => {
+test('two nodes with the same catalog return the same search results, whatever changes led to it', () => {
   const now = [
     titled('a', 'Blue lamp'),
     titled('b', 'Blue lamps'),
@@ -151,7 +151,7 @@ test('two nodes with the same catalog return the same results, regardless of the
   }
 })
 
-test('a title that ends with the word ranks first, and an option value ranks between title and tags', () => {
+test('a title that ends with the search word ranks first, and a matching option value ranks between a title and a tag', () => {
   const shop = openCatalog(
     titled('tag', 'A', { tags: ['dress'] }),
     titled('option', 'B', { variants: [{ ...variant('b'), options: { Style: 'Dress' } }] }),
@@ -161,7 +161,7 @@ test('a title that ends with the word ranks first, and an option value ranks bet
   expect(find(shop, 'dress').handles).toEqual(['long', 'shirt', 'option', 'tag'])
 })
 
-test('synonyms match in other forms, scripts and spellings, below the typed word', () => {
+test('synonyms also match in their plural, in other scripts and in other spellings, and rank below the typed word', () => {
   const shop = openCatalog(titled('t', 'Plain T-Shirt'), titled('u', 'A long tee'), titled('v', '真皮沙发'))
   shop.ranking.setSynonyms([
     ['tee', 't-shirt'],
@@ -174,7 +174,7 @@ test('synonyms match in other forms, scripts and spellings, below the typed word
   ])
 })
 
-test('the words of a draft change no result for shoppers', () => {
+test('the words in a draft product do not affect any search result for shoppers', () => {
   const active = [
     titled('a', 'Smartwatch'),
     titled('b', 'Rain hat'),
@@ -202,7 +202,7 @@ test.each([
   ['nl-3', {}, 'NL-3'],
   ['4006381333931', {}, 'MS-1'],
   ['mustrad', { nearest: true }, 'MS-1'],
-])('“%s” with %j names the variant %s', (q, more, id) => {
+])('a search for “%s” with the filters %j picks the variant %s as the best match', (q, more, id) => {
   const create = (name: string, Colour: string, Size: string, amount = 1_000) => {
     return { ...variant(name, amount), options: { Colour, Size } }
   }

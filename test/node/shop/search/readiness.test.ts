@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { ProductLoader } from '#node/shop/search/loader.ts'
 import { changeCatalog, stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 
-test('loading the products makes a node unready only after a start or a snapshot', async () => {
+test('loading products into memory makes a node not ready only after a start or a snapshot', async () => {
   const cluster = await stockedCluster(1)
   const host = cluster.host('n1')
   const loading = vi.spyOn(ProductLoader.prototype, 'loadingLists')

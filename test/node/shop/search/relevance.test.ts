@@ -33,17 +33,20 @@ test.each([
   ['es', 'té/tés jersey/jerséis'],
   ['nl', 'kaars/kaarsen slee/sleeën koe/koeien lam/lammeren'],
   ['pt', 'ovo/ovos funil/funis réptil/répteis pão/pães chapéu/chapéus'],
-])('in %s, the singular and the plural find each other, and nothing else', async (locale, text) => {
-  const pairs = text.split(' ').map((pair) => pair.split('/'))
-  for (const side of [0, 1]) {
-    const products = pairs.map((pair) => ({ title: pair[side]! }))
-    const search = await createSoukEngine(open, false)({ locale, products, queries: [] })
-    for (const [position, pair] of pairs.entries())
-      expect(search(pair[1 - side]!), pair.join('/')).toEqual([position])
-  }
-})
+])(
+  'in the language %s, a search for the singular or the plural of a word finds both, and nothing else',
+  async (locale, text) => {
+    const pairs = text.split(' ').map((pair) => pair.split('/'))
+    for (const side of [0, 1]) {
+      const products = pairs.map((pair) => ({ title: pair[side]! }))
+      const search = await createSoukEngine(open, false)({ locale, products, queries: [] })
+      for (const [position, pair] of pairs.entries())
+        expect(search(pair[1 - side]!), pair.join('/')).toEqual([position])
+    }
+  },
+)
 
-test('a plural finds the compounds that end in its singular', async () => {
+test('a search for a plural finds the compound words that end in its singular', async () => {
   const products = ['Rubberboot', 'Regenlaars', 'Opbergdoos', 'Koekenpan'].map((title) => ({ title }))
   products.push({ title: 'Remschijven' }, { title: 'Schijnwerper' })
   const search = await createSoukEngine(open, false)({ locale: 'nl', products, queries: [] })
@@ -51,7 +54,7 @@ test('a plural finds the compounds that end in its singular', async () => {
   expect(search('schijf')).toEqual([4])
 })
 
-test('precision and reciprocal rank on a real catalog stay above their floors', async () => {
+test('the precision and reciprocal rank of searches in a real catalog stay above their minimums', async () => {
   const shop = loadRetailShop()
   expect(shop.queries.filter(({ relevant }) => relevant.length === 0)).toEqual([])
   const { count, precisionAt5, meanReciprocalRank } = await measureQuality(createSoukEngine(open), [shop])

@@ -161,7 +161,7 @@ function applyStep(stores: OpenedStores, { kind, puts, deleted, looks, query }: 
   }
 }
 
-test('every list equals the sorted and filtered stored products after any sequence of changes', () => {
+test('after any sequence of changes, every product list equals the stored products, filtered and sorted', () => {
   fc.assert(
     fc.property(steps, (taken) => {
       const stores = memoryStores()
@@ -202,7 +202,7 @@ test('a large catalog is loaded in steps, including changes made between steps',
   expect(readAllPages(shop, query).items).toEqual(queryModel(stores, query))
 })
 
-test('a step of loading ends when its time is up, and the next continues', () => {
+test('a step of loading products ends when its time is up, and the next step continues', () => {
   const stores = memoryStores()
   const { shop } = stores
   const query = { sort: 'title', limit: 1_000 } as const

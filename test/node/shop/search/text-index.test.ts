@@ -30,36 +30,39 @@ const products = fc
     product(name, 1, { ...more, variants: [{ ...variant(name), barcode: code }] }),
   )
 
-test.for(['en', 'de'])('after any changes, an index in %s equals one built from the rows', async (code) => {
-  const language = await loadLanguage(code)
-  fc.assert(
-    fc.property(
-      fc.array(fc.oneof(products, names), { maxLength: 20 }),
-      fc.array(texts),
-      (changes, queries) => {
-        const changed = memoryStores()
-        const fresh = memoryStores()
-        for (const { shop } of [changed, fresh]) shop.textIndex.setLanguage(language)
-        const last = new Map<string, Product>()
-        for (const change of changes) {
-          if (typeof change === 'string') {
-            changed.shop.transaction((tables) => tables.products.delete(handle(change)))
-            last.delete(change)
-          } else {
-            put(changed.shop, change)
-            last.set(change.handle, change)
+test.for(['en', 'de'])(
+  'after any sequence of changes, a search index in the language %s gives the same results as a freshly built one',
+  async (code) => {
+    const language = await loadLanguage(code)
+    fc.assert(
+      fc.property(
+        fc.array(fc.oneof(products, names), { maxLength: 20 }),
+        fc.array(texts),
+        (changes, queries) => {
+          const changed = memoryStores()
+          const fresh = memoryStores()
+          for (const { shop } of [changed, fresh]) shop.textIndex.setLanguage(language)
+          const last = new Map<string, Product>()
+          for (const change of changes) {
+            if (typeof change === 'string') {
+              changed.shop.transaction((tables) => tables.products.delete(handle(change)))
+              last.delete(change)
+            } else {
+              put(changed.shop, change)
+              last.set(change.handle, change)
+            }
+            changed.shop.textIndex.refresh()
           }
-          changed.shop.textIndex.refresh()
-        }
-        put(fresh.shop, ...[...last.values()].reverse())
-        for (const q of [...queries, 'lamp']) expect(search(changed.shop, q)).toEqual(search(fresh.shop, q))
-        expect(changed.shop.textIndex.dictionary.size).toBe(fresh.shop.textIndex.dictionary.size)
-        for (const stores of [changed, fresh]) stores.close()
-      },
-    ),
-    { numRuns: cases(30) },
-  )
-})
+          put(fresh.shop, ...[...last.values()].reverse())
+          for (const q of [...queries, 'lamp']) expect(search(changed.shop, q)).toEqual(search(fresh.shop, q))
+          expect(changed.shop.textIndex.dictionary.size).toBe(fresh.shop.textIndex.dictionary.size)
+          for (const stores of [changed, fresh]) stores.close()
+        },
+      ),
+      { numRuns: cases(30) },
+    )
+  },
+)
 
 test('a large catalog is indexed in steps, and a later change reads only its own row', () => {
   const { shop } = memoryStores()
@@ -83,7 +86,7 @@ test('a large catalog is indexed in steps, and a later change reads only its own
   expect(search(shop, 'needle').total).toBe(3)
 })
 
-test('a prefix of very many words finds them all, and keeps further words from matching as prefixes', () => {
+test('a prefix that matches thousands of words finds them all, but then the query’s other words no longer match as prefixes', () => {
   const { shop } = memoryStores()
   const toWord = (number: number): string =>
     `co${number.toString(26).replaceAll(/\d/g, (digit) => 'qrstuvwxyz'[+digit]!)}`
@@ -108,7 +111,7 @@ test('only the start of a very long description is indexed', () => {
   expect(search(shop, 'last').total).toBe(0)
 })
 
-test('every language accepts any text', async () => {
+test('the search accepts any text in every language', async () => {
   const codes =
     'ar bg da de el es fi fr ga hi hu hy id it lt nb ne nl pt ro ru sa sr sv ta tr uk xx constructor'
   const any = fc.array(fc.oneof(fc.string({ unit: 'binary' }), fc.string(), texts)).map((all) => all.join(''))

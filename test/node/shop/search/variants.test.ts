@@ -129,7 +129,7 @@ function expectMatchesModel(shop: ShopDatabase, query: ProductQuery): void {
   for (const { count, ...band } of price?.bands ?? []) expect(count).toBe(find(band).length)
 }
 
-test('one variant passes all filters, and counts agree, after any changes of products and stock', () => {
+test('after any changes to products and stock, a product matches only if a single variant passes all filters, and the facet counts agree with the results', () => {
   fc.assert(
     fc.property(
       fc.array(steps, { minLength: 1, maxLength: 8 }),
@@ -166,7 +166,7 @@ test('one variant passes all filters, and counts agree, after any changes of pro
   )
 })
 
-test('many sold-out variants load in steps; one that leaves its product available causes no recount', () => {
+test('many sold-out variants are loaded in steps, and cached facets stay valid until the whole product is sold out', () => {
   const { shop } = memoryStores()
   const many = Array.from({ length: 2_048 }, (_, number) => variant(`v${number}`))
   put(shop, product('many', 1, { variants: many }))
@@ -191,7 +191,7 @@ test.each([
   '250 g|500g|1 kg|2,5 kg',
   '64GB|512GB|1TB',
   "Black|Écru|Lime|Men's|Sand",
-])('option values are in the order %s', (text) => {
+])('option values are sorted naturally as %s', (text) => {
   const values = text.split('|').map((name) => ({ name }))
   expect(sortNaturally(values.toReversed())).toEqual(values)
 })
@@ -213,21 +213,21 @@ test.each([
   [['Twin|King', 'Twin|King', 'Twin|King', 'King|Twin'], 'Twin|King'],
   [['L|M|S', 'S|M|L'], 'S|M|L'],
   [['S|M|L', 'L|S'], 'S|M|L'],
-])('products with the sizes %j have the filter %s', (lists, expected) => {
+])('if products list their sizes as %j, the size filter shows them in the order %s', (lists, expected) => {
   const { shop } = memoryStores()
   put(shop, ...lists.map((list, at) => withValues(`p${at}`, 'Size', list.split('|'))))
   const [size] = shop.facets.computeForVariants({ sort: 'title', limit: 1 }).options
   expect(size?.values.map(({ name }) => name).join('|')).toBe(expected)
 })
 
-test('Shopify’s placeholder option is no filter, whatever its value or language', () => {
+test('the placeholder option that Shopify gives products without options is not offered as a filter, whatever its value or language', () => {
   const { shop } = memoryStores()
   const placeholders = { Title: 'Field Notes', title: 'Default', Titel: 'Default title' }
   put(shop, ...Object.entries(placeholders).map(([name, value], at) => withValues(`p${at}`, name, [value])))
   expect(shop.facets.computeForVariants({ sort: 'title', limit: 1 }).options).toEqual([])
 })
 
-test('the order by price and the price bands follow the variants that a search or a filter names', () => {
+test('sorting by price and the price bands use only the variants that match the search or the filter', () => {
   const { shop } = memoryStores()
   const sizes = ['Small', 'Large']
   put(shop, withValues('a', 'Size', sizes, [20, 900]), withValues('b', 'Size', sizes, [30, 200]))

@@ -56,7 +56,7 @@ test('concurrent updates on several nodes all succeed, even on a stale replica',
   expect(newest.text.split(' ').toSorted()).toEqual(['hello', 'n1', 'n2', 'n3', 'n4', 'n5'])
 })
 
-test('a stored value that fails validation reads as the default, and can be replaced', async () => {
+test('a setting whose stored value fails validation reads as its default, and can be replaced', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const { settings } = (cluster.hosts[0] as Host).api
   const newer: Setting<{ words: string[] }> = {
@@ -70,7 +70,7 @@ test('a stored value that fails validation reads as the default, and can be repl
   expect(settings.read(greeting).value.text).toBe('again')
 })
 
-test('a divisible setting loses only the parts that this release can’t read', async () => {
+test('a setting with isDivisible that fails validation loses only its invalid parts instead of falling back to the default', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const { settings } = (cluster.hosts[0] as Host).api
   const item = z.strictObject({ type: z.literal('text'), align: z.enum(['start']).default('start') })
@@ -95,7 +95,7 @@ test('a divisible setting loses only the parts that this release can’t read', 
   for (const value of [{ font: 'Jost' }, [], 'text']) expect(await read(value)).toBe(older.initial)
 })
 
-test('a value that does not fit the schema gets an error at its field', async () => {
+test('writing a setting that does not fit its schema fails with an error for the invalid field', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const partial = {}
   // @ts-expect-error The type comes from the setting alone, so a form that lacks an input does not compile.

@@ -7,7 +7,7 @@ import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 
 const editor = { mayChange: () => true, allowPaymentTexts: () => {}, listTextErrors: () => [] }
 
-test('publishing a theme, and deleting a collection or a page in it, is one log entry each', async () => {
+test('publishing a theme takes one log entry, and so does deleting a collection or page together with the theme’s sections for it', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const { api, stores } = cluster.hosts[0]!
   const { themes, collections, content, records, settings } = api

@@ -70,7 +70,7 @@ test('the Standard Webhooks library verifies the signature', async () => {
   expect(next).not.toBe(secret)
 })
 
-test('a rejected event blocks only later events of the same order', async () => {
+test('an event that the webhook’s receiver rejects blocks only the later events of the same order', async () => {
   const shop = await shopWithWebhook()
   const { cluster, receiver } = shop
   const { api } = cluster.up[0] as Host
@@ -98,7 +98,7 @@ test('a rejected event blocks only later events of the same order', async () => 
   expect(statuses(receiver)).toContainEqual([bad, 'shipped'])
 })
 
-test('a new primary resumes, and redelivers only events since the last checkpoint', async () => {
+test('a new primary resumes webhook deliveries, and repeats only the events sent since the last checkpoint', async () => {
   const shop = await shopWithWebhook(['order'], 3)
   const { cluster, receiver } = shop
   const placed: OrderId[] = []
@@ -122,7 +122,7 @@ test('a new primary resumes, and redelivers only events since the last checkpoin
   expect(statuses(receiver)).toEqual(placed.map((id) => [id, 'placed']))
 })
 
-test('an idle shop writes no checkpoints to the log', async () => {
+test('an idle shop writes no delivery checkpoints to the log', async () => {
   const shop = await shopWithWebhook()
   await order(shop, 'one')
   await shop.cluster.runFor(10_000)

@@ -333,7 +333,7 @@ export class UserService {
   ): Promise<LogIndex> {
     const { log, stores, logger } = this.#context
     const { sessionsSince } = await log.submit(command, body, { waitLocal: true })
-    ignoreDiskFull(logger, 'revoked sessions are rejected here once there is space', () =>
+    ignoreDiskFull(logger, 'this node may accept revoked sessions until it has space again', () =>
       stores.local.revocations.revokeBefore(body.user, sessionsSince),
     )
     return sessionsSince
@@ -370,7 +370,10 @@ export class UserService {
     } catch (error) {
       if (!isSoukError(error)) throw error
       if (attempt >= mergeAttemptsMax || this.#mergeTimers.size >= pendingMergesMax) {
-        logger.warn({ code: error.code, reason: error.message }, 'gave up merging a guest cart')
+        logger.warn(
+          { code: error.code, reason: error.message },
+          'stopped retrying to merge a guest’s cart into their account’s cart',
+        )
         return
       }
       logger.info({ code: error.code, attempt }, 'postponed merging a guest cart')

@@ -117,7 +117,10 @@ export class Revocations {
     )
     if (useful.length === 0) return 'ignore'
     this.#store(useful, { isInLog: false }).catch((error: unknown) =>
-      logger.warn({ reason: String(error) }, 'gossiped revocations will arrive through the log'),
+      logger.warn(
+        { reason: String(error) },
+        'failed to store logouts from a peer; the log will deliver them again',
+      ),
     )
     this.#schedule(fallbackProposeDelayMs)
     return 'accept'
@@ -130,7 +133,7 @@ export class Revocations {
     const drop = (): void =>
       void (dropped = stores.local.revocations.dropRevokedBefore(beforeMs, purgeBatchSize))
     if (stores.local.pendingRestart() === null)
-      ignoreDiskFull(logger, 'expired revocations are not purged', () =>
+      ignoreDiskFull(logger, 'the records of expired logouts are not deleted yet', () =>
         stores.local.transaction(drop, { isFlushed: false }),
       )
     const delayMs = dropped === purgeBatchSize ? purgeBatchDelayMs : purgeIntervalMs

@@ -148,7 +148,10 @@ export class CatalogReplicator {
 
   #reportDivergence(version: CatalogVersion, against: string): void {
     this.#options.metrics.add('catalog_divergences_total')
-    this.#options.logger.error({ version, against }, 'catalog digest mismatch')
+    this.#options.logger.error(
+      { version, against },
+      'catalog digest mismatch: this node’s catalog or the received version is corrupt',
+    )
   }
 
   /**

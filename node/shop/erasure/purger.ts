@@ -116,6 +116,9 @@ export class Purger {
     await pause(clock, waitMs)
     if (clock.monotonicMs() < this.#warnAtMs) return
     this.#warnAtMs += overdueMs
-    logger.warn({}, 'erased data is still on this disk; is another process reading the databases?')
+    logger.warn(
+      {},
+      'erased personal data is still on this disk; check that no other process is reading the databases',
+    )
   }
 }

@@ -103,7 +103,10 @@ export class ImageService {
     if (acks === 1 && (members.isRemoved(selfId) || failed.some((member) => failureDetector.alive(member))))
       throw noPrimary('no other member accepted the image; upload it again')
     if (acks < Math.min(wanted, members.list().length))
-      logger.warn({ image: name, acks, wanted }, 'a new image is under-replicated')
+      logger.warn(
+        { image: name, acks, wanted },
+        'a new image has too few copies; the other members will fetch it when they can',
+      )
     return { acks, wanted }
   }
 

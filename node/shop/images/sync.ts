@@ -325,7 +325,7 @@ export class ImageSync {
     if (areAllAlive && referenced.size > 0 && referenced.size !== this.#loggedCount)
       logger.warn(
         { images: referenced.size, products: [...products] },
-        'some referenced images are missing from all members',
+        'some referenced images are missing from all members; upload them again or remove them',
       )
     if (areAllAlive) this.#loggedCount = referenced.size
   }

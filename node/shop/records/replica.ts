@@ -194,7 +194,10 @@ export class Replica<Value> {
     const { kind, isDivisible = false } = this.#codec
     const readable = isDivisible ? parseReadable(schema, stored) : undefined
     const remedy = readable === undefined ? 'ignoring it' : 'using its valid parts'
-    this.#context.logger.warn({ kind, id }, `a value written by another release is invalid here; ${remedy}`)
+    this.#context.logger.warn(
+      { kind, id },
+      `a record or setting that another release wrote is invalid here; ${remedy}`,
+    )
     return readable
   }
 }

@@ -80,10 +80,10 @@ export const command = defineCommand({
   async run({ flags, operands: [path = '', source] }) {
     if (path === 'verify') return await verify(source ?? flags.backupTo, flags)
     if (path === 'discard') {
-      const { createRestorePorts, discardTimeline } = await import('#server/offline.ts')
+      const { createRestorePorts, discardHistory } = await import('#server/offline.ts')
       const view = await ClusterClient.fromFlags(flags).tryFetchStatus()
       const health = view?.condition.troubles.map(({ sentence }) => sentence).join(' ') ?? null
-      const facts = await discardTimeline(source ?? '', { ...flags, health }, createRestorePorts())
+      const facts = await discardHistory(source ?? '', { ...flags, health }, createRestorePorts())
       return { json: { facts }, text: facts.join('\n') }
     }
     if (source !== undefined) throw new UsageError(`unexpected argument: ${source}`)

@@ -17,7 +17,7 @@ import { concurrentRequestsMax, type Bucket } from '#node/ops/backup/bucket/port
 import {
   BucketReader,
   dateHistories,
-  describeTimeline,
+  describeHistory,
   listClusters,
   readSegments,
 } from '#node/ops/backup/bucket/reader.ts'
@@ -268,7 +268,7 @@ export async function compareWithBucket(
   return {
     reachIndex,
     clusters: listClusters(histories, records),
-    lacks: related.filter(isLacked).map((timeline) => describeTimeline(timeline, records)),
+    lacks: related.filter(isLacked).map((timeline) => describeHistory(timeline, records)),
     async catchUp(stores, ports) {
       const reader = new BucketReader(bucket)
       await copyImages(

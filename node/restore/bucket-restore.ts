@@ -21,8 +21,8 @@ import { decodeObject, erasureSchema, readErasures, type Erasure } from '#node/o
 import { concurrentRequestsMax, type Bucket } from '#node/ops/backup/bucket/port.ts'
 import {
   BucketReader,
-  chooseTimeline,
-  describeTimeline,
+  chooseHistory,
+  describeHistory,
   listClusters,
   readSegments,
 } from '#node/ops/backup/bucket/reader.ts'
@@ -409,9 +409,9 @@ export async function restoreFromBucket(
   const records = stored.flat()
   const timelines = await listHistories(bucket, listing.timelines)
   const wanted = { url: bucket.url, cluster: choice.cluster, toMs: choice.toMs ?? Infinity }
-  const { target, head, kept, others } = chooseTimeline(timelines, records, wanted)
+  const { target, head, kept, others } = chooseHistory(timelines, records, wanted)
   const offer = (other: History): string =>
-    `also in the bucket, for --cluster: ${describeTimeline(other, records)}`
+    `also in the bucket, for --cluster: ${describeHistory(other, records)}`
   const related = others.filter(({ origin }) => origin === target.origin)
   const listReplaced = () => listClusters(related, stored[[...origins].indexOf(target.origin)]!)
   try {

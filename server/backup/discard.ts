@@ -18,10 +18,10 @@ import { formatCount } from '#util/format-count.ts'
 import { ascending } from '#util/lists.ts'
 import { openBucket, type BackupSource } from './backup-target.ts'
 
-/** Describes the orders that `timeline` has and `live` lacks, one statement per line. */
+/** Describes the orders that `unwanted` has and `live` lacks, one statement per line. */
 async function describeLoss(
   bucket: Bucket,
-  [timeline, live]: readonly [History, History],
+  [unwanted, live]: readonly [History, History],
   { application, identity }: Omit<ReplayPorts, 'createFile'>,
 ): Promise<string[]> {
   using workspace = new RestoreWorkspace(null)
@@ -40,17 +40,17 @@ async function describeLoss(
   const kept = await replay(live, workspace.directory)
   let given: RestoringStores
   try {
-    given = await replay(timeline, workspace.headDirectory)
+    given = await replay(unwanted, workspace.headDirectory)
   } catch (error) {
     if (!isSoukError(error) || error.code === 'storage-failed') throw error
-    return [`${formatName(timeline)} may have orders that can't be listed: ${error.message}`]
+    return [`${formatName(unwanted)} may have orders that can't be listed: ${error.message}`]
   }
   const orders = [
     ...listLostOrders(given, kept),
-    ...(await listUnreplayed(reader, timeline, given.shop.applied().index)),
+    ...(await listUnreplayed(reader, unwanted, given.shop.applied().index)),
   ]
   return [
-    `${formatName(timeline)} has ${formatCount(orders.length, 'order')} ` +
+    `${formatName(unwanted)} has ${formatCount(orders.length, 'order')} ` +
       `that ${formatName(live)} lacks, ` +
       'and may have other changes, such as payments and shipments',
     ...orders.map((line) => `  ${line}`),
@@ -64,50 +64,50 @@ async function describeLoss(
  * Returns the lines to print.
  * @throws `needs-confirmation` without `yes`, `not-found`, or `conflict` if it may be the live shop.
  */
-export async function discardTimeline(
+export async function discardHistory(
   cluster: string,
   flags: BackupSource & { readonly yes: boolean; readonly health: string | null },
   ports: Omit<ReplayPorts, 'createFile'>,
 ): Promise<string[]> {
   if (!/^[0-9a-f]{8,32}$/.test(cluster)) throw new UsageError('give at least 8 digits of a cluster id')
   const bucket = openBucket(flags)
-  const timelines = await listHistories(bucket, (await listBucket(bucket)).timelines)
-  const timeline = timelines.find((one) => one.name.startsWith(cluster))
-  if (timeline === undefined) throw new SoukError('not-found', `${bucket.url} holds no cluster ${cluster}`)
-  const others = timelines.filter((one) => one !== timeline)
+  const histories = await listHistories(bucket, (await listBucket(bucket)).timelines)
+  const unwanted = histories.find((one) => one.name.startsWith(cluster))
+  if (unwanted === undefined) throw new SoukError('not-found', `${bucket.url} holds no cluster ${cluster}`)
+  const others = histories.filter((one) => one !== unwanted)
   const live = others
-    .filter((one) => one.origin === timeline.origin && listCompleteBackups(one).length > 0)
+    .filter((one) => one.origin === unwanted.origin && listCompleteBackups(one).length > 0)
     .toSorted(ascending((one) => findSpan(one).endMs))
     .at(-1)
   if (live === undefined)
-    throw new SoukError('conflict', `${formatName(timeline)} has the shop’s only backup`)
+    throw new SoukError('conflict', `${formatName(unwanted)} has the shop’s only backup`)
   // Refuse to discard what may be the live shop. If a node is running, its status must name this history as
   // abandoned. If none is, refuse the most recently written history, and either of two histories of one
   // cluster, which only a running node can tell apart.
-  const seemsLive = timeline.cluster === live.cluster || findSpan(timeline).endMs > findSpan(live).endMs
-  const mayBeLive = flags.health === null ? seemsLive : !flags.health.includes(timeline.name)
+  const seemsLive = unwanted.cluster === live.cluster || findSpan(unwanted).endMs > findSpan(live).endMs
+  const mayBeLive = flags.health === null ? seemsLive : !flags.health.includes(unwanted.name)
   if (mayBeLive)
     throw new SoukError(
       'conflict',
-      `${formatName(timeline)} may be the live shop; run this on a host whose \`souk status\` names it`,
+      `${formatName(unwanted)} may be the live shop; run this on a host whose \`souk status\` names it`,
     )
-  const facts = await describeLoss(bucket, [timeline, live], ports)
+  const findings = await describeLoss(bucket, [unwanted, live], ports)
   if (!flags.yes)
     throw new SoukError(
       'needs-confirmation',
-      `${facts.join('\n')}\nNothing was changed. To delete its backups for good, repeat with --yes`,
+      `${findings.join('\n')}\nNothing was changed. To delete its backups for good, repeat with --yes`,
     )
   const shared = new Set(others.flatMap(listObjects))
-  const own = filterObjects(timeline, (object) => !shared.has(object))
+  const own = filterObjects(unwanted, (object) => !shared.has(object))
   // Delete the segments that the listing shows last. They are how a listing detects this history, so after an
   // interruption the command can find it again.
-  const listed = new Set(timeline.log.map(({ key }) => key))
+  const listed = new Set(unwanted.log.map(({ key }) => key))
   const isOwn = ({ key, stamp }: Stored<'log'>): boolean =>
     !listed.has(key) &&
-    belongsTo(timeline.generations, stamp) &&
-    !others.some((other) => other.cluster === timeline.cluster && belongsTo(other.generations, stamp))
+    belongsTo(unwanted.generations, stamp) &&
+    !others.some((other) => other.cluster === unwanted.cluster && belongsTo(other.generations, stamp))
   try {
-    await deleteSegments(bucket, timeline, isOwn)
+    await deleteSegments(bucket, unwanted, isOwn)
     // Delete manifests before parts, so that an interruption leaves no manifest whose parts are missing.
     // Delete the history records last, because they tell the histories apart.
     for (const objects of [own.full, listObjects({ ...own, full: [], history: [] }), own.history])
@@ -116,5 +116,5 @@ export async function discardTimeline(
     if (!isRefused(error)) throw error
     throw new UsageError('this key can’t delete; repeat with the --s3-credentials-file of one that can')
   }
-  return [...facts, 'its backups are deleted; the status notices that within ten minutes']
+  return [...findings, 'its backups are deleted; the status notices that within ten minutes']
 }

@@ -217,12 +217,12 @@ async function compare(
   { shop }: RecoveryStores,
   { clusterId: cluster, hasOrders, committedIndex }: Survivor,
   ports: RecoveryPorts,
-): Promise<BackupComparison & { readonly facts: readonly string[] }> {
+): Promise<BackupComparison & { readonly findings: readonly string[] }> {
   const none = { reachIndex: 0, clusters: {}, lacks: [] }
   if (ports.compare === null)
     return {
       ...none,
-      facts: ['no backup was compared; if the shop has one, add --backup-to, because it may have more'],
+      findings: ['no backup was compared; if the shop has one, add --backup-to, because it may have more'],
     }
   try {
     const comparison = await ports.compare({
@@ -231,14 +231,16 @@ async function compare(
       signer: ports.takeover?.signer ?? null,
       committedIndex: hasOrders ? committedIndex : null,
     })
-    const facts = comparison.lacks.map((history) => `THE BACKUP HAS CHANGES THAT THIS NODE LACKS: ${history}`)
-    if (facts.length > 0)
-      facts.push('`souk restore` shows what the backup has; restore it instead, unless this node has more')
-    return { ...comparison, facts }
+    const findings = comparison.lacks.map(
+      (history) => `THE BACKUP HAS CHANGES THAT THIS NODE LACKS: ${history}`,
+    )
+    if (findings.length > 0)
+      findings.push('`souk restore` shows what the backup has; restore it instead, unless this node has more')
+    return { ...comparison, findings }
   } catch (error) {
     if (!(error instanceof Error)) throw error
-    const fact = `THE BACKUP CAN'T BE READ, and may have more than this node: ${error.message}`
-    return { ...none, lacks: [fact], facts: [fact] }
+    const finding = `THE BACKUP CAN'T BE READ, and may have more than this node: ${error.message}`
+    return { ...none, lacks: [finding], findings: [finding] }
   }
 }
 
@@ -264,13 +266,13 @@ async function compareAfterFencing(
   if (!isConfirmed) {
     const isRunning = await checkStopped(shop, ports.takeover)
     const warnings = isRunning ? ['THE SHOP IS STILL RUNNING, and --force stops its hosts for good'] : []
-    return { ...backup, facts: [...backup.facts, ...warnings] }
+    return { ...backup, findings: [...backup.findings, ...warnings] }
   }
   const replaces = mergeIndexes(backup.clusters, { [survivor.clusterId]: 0 })
   const wasRunning = await fenceShop(shop, { id: to, replaces }, ports.takeover)
   if (!wasRunning) return backup
   const last = await compare(stores, survivor, ports)
-  return { ...last, facts: [...last.facts, 'THE OLD HOSTS WERE TOLD TO STOP FOR GOOD'] }
+  return { ...last, findings: [...last.findings, 'THE OLD HOSTS WERE TOLD TO STOP FOR GOOD'] }
 }
 
 /**
@@ -422,7 +424,7 @@ export async function runRecovery(
     unfinished !== null || isCopy ? null : await compareAfterFencing(stores, survivor, { confirm, to }, ports)
   const move = findMoveConfirmation(stores, survivor, backup)
   if (move !== null && confirm === move) return confirmMove(stores)
-  const facts = [...describeSurvivor(survivor, backup?.reachIndex ?? 0), ...(backup?.facts ?? [])]
+  const findings = [...describeSurvivor(survivor, backup?.reachIndex ?? 0), ...(backup?.findings ?? [])]
     .map((line) => `  ${line}\n`)
     .join('')
   const expected = confirmationFor(survivor, (backup?.lacks.length ?? 0) > 0)
@@ -431,7 +433,7 @@ export async function runRecovery(
     throw new SoukError(
       'needs-confirmation',
       `${confirm === null ? 'it needs a confirmation' : `${confirm} is not the confirmation`}; ` +
-        `nothing was changed.\n${facts}${seePage('troubles/quorum-lost')}\n` +
+        `nothing was changed.\n${findings}${seePage('troubles/quorum-lost')}\n` +
         (move === null
           ? ''
           : 'This node stopped cleanly on another machine. If you have moved the shop, and it has not run ' +
@@ -464,7 +466,7 @@ export async function runRecovery(
     recover(stores, marker, ports)
     const orders = formatCount(countRows(stores, 'shop', 'orders'), 'order')
     return (
-      `recovered as cluster ${marker.to}, with ${orders}:\n${facts}` +
+      `recovered as cluster ${marker.to}, with ${orders}:\n${findings}` +
       (shortfall === null ? '' : `${shortfall}.\n`) +
       listRenumbered(stores).join('') +
       listNextSteps(stores, marker)

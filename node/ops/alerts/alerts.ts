@@ -63,7 +63,7 @@ export class AlertService {
       this.#notifier.tick()
       // Withhold the heartbeat while an alert e-mail has reached nobody, so that the external monitor raises
       // the alarm instead.
-      this.#heartbeat.poll(this.#notifier.isUnheard())
+      this.#heartbeat.poll(this.#notifier.hasUndeliveredAlert())
     })
   }
 

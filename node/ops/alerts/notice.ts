@@ -84,11 +84,11 @@ export function createNotice(
 ): Notice | null {
   const before = last?.open ?? []
   // If the last notice reached nobody, carry its new and ended alerts over into this notice.
-  const untold = last?.isTold === false ? last : null
+  const undelivered = last?.isTold === false ? last : null
   const hasEnded = ({ key }: Alert): boolean => tracker.getState(key) === 'ended'
   const kept = before
     .filter((alert) => !hasEnded(alert))
-    .map((alert) => ({ ...alert, ...troubles.get(alert.key), isNew: untold !== null && alert.isNew }))
+    .map((alert) => ({ ...alert, ...troubles.get(alert.key), isNew: undelivered !== null && alert.isNew }))
   const keys = new Set([...tracker.listLasting(), ...tracker.listImminent()])
   const started = [...troubles.values()]
     .filter(({ key }) => keys.has(key) && !before.some((alert) => alert.key === key))
@@ -98,10 +98,10 @@ export function createNotice(
     .map((alert) => ({ ...alert, untilMs: nowMs - tracker.getTimes(alert.key).quietMs }))
   const isReminder = last !== null && kept.length > 0 && getAgeMs(last, nowMs) >= reminderIntervalMs
   if (started.length + ended.length === 0 && !isReminder) return null
-  const endedEarlier = untold?.ended.filter(({ untilMs }) => nowMs - untilMs < reminderIntervalMs) ?? []
+  const endedEarlier = undelivered?.ended.filter(({ untilMs }) => nowMs - untilMs < reminderIntervalMs) ?? []
   return {
-    sequence: untold?.sequence ?? (last?.sequence ?? 0) + 1,
-    revision: untold === null ? 0 : untold.revision + 1,
+    sequence: undelivered?.sequence ?? (last?.sequence ?? 0) + 1,
+    revision: undelivered === null ? 0 : undelivered.revision + 1,
     id,
     atMs: nowMs,
     open: [...started.slice(0, troublesMax - kept.length), ...kept],

@@ -86,7 +86,7 @@ export class Notifier {
   }
 
   /** Returns whether the last notice has reached nobody, although one of its troubles has not ended. */
-  isUnheard(): boolean {
+  hasUndeliveredAlert(): boolean {
     const notice = this.#notice
     return notice?.isTold === false && notice.open.some(({ key }) => this.#tracker.getState(key) !== 'ended')
   }

@@ -9,7 +9,7 @@ const pollIntervalMs = 400
  * How long an impaired node must keep reaching the same decision before it opens or closes its ports. It is
  * longer than an election takes.
  */
-const holdMs = 3_000
+const confirmAfterMs = 3_000
 
 type PortGateOptions = Core & { readonly https: HttpsPorts | null; readonly certificates: CertificateService }
 
@@ -52,7 +52,7 @@ export class PortGate {
   async #poll(https: HttpsPorts): Promise<void> {
     const { members, clock, draining } = this.#options
     // Do nothing while this node is stopping. The HTTP server then closes the ports itself, without waiting
-    // for `holdMs`.
+    // for `confirmAfterMs`.
     if (draining.ownReason() === 'stopping') return
     if (!members.selfIsMember()) return this.#set(false, 'is not a member')
     const impairment = this.#findImpairment()
@@ -60,7 +60,7 @@ export class PortGate {
     const shouldOpen = !(await this.#hasBetterPeer(https, impairment))
     if (clock.isStopped) return
     this.#differsSinceMs = shouldOpen === this.#isOpen ? null : (this.#differsSinceMs ?? clock.monotonicMs())
-    if (this.#differsSinceMs !== null && clock.monotonicMs() - this.#differsSinceMs >= holdMs)
+    if (this.#differsSinceMs !== null && clock.monotonicMs() - this.#differsSinceMs >= confirmAfterMs)
       this.#set(shouldOpen, shouldOpen ? 'no other node serves better' : impairment.reason)
   }
 

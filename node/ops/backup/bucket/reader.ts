@@ -76,13 +76,13 @@ export async function* readSegments(reader: BucketReader, segments: readonly Sto
  * A history with the time span of its backups. `isDeleted` is true if all objects that it doesn't share with
  * another history are deleted.
  */
-type DatedTimeline = History & ReturnType<typeof findSpan> & { readonly isDeleted: boolean }
+type DatedHistory = History & ReturnType<typeof findSpan> & { readonly isDeleted: boolean }
 
 /**
  * Returns whether cluster `one` has taken over from `other`, and `other` has not written anything later than
  * `one`.
  */
-function hasReplaced(one: DatedTimeline, other: DatedTimeline, records: readonly FencingRecord[]): boolean {
+function hasReplaced(one: DatedHistory, other: DatedHistory, records: readonly FencingRecord[]): boolean {
   return (
     other.endMs <= one.endMs &&
     records.some((record) => record.cluster === one.cluster && record.replaces.includes(other.cluster))
@@ -98,14 +98,14 @@ function hasReplaced(one: DatedTimeline, other: DatedTimeline, records: readonly
  */
 export function dateHistories(histories: readonly History[], records: readonly FencingRecord[]) {
   const all = histories
-    .map((one): DatedTimeline => {
+    .map((one): DatedHistory => {
       const shared = new Set(histories.flatMap((other) => (other === one ? [] : listObjects(other))))
       const isDeleted = listObjects(one).every((object) => object.isDeleted || shared.has(object))
       return { ...one, ...findSpan(one), isDeleted }
     })
     .filter(({ startMs }) => Number.isFinite(startMs))
     .sort(ascending(({ startMs }) => startMs))
-  const yieldsTo = (deleted: DatedTimeline, other: DatedTimeline): boolean => {
+  const yieldsTo = (deleted: DatedHistory, other: DatedHistory): boolean => {
     const isEarlier = deleted.endMs < other.startMs
     if (deleted.origin !== other.origin) return isEarlier || !other.isDeleted
     return (
@@ -117,18 +117,18 @@ export function dateHistories(histories: readonly History[], records: readonly F
 }
 
 /**
- * Returns a timeline's cluster, the times of its backups, and the cluster that claims to have replaced it.
+ * Returns a history's name, the times of its backups, and the cluster that claims to have replaced it.
  */
-export function describeTimeline(
-  timeline: History & Partial<DatedTimeline>,
+export function describeHistory(
+  history: History & Partial<DatedHistory>,
   records: readonly FencingRecord[],
 ): string {
-  const { startMs, endMs } = findSpan(timeline)
-  const successor = records.find(({ replaces }) => replaces.includes(timeline.cluster))
+  const { startMs, endMs } = findSpan(history)
+  const successor = records.find(({ replaces }) => replaces.includes(history.cluster))
   return (
-    `${formatName(timeline)}, written from ${formatInstant(startMs)} to ${formatInstant(endMs)}` +
+    `${formatName(history)}, written from ${formatInstant(startMs)} to ${formatInstant(endMs)}` +
     (successor === undefined ? '' : `, replaced by cluster ${successor.cluster}`) +
-    (timeline.isDeleted ? ', deleted' : '')
+    (history.isDeleted ? ', deleted' : '')
   )
 }
 
@@ -155,14 +155,14 @@ function selectNamed<One extends History>(histories: readonly One[], start: stri
  * @throws `conflict` if two clusters wrote at the same time, unless the one that wrote last had replaced the
  * other. Only the operator knows which was production.
  */
-export function chooseTimeline(
-  timelines: readonly History[],
+export function chooseHistory(
+  histories: readonly History[],
   records: readonly FencingRecord[],
   { url, cluster, toMs }: { readonly url: string; readonly cluster: string | null; readonly toMs: number },
 ) {
-  const { all, kept } = dateHistories(timelines, records)
+  const { all, kept } = dateHistories(histories, records)
   if (all.length === 0) throw new SoukError('not-found', `${url} holds no backup`)
-  const choices = all.map((timeline) => `\n  ${describeTimeline(timeline, records)}`).join('')
+  const choices = all.map((history) => `\n  ${describeHistory(history, records)}`).join('')
   // Prefer histories that were not discarded. If `--cluster` matches none of those, also consider the
   // discarded ones.
   const named = selectNamed(selectNamed(kept, cluster).length > 0 ? kept : all, cluster)
@@ -170,9 +170,9 @@ export function chooseTimeline(
   if (head === undefined)
     throw new SoukError('not-found', `${url} holds no cluster ${cluster}, but:${choices}`)
   const target = named.findLast(({ startMs }) => startMs <= toMs) ?? named[0]!
-  const hasStopped = (other: DatedTimeline): boolean =>
+  const hasStopped = (other: DatedHistory): boolean =>
     other.endMs <= target.startMs || hasReplaced(target, other, records)
-  const isRival = (other: DatedTimeline): boolean =>
+  const isRival = (other: DatedHistory): boolean =>
     other.origin !== target.origin ||
     other.cluster === target.cluster ||
     (other.startMs <= target.startMs && !hasStopped(other))
@@ -181,5 +181,5 @@ export function chooseTimeline(
       'conflict',
       `several clusters have written to ${url} side by side; choose one with --cluster ID:${choices}`,
     )
-  return { target, head, kept, others: all.filter((timeline) => timeline !== target) }
+  return { target, head, kept, others: all.filter((history) => history !== target) }
 }

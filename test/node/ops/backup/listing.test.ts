@@ -11,7 +11,7 @@ import { findReach } from '#node/ops/backup/bucket/retention.ts'
 import { listHistories } from '#node/ops/backup/history/histories.ts'
 import type { RestoreChoice } from '#node/restore/bucket-restore.ts'
 import { openBucket } from '#server/backup/backup-target.ts'
-import { discardTimeline } from '#server/backup/discard.ts'
+import { discardHistory } from '#server/backup/discard.ts'
 import { verifyRestorable } from '#server/recovery/restore.ts'
 import { memoryReplayPorts, restoreInMemory } from '#test/fixtures/buckets.ts'
 import { startServer } from '#test/fixtures/local-server.ts'
@@ -331,7 +331,7 @@ describe('a second history whose only object of its own is one log segment', () 
     await sellSlowly(shop.cluster, 2)
     mirror(shop.bucket, server)
     const name = await shop.findName()
-    await discardTimeline(name, { ...flags, yes: true, health: name }, memoryReplayPorts)
+    await discardHistory(name, { ...flags, yes: true, health: name }, memoryReplayPorts)
     expect(await listHistories(bucket, (await listBucket(bucket)).timelines)).toHaveLength(1)
     const { orders, notes } = await restore(bucket)
     expect(orders).toBe(3)

@@ -57,19 +57,21 @@ export const backupFlags = {
   },
   'backup-every': {
     value: 'TIME',
-    help: 'interval of backups, which add the carts to the log; most are differential (default 1h)',
+    help: 'how often to take a full or differential backup; the log is uploaded continuously (default 1h)',
     schema: duration,
     optional: true,
   },
   'backup-keep': {
     value: 'N',
-    help: 'backups to retain, with the full ones and the log that they need ' + `(default ${keepDefault})`,
+    help:
+      'how many recent backups to keep, with the full backups and log that they need ' +
+      `(default ${keepDefault})`,
     schema: wholeNumber(1, 100_000),
     optional: true,
   },
   'backup-keep-days': {
     value: 'N',
-    help: `days for which each day’s first full backup is retained too (default ${keepDaysDefault})`,
+    help: `for how many days to also keep each day’s first full backup (default ${keepDaysDefault})`,
     schema: wholeNumber(0, 3_650),
     optional: true,
   },
@@ -77,8 +79,7 @@ export const backupFlags = {
   'recovery-file': {
     value: 'FILE',
     help:
-      'the recovery file that `souk init` wrote; the dashboard asks ' +
-      'until the owner has stored it elsewhere',
+      'the recovery file that `souk init` wrote; the dashboard reminds ' + 'the owner to store it elsewhere',
     optional: true,
   },
 } as const satisfies FlagTable
@@ -104,21 +105,25 @@ export const restoreFlags = {
   to: { value: 'TIME', help: `go back to ${timeHelp}`, schema: instant, optional: true, typed: true },
   cluster: {
     value: 'ID',
-    help: 'the cluster or history to restore, if several have written to the bucket',
+    help: 'id of the cluster or forked history to restore, if several have written to the bucket',
     schema: z.string().regex(/^[0-9a-f]{8,32}$/, 'at least 8 digits of a cluster id'),
     optional: true,
     typed: true,
   },
   'allow-incomplete': { help: 'restore what is intact if an object is missing or damaged', typed: true },
-  copy: { help: 'make it a copy, which sends nothing and writes no backups', typed: true },
-  'take-over': { help: 'make it the live shop, which stops the cluster that it replaces', typed: true },
+  copy: { help: 'make the shop a copy, which sends nothing and writes no backups', typed: true },
+  'take-over': { help: 'restore as the live shop, which stops the cluster that it replaces', typed: true },
   force: { help: 'replace a shop that is still running: stop it, and wait for its last orders', typed: true },
 } as const satisfies FlagTable
 
 /** The settings with which a takeover looks for the old shop, and stops it. */
 export const takeoverFlags = {
   'backup-to': { ...backupFlags['backup-to'], help: 'the shop’s backups (default: this host’s setting)' },
-  'secret-file': { value: 'FILE', help: 'the shop’s cluster secret, which stops old hosts', optional: true },
+  'secret-file': {
+    value: 'FILE',
+    help: 'the shop’s cluster secret, needed to stop the old hosts',
+    optional: true,
+  },
   'public-url': {
     value: 'URL',
     help: 'the shop’s URL, to check that it is down',

@@ -180,7 +180,7 @@ function parseBoolean(name: string, given: RawValue, fromEnvironment: string | u
   if (typeof given === 'boolean') return given
   if (['1', 'true'].includes(fromEnvironment ?? '')) return true
   if (['', '0', 'false'].includes(fromEnvironment ?? '')) return false
-  throw new UsageError(`${environmentName(name)}: 1 or true, 0 or false`)
+  throw new UsageError(`${environmentName(name)}: must be 1 or true for on, or 0 or false for off`)
 }
 
 function readValue(name: string, flag: Flag, given: RawValue): unknown {
@@ -193,7 +193,7 @@ function readValue(name: string, flag: Flag, given: RawValue): unknown {
   }
   const choices = parseChoices(value)
   if (schema === undefined && choices?.includes(raw) === false)
-    throw new UsageError(`--${name}: ${choices.join(', ')}`)
+    throw new UsageError(`--${name}: must be one of ${choices.join(', ')}`)
   if (schema === undefined) return raw
   const parsed = schema.safeParse(raw)
   if (!parsed.success) throw new UsageError(`--${name}: ${parsed.error.issues[0]?.message ?? 'not valid'}`)

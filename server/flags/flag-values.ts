@@ -8,7 +8,7 @@ import { isReachable } from '#server/network/reachable.ts'
 /** `HOST:PORT`. An IPv6 address goes in brackets. */
 export const hostPort = z
   .string()
-  .regex(/^(\[[0-9a-fA-F:]+\]|[^\s:/]+):\d{1,5}$/, 'HOST:PORT')
+  .regex(/^(\[[0-9a-fA-F:]+\]|[^\s:/]+):\d{1,5}$/, 'must have the form HOST:PORT')
   .refine((text) => Number(text.slice(text.lastIndexOf(':') + 1)) <= 65_535, 'a port up to 65535')
 
 /** Splits a value that `hostPort` has accepted. */

@@ -40,7 +40,7 @@ export const nodeFlags = {
   'machine-id': {
     value: 'TEXT',
     help:
-      'id of this machine; a shop whose data was last used with other ids goes on hold ' +
+      'id of this machine, to detect clones; a shop whose data moved to other ids takes no orders ' +
       '(default: the hardware’s UUID, if it can be read)',
     schema: z.string().min(1).max(200),
     optional: true,
@@ -87,7 +87,7 @@ export const nodeFlags = {
     value: 'URL',
     help:
       'base URL of the admin at a host name of its own, such as https://admin.shop.example, ' +
-      'which keeps snippets away from staff; the same on all nodes',
+      'so that storefront scripts can’t reach staff sessions; the same on all nodes',
     schema: url,
     optional: true,
   },
@@ -118,7 +118,7 @@ export const nodeFlags = {
   },
   'alert-after': {
     value: 'TIME',
-    help: 'how long a trouble must last until the owners get an e-mail',
+    help: 'how long a health issue must last before the owners get an e-mail',
     schema: duration.refine((ms) => ms >= 1_000 && ms <= 3_600_000, 'from 1s to 1h'),
     fallback: '5m',
   },
@@ -179,7 +179,7 @@ export const nodeFlags = {
   },
   capacity: {
     value: 'N',
-    help: 'relative weight of this node in placement',
+    help: 'this node’s share of the shoppers, relative to the other nodes',
     schema: z
       .string()
       .regex(/^\d{1,3}(\.\d{1,3})?$/, 'a number from 0 to 999')
@@ -214,7 +214,7 @@ export const nodeFlags = {
   },
   'cart-sync-interval': {
     value: 'TIME',
-    help: 'interval of cart anti-entropy through the primary',
+    help: 'how often carts that a replica has missed are resent through the primary',
     schema: duration,
     fallback: '2s',
   },
@@ -263,7 +263,7 @@ export const nodeFlags = {
   ...backupFlags,
   'configure-socket': {
     value: 'PATH',
-    help: 'set by the systemd service: where the node passes on `souk configure` from another host',
+    help: 'set by the systemd service: socket that receives `souk configure` changes from other hosts',
     optional: true,
   },
   'not-eligible': { help: 'never become a voter' },

@@ -182,10 +182,11 @@ function describeSurvivor(survivor: Survivor, reachIndex: LogIndex): string[] {
       `certainly missing: order outcomes or account changes between entry ${lastIndex} and ` +
         `${pulledIndex}, which this node has seen`,
     )
-  if (survivor.staleReason !== null) lines.push(`WARNING, this node is fenced: ${survivor.staleReason}`)
+  if (survivor.staleReason !== null)
+    lines.push(`WARNING, this node refuses to start: ${survivor.staleReason}`)
   lines.push(
     'may be missing: carts, and changes of carts, that only other members stored',
-    `given up: ${others.length === 0 ? 'no other member' : others.join(', ')}`,
+    `members that are removed for good: ${others.length === 0 ? 'none' : others.join(', ')}`,
   )
   return lines
 }
@@ -432,7 +433,7 @@ export async function runRecovery(
   if (confirm !== expected && !isWithoutBackup)
     throw new SoukError(
       'needs-confirmation',
-      `${confirm === null ? 'it needs a confirmation' : `${confirm} is not the confirmation`}; ` +
+      `${confirm === null ? 'the recovery needs a confirmation' : `${confirm} is not the confirmation`}; ` +
         `nothing was changed.\n${findings}${seePage('troubles/quorum-lost')}\n` +
         (move === null
           ? ''

@@ -99,7 +99,7 @@ export class StorageGuard {
     if (rescued.length > 0)
       this.#logger.warn(
         { rescued },
-        'databases were lost during the last run; their rescued copies are in use',
+        'database files were deleted during the last run; using the copies that the node saved',
       )
     if (!shopWasRebuilt) return
     this.#rebuiltAtMs = this.#clock.monotonicMs()
@@ -133,16 +133,16 @@ export class StorageGuard {
     if (failure instanceof CorruptShopError) this.#restart(failure)
     const isLost = failure instanceof UnlinkedFileError
     if (this.#watched === null || !(isLost || failure instanceof CorruptDatabaseError))
-      this.#exit(failure, 'a database of this node can’t be trusted any more')
+      this.#exit(failure, 'a database of this node has failed, so the node exits; check its disk')
     const remedy = isLost ? remedies.lost : remedies.damaged
     this.#isFenced = true
     this.#logger.error(
       { reason: failure.message, remedy },
-      'the files of this node are lost or damaged; it acknowledges nothing more',
+      'the files of this node are lost or damaged; it has stopped serving',
     )
     // Name the file without its directory, because this error is sent to unauthenticated clients.
     const detail =
-      'This node acknowledges nothing more. ' + `${basename(failure.file)}: ${failure.reason}. ${remedy}`
+      'This node has stopped serving. ' + `${basename(failure.file)}: ${failure.reason}. ${remedy}`
     this.#watched.fence({
       error: new SoukError('storage-failed', detail),
       isSafeToKill: () => this.#isSafeToKill,
@@ -230,7 +230,7 @@ export class StorageGuard {
         this.#isSafeToKill = false
         this.#logger.error(
           { reason: String(error) },
-          'the lost databases can’t be rescued; ' +
+          'the deleted databases can’t be copied back to disk; ' +
             'make the data directory writable before you stop this process',
         )
         if (!this.#isStopping) await pause(this.#clock, rescueRetryDelayMs)

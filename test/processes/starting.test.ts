@@ -37,7 +37,7 @@ test('a starting node whose files are deleted opens its port, and says so there'
   await withCluster({ nodes: 3 }, async (cluster) => {
     await startBesideHungMember(cluster)
     rmSync(join(cluster.directory, 'n3', 'local.db'))
-    await until('n3 is fenced', () => cluster.log('n3').includes('it acknowledges nothing more'))
+    await until('n3 is fenced', () => cluster.log('n3').includes('it has stopped serving'))
     expect(await (await fetchOnceOpen(cluster, '/readyz')).text()).toContain('storage-failed')
   })
 })

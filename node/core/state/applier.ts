@@ -47,7 +47,7 @@ export class Applier implements StateMachine {
       const remedy =
         index > this.#applied.index
           ? 'this node waits for a snapshot from the primary'
-          : 'it was applied before, and is compacted'
+          : 'the entry was already applied, so it is dropped from the log'
       options.logger.error({ index }, `a log entry fails its checksum, so the disk may be failing; ${remedy}`)
     })
   }

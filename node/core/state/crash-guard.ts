@@ -38,7 +38,7 @@ export class CrashGuard {
   constructor(options: CrashGuardOptions) {
     this.#options = options
     const { clock, local, logger } = options
-    ignoreDiskFull(logger, 'a request that ends the process may go unnoticed', () => {
+    ignoreDiskFull(logger, 'a request that crashes the process may go unnoticed', () => {
       const fingerprint = local.running.read()
       local.running.write(0)
       if (fingerprint === 0) return
@@ -61,7 +61,8 @@ export class CrashGuard {
   run<T>({ fingerprint }: CommandRequest, rules: () => T): T {
     const { local, listPeerCrashes } = this.#options
     const count = [...this.listOwn(), ...listPeerCrashes()].filter((other) => other === fingerprint).length
-    if (count >= crashesToRefuse) throw new InvariantError(`this request has ended ${count} processes`)
+    if (count >= crashesToRefuse)
+      throw new InvariantError(`this request has already crashed ${count} processes`)
     local.running.write(fingerprint)
     try {
       return rules()

@@ -161,7 +161,7 @@ export class Notifier {
     else
       logger.warn(
         { open },
-        'nobody is told of a lasting trouble, because alerts are not set up; see /admin/alerts',
+        'no alert is sent for a lasting problem, because alerts are not set up; see /admin/alerts',
       )
   }
 

@@ -211,7 +211,7 @@ function findBlockingIssue(input: HealthInput): HealthIssue {
     return blockingIssue('faulty-voter', [self], `${fault} at ${self}`, `The log of ${self} says more.`)
   const names = electorate.flatMap(({ node }) => node ?? [])
   const remedy = `If this persists, read the logs of ${formatList(names, 'and')}.`
-  return blockingIssue('electing', names, `${count} and elect a primary`, remedy)
+  return blockingIssue('electing', names, `${count} and are electing a primary`, remedy)
 }
 
 function describeHold(cause: HoldCause, dead: readonly string[]): HealthIssue {
@@ -342,7 +342,7 @@ function findFailedCommand({ members }: HealthInput): HealthIssue | null {
     kind: 'failed-command',
     nodes: [],
     sentence: `A request (${kind}) failed because of an error in Souk, so its change was not made.`,
-    remedy: 'Report the error in the primary’s log. If it began with an upgrade, go back.',
+    remedy: 'The primary’s log has the error; report it as a bug. If it began with an upgrade, downgrade.',
   }
 }
 
@@ -410,7 +410,7 @@ function findSplitBrain({ siblings }: HealthInput): HealthIssue | null {
     kind: 'second-shop',
     nodes: [],
     sentence: `A second shop with the same origin is running: ${formatList(siblings, 'and')}.`,
-    remedy: 'Each takes its own orders. Export the orders of the wrong one, and stop it.',
+    remedy: 'Both shops take orders. Export the orders of the shop that should not be running, and stop it.',
   }
 }
 
@@ -454,8 +454,13 @@ function findVoterShortage({ voters, eligible }: HealthInput): HealthIssue | nul
   const count = voters.filter(({ node }) => node !== null).length
   const wanted = targetVoterCount(eligible.length)
   if (count === 0 || count >= wanted) return null
-  const sentence = `Orders are on ${count} of ${wanted} disks.`
-  return { kind: 'few-voters', nodes: [], sentence, remedy: 'The next node becomes a voter automatically.' }
+  const sentence = `Orders are stored on only ${count} of ${wanted} voters.`
+  return {
+    kind: 'few-voters',
+    nodes: [],
+    sentence,
+    remedy: 'Another node becomes a voter automatically once it has caught up.',
+  }
 }
 
 /** Returns the sentence that describes how absent members affect orders, or '' if that does not apply. */

@@ -46,7 +46,7 @@ export function watchDivergences({ clock, metrics, nodeConfig: { node }, trouble
     if (count > last.count) last = { count, atMs: clock.monotonicMs() }
     if (clock.monotonicMs() - last.atMs > hourMs) return []
     const sentence = withValues('{node} has found damaged data within the last hour.', { node })
-    const remedy = 'It takes a copy from the other nodes. If this happens again, replace its disk.'
+    const remedy = 'The node repairs its data from the others. If this happens again, replace its disk.'
     return [{ kind: 'data-diverged', nodes: [node], sentence, remedy }]
   })
 }

@@ -6,28 +6,38 @@ import type { Trouble } from '#util/troubles.ts'
 const texts: Record<SlowCause | 'packets', (node: string) => Pick<Trouble, 'sentence' | 'remedy'>> = {
   disk: (node) => ({
     sentence: withValues(
-      '{node} has given up its shoppers, because its disk is far slower than the others’.',
+      '{node} has handed off its shoppers, because its disk is far slower than the others’.',
       { node },
     ),
-    remedy: withValues('Check the volume and its limits at {node}. It returns by itself.', { node }),
+    remedy: withValues('Check the volume and its limits at {node}. It serves again once it is fast.', {
+      node,
+    }),
   }),
   cpu: (node) => ({
-    sentence: withValues('{node} has given up its shoppers, because it gets too little CPU time.', { node }),
-    remedy: withValues('Check the CPU limits, steal time and swapping at {node}. It returns by itself.', {
+    sentence: withValues('{node} has handed off its shoppers, because it gets too little CPU time.', {
       node,
     }),
+    remedy: withValues(
+      'Check the CPU limits, steal time and swapping at {node}. It serves again once it is fast.',
+      {
+        node,
+      },
+    ),
   }),
   network: (node) => ({
-    sentence: withValues('{node} has given up its shoppers, because its network loses or delays packets.', {
+    sentence: withValues('{node} has handed off its shoppers, because its network loses or delays packets.', {
       node,
     }),
-    remedy: withValues('Check the packet loss and the bandwidth at {node}. It returns by itself.', { node }),
+    remedy: withValues(
+      'Check the packet loss and the bandwidth at {node}. It serves again once it is fast.',
+      { node },
+    ),
   }),
   packets: (node) => ({
-    sentence: withValues('{node} has given up its shoppers, because its network drops full-size packets.', {
+    sentence: withValues('{node} has handed off its shoppers, because its network drops full-size packets.', {
       node,
     }),
-    remedy: withValues('Check the MTU at {node}. It returns by itself.', { node }),
+    remedy: withValues('Check the MTU at {node}. It serves again once its packets arrive.', { node }),
   }),
 }
 

@@ -21,10 +21,10 @@ export function describeUpgrade({ state, level, finalizesInMs, members, nowMs }:
   })
   const next = {
     none: '',
-    rolling: ' The upgrade is under way, and every host can go back.',
+    rolling: ' The upgrade is under way, and every host can still go back to the previous release.',
     pending:
       ` The new features begin at ${finalizesAt?.slice(0, 16).replace('T', ' ')} UTC, or earlier with ` +
-      'souk upgrade finalize. Until then every host can go back.',
+      'souk upgrade finalize. Until then every host can go back to the previous release.',
   }[state]
   const sentence = level === null ? null : `The shop runs ${releases.join(', and ')}.${next}`
   return { state, featureLevel: level, finalizesAt, sentence }

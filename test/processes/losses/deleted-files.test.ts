@@ -46,7 +46,7 @@ test('nodes with deleted files acknowledge no writes, report why, and lose nothi
     for (const path of ['/readyz', '/api/cluster', '/api/products'])
       expect(await api.outcomes(path)).toEqual(nodes.map(() => '503 storage-failed'))
     expect((await api.request('n1', '/readyz')).json['detail']).toMatch(/\.db\S*: was deleted/)
-    expect(cluster.log('n1')).toContain('it acknowledges nothing more')
+    expect(cluster.log('n1')).toContain('it has stopped serving')
 
     await Promise.all(nodes.map((node) => cluster.crash(node)))
     await Promise.all(nodes.map((node) => cluster.restart(node)))

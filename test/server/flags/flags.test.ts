@@ -78,7 +78,7 @@ describe('flags', () => {
     expect(run(needed, { SOUK_NOT_ELIGIBLE: 'true' }).nodeConfig.eligible).toBe(false)
     expect(run(needed, { SOUK_NOT_ELIGIBLE: '0' }).nodeConfig.eligible).toBe(true)
     expect(() => run(needed, { SOUK_NOT_ELIGIBLE: 'maybe' })).toThrow(
-      'SOUK_NOT_ELIGIBLE: 1 or true, 0 or false',
+      'SOUK_NOT_ELIGIBLE: must be 1 or true for on, or 0 or false for off',
     )
   })
 
@@ -90,7 +90,7 @@ describe('flags', () => {
     [[...needed, '--backup-to=s3://bucket/../other'], 's3://BUCKET/PREFIX'],
     [[...needed, '--s3-endpoint=https://id:key@s3.example'], 'without credentials'],
     [[...needed, '--name=bad name'], '--name'],
-    [[...needed, '--http=8081'], '--http: HOST:PORT'],
+    [[...needed, '--http=8081'], '--http: must have the form HOST:PORT'],
     [[...needed, '--http=127.0.0.1:99999'], '--http'],
     [[...needed, '--join=nowhere'], '--join: nowhere is not HOST:PORT'],
     [

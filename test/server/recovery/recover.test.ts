@@ -200,7 +200,7 @@ describe('souk recover on a surviving voter', () => {
       expect(said).toContain(
         'may be missing: catalog changes, orders and accounts that the others accepted after entry 6',
       )
-      expect(said).toContain('given up: n2, n3')
+      expect(said).toContain('members that are removed for good: n2, n3')
       const stores = openStores(directory, options())
       expect(stores.log.identity().clusterId).toBe(clusterId)
       expect([stores.shop.applied().index, stores.log.lastIndex(), stores.shop.members.all().length]).toEqual(

@@ -167,9 +167,9 @@ export class Scrubber {
     this.#entryFailedAtMs = clock.monotonicMs()
     metrics.add('state_divergences_total')
     const next = repair
-      ? 'a snapshot replaces it'
+      ? 'a snapshot from the primary will repair it'
       : 'it failed again after a repair; restart the node to retry'
-    logger.error({ repair }, `${reason}; nothing more is applied; ${next}`)
+    logger.error({ repair }, `${reason}; this node stops applying the log; ${next}`)
     raftDriver.halt(reason, { repair })
   }
 

@@ -168,7 +168,7 @@ export function chooseHistory(
   const named = selectNamed(selectNamed(kept, cluster).length > 0 ? kept : all, cluster)
   const head = named.at(-1)
   if (head === undefined)
-    throw new SoukError('not-found', `${url} holds no cluster ${cluster}, but:${choices}`)
+    throw new SoukError('not-found', `${url} holds no cluster ${cluster}; it has these:${choices}`)
   const target = named.findLast(({ startMs }) => startMs <= toMs) ?? named[0]!
   const hasStopped = (other: DatedHistory): boolean =>
     other.endMs <= target.startMs || hasReplaced(target, other, records)

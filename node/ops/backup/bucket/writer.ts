@@ -311,7 +311,7 @@ export class BucketWriter {
     if (isAhead || own.log.some(({ key }) => key === this.#conflictingKey))
       throw new SoukError(
         'conflict',
-        '--backup-to has changes that this cluster lacks, so it runs from an old copy of its disks; ' +
+        '--backup-to has changes that this cluster lacks, so the cluster is running from old disks; ' +
           'restore from the bucket, or choose another prefix',
       )
     const { replaces } = stores.shop.timelines.current() ?? {}

@@ -139,7 +139,7 @@ test('a node refuses a request for an hour after it has crashed twice while runn
   // A run that ends well does not count.
   runAt(once, 0)
   const twice = runAt(once, 0)
-  expect(() => runAt(twice, 0)).toThrow('has ended 2 processes')
+  expect(() => runAt(twice, 0)).toThrow('has already crashed 2 processes')
   expect(() => runAt(twice, 0, request.fingerprint + 1)).not.toThrow()
   expect(() => runAt(twice, hourMs)).not.toThrow()
 })

@@ -161,7 +161,7 @@ test('if no node can send e-mail, a lasting problem is logged, and heartbeats to
   n3.kill()
   await settle()
   expect(countPings()).toBe(0)
-  expect(cluster.events.filter((line) => line.includes('nobody is told'))).toHaveLength(1)
+  expect(cluster.events.filter((line) => line.includes('no alert is sent'))).toHaveLength(1)
   n3.start()
   await settle()
   expect(countPings()).toBeGreaterThan(0)

@@ -39,7 +39,7 @@ describe('while orders are blocked', () => {
     ['n1 -? -n3', 'no-majority: Orders are waiting: 1 of 3 voters is alive. Start n3.'],
     ['n1 -?', 'no-majority: Orders are waiting: 1 of 2 voters is alive.'],
     ['-n1 -n2', 'no-majority: Orders are waiting: 0 of 2 voters are alive. Start n1 and n2.'],
-    ['n1 n2 -n3', 'electing: Orders are waiting: 2 of 3 voters are alive and elect a primary.'],
+    ['n1 n2 -n3', 'electing: Orders are waiting: 2 of 3 voters are alive and are electing a primary.'],
   ])(
     'the status says how many voters are alive and which to start, for the voters %s (a minus marks a dead one)',
     (voters, said) => {
@@ -134,7 +134,7 @@ describe('while orders are accepted', () => {
   test('a node that has joined but is not yet a voter is reported as missing redundancy', () => {
     const outlook = with4({})
     const voters = outlook.voters.slice(0, 2)
-    expect(computeHealth({ ...outlook, voters }).sentence).toBe('Orders are on 2 of 3 disks.')
+    expect(computeHealth({ ...outlook, voters }).sentence).toBe('Orders are stored on only 2 of 3 voters.')
     const replaced = [...voters, { node: null, alive: false }]
     expect(computeHealth({ ...outlook, voters: replaced }).state).toBe('troubled')
   })

@@ -23,7 +23,7 @@ test('a primary with a constantly slow disk transfers its role, with only one el
     await cluster.runFor(500)
   }
   expect(n2.api.cluster.view()).toMatchObject({ term: term + 1, primary: { node: 'n2' } })
-  expect(n2.api.cluster.health().sentence).toContain('n1 has given up its shoppers, because its disk')
+  expect(n2.api.cluster.health().sentence).toContain('n1 has handed off its shoppers, because its disk')
 })
 
 test.for([

@@ -51,10 +51,14 @@ test(
   },
 )
 
-test('decrypting fails for a truncated file or another key, and an error of the input stream is rethrown unchanged', async () => {
+test('decrypting fails for a truncated file or another key', async () => {
   const file = await buffer(key.encrypt([randomBytes(100_000)]))
   for (const result of [otherKey.decrypt([file]), key.decrypt([file.subarray(0, 184 + 65_552)])])
     await expect(buffer(result)).rejects.toMatchObject({ code: 'invalid-request' })
+})
+
+test('encrypting rethrows an error of its input stream unchanged', async () => {
+  const file = randomBytes(100_000)
   const failure = new SoukError('no-primary', 'the voter is gone')
   const failing = function* () {
     yield file
@@ -85,12 +89,15 @@ test('an encrypted bucket can be restored only with its key, and a restore with 
   expect(plain.objects.size).toBe(0)
 })
 
-test('a recovery file tolerates an editor’s line endings but not a missing line, and its code changes with each important setting', () => {
+test('a recovery file tolerates an editor’s line endings but not a missing line', () => {
   const text = formatRecoveryFile(settings)
   expect(readRecoveryFile(save(`\uFEFF\n${text.replaceAll('\n', '\r\n')}`))).toEqual(settings)
   expect(() => readRecoveryFile(save(text.replace(/^# SOUK_SECRET.*\n/m, '')))).toThrow(
     'changed or cut short',
   )
+})
+
+test('a recovery file’s code changes with each setting that a restore needs, but not with the log level', () => {
   const readCode = (more: object) => readRecoveryCode(save(formatRecoveryFile({ ...settings, ...more })))
   expect(readCode({ SOUK_LOG_LEVEL: 'debug' })).toBe(readCode({}))
   for (const name of ['SOUK_SMTP_URL_FILE', 'SOUK_BACKUP_TO', 'SOUK_BACKUP_KEEP_DAYS', 'SOUK_ADMIN_HTTP'])

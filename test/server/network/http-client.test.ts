@@ -58,7 +58,7 @@ test('a POST to a public address is refused unless it uses HTTPS', async () => {
   expect((await toBoth({ url: `http://public.example:${port}/`, ...message })).text).toContain('https')
 })
 
-test('a POST does not follow redirects, and a long response body is truncated', async () => {
+test('a POST returns a redirect without following it, and at most 1,024 bytes of a response body', async () => {
   const port = await startServer(({ url }, response) => {
     if (url === '/moved') response.writeHead(302, { location: '/other' }).end('elsewhere')
     else response.end('x'.repeat(10_000_000))

@@ -47,9 +47,12 @@ describe('while orders are blocked', () => {
     },
   )
 
-  test('a node outside the cluster says so, and a member that doesn’t know the voters yet advises starting the eligible members', () => {
+  test('a node that is in no cluster, or was removed from it, says so', () => {
     expect(summarize('', { isMember: false })).toBe('not-a-member: Orders are waiting: n1 is in no cluster.')
     expect(summarize('', { isMember: false, isRemoved: true })).toContain('n1 was removed from the cluster.')
+  })
+
+  test('a member that doesn’t know the voters yet advises starting the eligible members', () => {
     expect(summarize('', { eligible: nodes('-n2 -n3 -n4') })).toContain(
       '0 of 3 voters are alive. Start 2 of n2, n3 and n4.',
     )

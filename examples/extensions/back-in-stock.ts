@@ -1,7 +1,8 @@
 /**
- * Sends one e-mail when a sold-out variant is available again, and then deletes the request. Shoppers confirm
- * their address by a link, unless their account has verified it. Staff see who is waiting under Customers →
- * Back in stock. The guide is docs/extending/shoppers.md.
+ * Lets shoppers ask for one e-mail when a sold-out variant is available again. The request is deleted once
+ * that e-mail is queued. Shoppers confirm their address by opening a link, unless their account has already
+ * verified it. Staff see who is waiting under Customers → Back in stock. The guide is
+ * docs/extending/shoppers.md.
  */
 
 import { hash } from 'node:crypto'
@@ -18,7 +19,9 @@ import type {
 } from 'souk/extension'
 
 const requestsMax = 10_000
-/** So that a flood for one product does not close the list for the others. */
+/**
+ * Limits the requests for one product, so that a flood of them can't fill the list that all products share.
+ */
 const requestsPerProductMax = 2_000
 const lifetimeMs = 180 * 86_400_000
 const linkLifetimeMs = 7 * 86_400_000
@@ -76,7 +79,10 @@ function findItem(shop: Shop, { params }: UrlParts) {
   return { product, variant, title, path: toPath(product.handle, variant.id) }
 }
 
-/** Stores nothing but the e-mail, so a stranger can neither fill the list nor put somebody on it. */
+/**
+ * Sends an e-mail with a signed confirmation link. No request is stored until the link is used, so a stranger
+ * can neither fill the waiting list nor put somebody else on it. Returns false if the e-mail can't be queued.
+ */
 async function askToConfirm(shop: WritableShop, { variant, title, path }: Item, email: string) {
   if (Buffer.byteLength(JSON.stringify(email)) > emailSizeBytesMax) return false
   const href = `${path}?token=${shop.sign(variant.id, email, linkLifetimeMs)}`
@@ -89,10 +95,13 @@ async function askToConfirm(shop: WritableShop, { variant, title, path }: Item, 
   })
 }
 
-/** Returns false if the list is full. */
+/**
+ * Puts the address on the waiting list, and deletes some expired requests. Returns false if the list is full.
+ */
 async function store(shop: WritableShop, requests: Requests, item: Item, email: string): Promise<boolean> {
   const { product, variant, title } = item
-  // The lists are read outside of the write, so that concurrent requests don't conflict.
+  // Read the lists before `shop.write`. Inside the write, these reads would conflict with every concurrent
+  // request.
   const all = shop.list(requests)
   const expired = all.filter(({ day }) => Date.parse(day) < Date.parse(shop.today) - lifetimeMs)
   const waiting = shop.list(requests, { product: product.handle })
@@ -107,7 +116,10 @@ async function store(shop: WritableShop, requests: Requests, item: Item, email: 
   return true
 }
 
-/** Shows the form, or takes it. The response does not tell whether an address was waiting already. */
+/**
+ * Returns the handler that shows the form (GET) or processes it (POST). The response does not reveal whether
+ * an address was already on the waiting list.
+ */
 function createHandler({ html }: Souk, requests: Requests, method: 'GET' | 'POST'): Handler {
   return async (shop, request) => {
     const item = findItem(shop, request)
@@ -133,7 +145,8 @@ function createHandler({ html }: Souk, requests: Requests, method: 'GET' | 'POST
         ${content}
       </div>`,
     })
-    // Mail scanners open links, so the link leads to the form too.
+    // A GET only shows the form, even for the confirmation link. Mail scanners open links automatically, and
+    // must not confirm a request by doing so.
     if (method === 'GET') return page(200, texts.promise, form)
     if (email === confirmed || (shopper?.isVerified && email === shopper.email))
       return (await store(shop, requests, item, email)) ? page(200, texts.done) : page(409, texts.full)
@@ -164,7 +177,9 @@ function setup(souk: Souk): void {
       souk.html`<p><a href="${toPath(handle, chosen)}" rel="nofollow">${shop.t(texts.ask)}</a></p>`,
   })
 
-  // If the node fails before the deletion, the event comes again, and the key stops a second e-mail.
+  // E-mail everybody who waits for the variant, and then delete their requests. If the node fails in between,
+  // the event is delivered again. Nobody gets a second e-mail then, because the mail's `key` is the event's
+  // id.
   souk.on('stock.available', async (shop, event, signal) => {
     const { variant, now } = event.data['stock'] as StockEvent
     const product = now?.available ? shop.product(now.handle) : null

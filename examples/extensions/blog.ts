@@ -56,7 +56,10 @@ const styles = `
 
 const toPath = ({ handle }: Post): string => `/blog/${handle}`
 
-/** Reading `shop.today` makes a cached page expire at midnight, so a scheduled post appears by itself. */
+/**
+ * Returns whether the post's publication date has come. Reading `shop.today` makes the cached page expire at
+ * midnight, so a scheduled post appears automatically.
+ */
 const isPublished = (shop: Shop, { day }: Post): boolean => day !== null && day <= shop.today
 
 function selectPublished(shop: Shop, posts: readonly Post[]): Post[] {
@@ -115,13 +118,14 @@ function addPages(souk: Souk, posts: Posts): void {
   })
 }
 
-/** Atom (RFC 4287). `html` escapes for XML too. */
+/** Adds an Atom feed (RFC 4287) of the newest posts. The escaping of `html` is also valid for XML. */
 function addFeed(souk: Souk, posts: Posts): void {
   const { html } = souk
   souk.page('/blog/feed.xml', (shop) => {
     const newest = selectPublished(shop, shop.list(posts)).slice(0, postsPerFeed)
     const toTime = (post?: Post): string => `${post?.day ?? '1970-01-01'}T00:00:00Z`
-    // A pasted text may have control characters, and a feed reader would refuse the whole feed.
+    // Replace control characters, which pasted text may contain. XML forbids most of them, so a feed reader
+    // would reject the whole feed.
     const clean = (text: string): string => text.replace(/[\p{Cc}\uFFFE\uFFFF]/gu, ' ')
     // prettier-ignore
     const entries = newest.map((post) => html`<entry>

@@ -1,6 +1,6 @@
 /**
- * A gift message at the checkout, and a name tag for the products that have the tag `gift`. Souk validates
- * both, and shows them on the order, the packing slip and the e-mails. The guide is
+ * Adds a gift message to the checkout, and a field for a name tag to the products that are tagged `gift`.
+ * Souk validates both fields, and shows them on the order, the packing slip and the e-mails. The guide is
  * docs/extending/checkout.md.
  */
 

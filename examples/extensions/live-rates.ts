@@ -1,14 +1,18 @@
 /**
- * A carrier's live rates and pickup points. Enter its URL under Settings → Live rates. It speaks the protocol
- * of `stand-in-carrier.ts`, so adapt `fetchRates` to your carrier. The shop's own rates apply until the
- * shopper has entered a postal code, and while the carrier fails. The guide is docs/extending/checkout.md.
+ * Offers a carrier's live shipping rates and pickup points at the checkout. Enter the carrier's URL under
+ * Settings → Live rates. This example speaks the protocol of `stand-in-carrier.ts`, so adapt `fetchRates` to
+ * your carrier. The shop's own rates apply until the shopper has entered a postal code, and whenever the
+ * carrier fails. The guide is docs/extending/checkout.md.
  */
 
 import type { Extension, Fields, ShippingOption, Souk } from 'souk/extension'
 
 const servicesMax = 10
 const pickupPointsMax = 5
-/** The checkout asks at each change of its form, and once more for the order. */
+/**
+ * How long the carrier's rates are cached at most. The checkout asks for rates at each change of its form,
+ * and once more when the order is placed.
+ */
 const cachedForMs = 300_000
 const cachedMax = 1_000
 
@@ -26,7 +30,8 @@ type Service = { id: string; name: string; amount: number; days: number }
 type Rates = { currency: string; services: Service[]; pickupPoints: (Service & { street: string })[] }
 
 function toOption({ id, amount, days }: Service, name: string): ShippingOption {
-  // A price of 0 is valid for Souk, but from a carrier it means that it has none.
+  // Reject a price of 0. Souk would offer free shipping, but a carrier that sends 0 has no price for the
+  // service.
   if (!(amount > 0)) throw new Error(`the carrier has no price for ${id}`)
   return { code: id, name: name.slice(0, 80), price: amount, deliveryDays: { min: days, max: days } }
 }
@@ -53,7 +58,8 @@ function setup(souk: Souk): void {
   })
   souk.adminForm('/settings', {
     menu: { section: 'settings', label: { en: 'Live rates', de: 'Live-Versandpreise' } },
-    // Whoever sets the URL decides the prices, and where the nodes connect to.
+    // Require the `system` permission, because the URL decides the shipping prices, and which server the
+    // nodes connect to.
     read: 'system',
     write: 'system',
     isSensitive: true,
@@ -68,7 +74,8 @@ function setup(souk: Souk): void {
     const carrier = shop.find(settings, 'all')?.value
     const parcel = lines.filter((line) => line.requiresShipping)
     if (!carrier?.url || parcel.length === 0) return null
-    // Unlike null, an empty list keeps a shop without rates of its own from shipping free.
+    // Don't ask the carrier without an address, or from a test copy of the shop. Return an empty list rather
+    // than null, because with null a shop that has no rates of its own would ship for free.
     if (!country || !postalCode || shop.isCopy) return { shipping: [] }
     const grams = parcel.reduce(
       (sum, line) => sum + line.quantity * (line.weightGrams ?? carrier.itemGrams),
@@ -77,7 +84,8 @@ function setup(souk: Souk): void {
     const url = new URL(carrier.url)
     for (const [name, value] of Object.entries({ country, postalCode, grams: String(grams), currency }))
       url.searchParams.set(name, value)
-    // All nodes forget their rates at the same time, so that they soon agree on a changed one.
+    // Put the current five-minute period into the cache key. The cached rates then expire at the same time on
+    // all nodes, so the nodes soon agree again after a rate has changed.
     const key = `${Math.floor(Date.now() / cachedForMs)} ${url.href}`
     const shipping = cache.get(key) ?? (await fetchRates(url, signal))
     if (cache.size >= cachedMax) cache.clear()

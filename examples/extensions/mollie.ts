@@ -1,6 +1,7 @@
 /**
- * Mollie as a payment gateway: iDEAL, Bancontact and cards on Mollie's own page. It reads its API key from
- * the file that MOLLIE_KEY_FILE names. See docs/extending/gateways.md. It has run only against a fake.
+ * Adds Mollie as a payment gateway, for iDEAL, Bancontact and cards on Mollie's own payment page. The API key
+ * is read from the file that MOLLIE_KEY_FILE names. See docs/extending/gateways.md. This gateway has been
+ * tested only against a fake, never against Mollie itself.
  */
 
 import type { Extension } from 'souk/extension'
@@ -36,7 +37,7 @@ type Chargeback = {
   reversedAt: string | null
   reason?: { description: string } | null
 }
-/** A refund or a chargeback in the list of the whole account. */
+/** An item of Mollie's account-wide lists of refunds and of chargebacks. */
 type Change = {
   id: string
   paymentId: string
@@ -58,7 +59,7 @@ const failures: Record<number, GatewayFailure> = {
   422: 'rejected',
   429: 'rate-limited',
 }
-/** Any other status, such as `pending`, is a payment under way. */
+/** Maps Mollie's payment statuses to Souk's. Any other status, such as `pending`, becomes `processing`. */
 const sessionStatuses: Record<string, GatewaySession['status']> = {
   open: 'open',
   paid: 'paid',
@@ -93,7 +94,7 @@ function toSession(host: GatewayHost, payment: Payment): GatewaySession {
   const { id, amount, _links: links } = payment
   const status = sessionStatuses[payment.status] ?? 'processing'
   const url = links.checkout?.href ?? null
-  // Mollie has one object for the session and its payment.
+  // Use one id for both the session and the payment, because Mollie has a single object for the two.
   return { id, ...toOwner(payment), amount: host.fromDecimal(amount.value), status, url, payment: id }
 }
 
@@ -101,7 +102,8 @@ function toRefund(host: GatewayHost, { id, status: name, amount, metadata }: Ref
   const status = refundStatuses[name] ?? 'pending'
   const failure = status === 'failed' ? name : null
   const refund = { id, token: metadata?.soukToken ?? null, amount: host.fromDecimal(amount.value), status }
-  // Mollie queues a refund until the balance covers it.
+  // Report a `queued` refund as waiting for the merchant. Mollie queues a refund until the merchant's balance
+  // covers it.
   return { ...refund, failure, ...(name === 'queued' && { turn: 'merchant', reason: 'insufficient funds' }) }
 }
 
@@ -125,7 +127,10 @@ function createApi(host: GatewayHost) {
     })
   }
 
-  /** Souk validates what the gateway makes of the result. */
+  /**
+   * Returns the JSON of a successful response, and throws a gateway error for any other. The JSON is not
+   * validated here, because Souk validates everything that the gateway's methods return.
+   */
   function read(response: GatewayResponse): unknown {
     if (response.status < 300) return response.json
     throw host.error(failures[response.status] ?? 'server-error', describe(response))
@@ -158,7 +163,8 @@ function createSessionMethods(host: GatewayHost) {
         cancelUrl: unpaidUrl,
         metadata: { soukShop: shop, soukOrder: order },
         ...(recipient && { shippingAddress: toAddress(recipient) }),
-        // Mollie refuses a URL that it can't reach.
+        // Leave out the webhook URL if the shop has none that Mollie can reach. Mollie would refuse the
+        // payment.
         ...(host.webhookUrl === null ? {} : { webhookUrl: host.webhookUrl }),
       }
       return toSession(host, read(await send('POST', '/payments', payment, key)) as Payment)
@@ -169,7 +175,8 @@ function createSessionMethods(host: GatewayHost) {
       return response.status === 404 ? null : toSession(host, read(response) as Payment)
     },
 
-    // Most payments can't be canceled. Souk then watches the session until it expires by itself.
+    // Cancel the payment if Mollie allows that. Most payments can't be canceled. Such a session is returned
+    // unchanged, and Souk keeps checking it until it expires.
     async expireSession(id) {
       const payment = (await get(`/payments/${id}`)) as Payment
       if (payment.status !== 'open' || payment.isCancelable !== true) return toSession(host, payment)
@@ -179,7 +186,10 @@ function createSessionMethods(host: GatewayHost) {
   } satisfies Partial<PaymentGateway>
 }
 
-/** Lists the account's chargebacks, and then its refunds. The cursor is the path of the next page. */
+/**
+ * Returns one page of the account's recent chargebacks and refunds, all chargebacks first. The cursor is the
+ * API path of the page.
+ */
 async function listChanges(host: GatewayHost, sinceMs: number, cursor: string | null): Promise<NoticePage> {
   const name = cursor?.startsWith('/refunds') ? 'refunds' : 'chargebacks'
   const page = (await createApi(host).get(cursor ?? '/chargebacks?limit=250')) as List<typeof name, Change>
@@ -214,7 +224,8 @@ function create(host: GatewayHost): PaymentGateway {
       return list.refunds.map((one) => toRefund(host, one)).toReversed()
     },
 
-    // Mollie reports a dispute only once it has taken the money.
+    // Report each chargeback as lost, or as won if it was reversed. No dispute is ever open, because Mollie
+    // reports a dispute only after it has taken the money.
     async listDisputes({ id: payment }) {
       const { _embedded: list } = (await get(`/payments/${payment}/chargebacks`)) as List<
         'chargebacks',
@@ -229,7 +240,8 @@ function create(host: GatewayHost): PaymentGateway {
       }))
     },
 
-    // Mollie has no list of events. Its list of payments, newest first, has those that a restore lost.
+    // List recent payments, newest first, because Mollie has no list of events. Souk uses the list to find
+    // payments that it has forgotten because the shop was restored from a backup.
     async listNotices(sinceMs, cursor) {
       const page = (await get(`/payments${cursor ?? '?limit=250'}`)) as List<'payments', Payment>
       const { _embedded: list, _links: links } = page
@@ -242,7 +254,8 @@ function create(host: GatewayHost): PaymentGateway {
       }
     },
 
-    // The webhook has no signature and needs none: it only names a payment, about which Souk then asks.
+    // Accept the webhook without a signature, since Mollie sends none. That is safe, because the request only
+    // names a payment, whose state Souk then fetches from Mollie's API.
     async readWebhook({ body }) {
       const id = new URLSearchParams(body).get('id') ?? ''
       if (!/^tr_\w{1,100}$/.test(id)) throw host.error('signature', 'the request names no payment')

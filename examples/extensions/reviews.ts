@@ -1,6 +1,6 @@
 /**
- * Reviews by verified buyers, with stars on product cards and in search engines. Staff publish each under
- * Products → Reviews. The guide is docs/extending/shoppers.md.
+ * Lets verified buyers review products, and shows the stars on product cards and to search engines. Staff
+ * publish each review under Products → Reviews. The guide is docs/extending/shoppers.md.
  */
 
 import { hash } from 'node:crypto'
@@ -16,7 +16,7 @@ import type {
   WritableShop,
 } from 'souk/extension'
 
-/** The product's page shows the newest ones. */
+/** The maximum number of reviews on a product's page, which shows the newest. */
 const shownMax = 20
 
 const texts = {
@@ -51,7 +51,10 @@ type Reviews = Records<typeof fields>
 type Form = { readonly stars?: string | number; readonly author?: string; readonly text?: string }
 type OrderPage = { items: { status: string; lines: { variant: string }[] }[] }
 
-/** Looks at the address's latest 100 orders, which include those that it has placed as a guest. */
+/**
+ * Returns whether a paid or shipped order with this e-mail address contains the product. Only the latest 100
+ * orders are checked, including those placed as a guest.
+ */
 async function hasBought(shop: WritableShop, email: string, { variants }: Product): Promise<boolean> {
   const path = `/api/admin/orders?limit=100&email=${encodeURIComponent(email)}`
   const { body } = await shop.api<OrderPage>('GET', path)
@@ -81,7 +84,10 @@ function formHtml({ html }: Souk, shop: Shop, path: string, { stars, author, tex
 
 const toPath = ({ handle }: Product): string => `/reviews/${encodeURIComponent(handle)}`
 
-/** Shows the form, or stores it. A buyer has one review of a product, and an edit is moderated again. */
+/**
+ * Returns the handler that shows the review form (GET) or stores the review (POST). A buyer has at most one
+ * review of each product. An edited review is hidden until staff publish it again.
+ */
 function createHandler(souk: Souk, reviews: Reviews, method: 'GET' | 'POST'): Handler {
   const { html } = souk
   return async (shop, request) => {
@@ -106,7 +112,8 @@ function createHandler(souk: Souk, reviews: Reviews, method: 'GET' | 'POST'): Ha
     const { email, isVerified } = shopper
     if (!isVerified) return page(html`<p><a href="/orders">${shop.t(texts.verify)}</a></p>`, 403)
     if (!(await hasBought(shop, email, product))) return page(html`<p>${shop.t(texts.onlyBuyers)}</p>`, 403)
-    // This is read outside of the write, so that two buyers of one product don't conflict.
+    // Look up the shopper's earlier review before `shop.write`. Inside the write, this read would conflict
+    // with other buyers who review the same product at the same time.
     const own = shop.list(reviews, { product: product.handle }).find((one) => one.email === email)
     if (method === 'GET') return page(formHtml(souk, shop, path, own ?? {}))
 

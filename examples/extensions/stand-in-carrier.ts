@@ -5,7 +5,7 @@
 
 import { createServer, type Server } from 'node:http'
 
-/** Returns a server that prices a parcel by each kilogram that it has begun. */
+/** Returns the carrier's HTTP server. Each price rises by 100 minor units per kilogram, rounded up. */
 export function createCarrier(): Server {
   return createServer((request, response) => {
     const query = new URLSearchParams(request.url?.split('?')[1])

@@ -6,7 +6,7 @@ function createResult(name: string, outcome: PhaseResult['outcome']): PhaseResul
   return { name, outcome, fromMs: 0, toMs: 2_000, samples: [], controlSamples: [], ...counts }
 }
 
-test('a run with unfinished phases marks them, and misses an aim', () => {
+test('the report of the large-shop benchmark marks phases that failed, were interrupted or did not run, and counts them as a missed target', () => {
   const results = [
     createResult('exports', 'cut off'),
     createResult('backup', 'failed'),
@@ -19,7 +19,7 @@ test('a run with unfinished phases marks them, and misses an aim', () => {
   expect(missed).toEqual(['phases that failed, were interrupted or did not run'])
 })
 
-test('a phase is printed with its figures', () => {
+test('the progress output shows a phase’s duration and measurements', () => {
   const text = renderProgress(createResult('join', 'complete'), { cartsPerSecond: 2_500 })
   expect(text).toMatch(/^\| join \| 2 s \|.*\n {2}carts to the new member: 2,500\/s$/)
 })

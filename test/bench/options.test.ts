@@ -8,7 +8,7 @@ import { UsageError } from '#server/flags/command-line.ts'
 
 const parse = (line: string) => parseOptions(line.split(' ').filter((word) => word !== ''))
 
-test('runs every scenario on the bundle against the fixed base, and writes the report', () => {
+test('without arguments, the benchmark compares the bundle with the default base commit in every scenario, and writes the report', () => {
   expect(parse('')).toEqual({
     against: '5a8e490f',
     usesCheckout: false,
@@ -18,7 +18,7 @@ test('runs every scenario on the bundle against the fixed base, and writes the r
   })
 })
 
-test('takes another base, and the sources instead of the bundle', () => {
+test('--against selects another base commit, and --checkout measures the sources instead of the bundle', () => {
   expect(parse('--against HEAD --checkout')).toMatchObject({ against: 'HEAD', usesCheckout: true })
 })
 
@@ -30,7 +30,7 @@ test.each(['--quick', '--print-only'])('%s leaves the report unchanged', (flag) 
   expect(parse(`--against HEAD ${flag}`)?.writesReport).toBe(false)
 })
 
-test('large needs no other tree, and only a whole run writes the report', () => {
+test('the `large` benchmark needs no base commit, and writes the report only after a complete, unprofiled run', () => {
   expect(parse('large')).toMatchObject({ names: [], writesReport: true, large: { orders: 1_000_000 } })
   for (const flag of ['--quick', '--print-only', '--profile', '--phases join,removal'])
     expect(parse(`large ${flag}`)?.writesReport).toBe(false)
@@ -54,7 +54,7 @@ test.each([
   expect(() => parse(line)).toThrow(message)
 })
 
-test('takes a directory as it is, and names it by its version', () => {
+test('--against accepts a directory that holds Souk, and labels it with its version', () => {
   const { root } = findHead()
   expect(findBase(root)).toEqual({ root, name: expect.stringMatching(/^\d+\.\d+\.\d+/) })
 })

@@ -19,7 +19,7 @@ function measure(figure: Figure, base: number[], head: number[], baseName = '123
   return evaluate({ key: figure }, { base: toSamples(base), head: toSamples(head) }, baseName)
 }
 
-test('medians and quantiles sort by number', () => {
+test('medians and quantiles sort their values numerically, and are NaN for an empty list', () => {
   expect(median([10, 9, 100])).toBe(10)
   expect(median([10, 9, 100, 2])).toBe(9.5)
   expect(median([7])).toBe(7)
@@ -30,8 +30,8 @@ test('medians and quantiles sort by number', () => {
   expect(quantile([], 0.99)).toEqual(NaN)
 })
 
-describe('an aim', () => {
-  test('judges the median ratio of the rounds, not the ratio of the medians', () => {
+describe('a benchmark’s aim (its target)', () => {
+  test('is compared with the median of the rounds’ ratios, not with the ratio of the medians', () => {
     const [row] = measure(cost, [1, 2, 4], [1, 4, 4])
     expect(row).toMatchObject({ base: 2, head: 4, ratios: [1, 2, 1], aim: { isMet: true } })
   })
@@ -40,7 +40,7 @@ describe('an aim', () => {
     ['5a8e490f', 'ratio ≥ 1.7', false],
     ['1.0.0', 'ratio ≥ 0.8', true],
     ['6533446', 'ratio ≥ 0.8', true],
-  ])('against %s is "%s"', (baseName, text, isMet) => {
+  ])('depends on the base: against %s, it is "%s"', (baseName, text, isMet) => {
     expect(measure(speed, [100], [150], baseName)[0]?.aim).toEqual({ text, isMet })
   })
 
@@ -52,19 +52,19 @@ describe('an aim', () => {
     ['a value above its maximum', wait, [900], [501], false],
     ['a count in a single round', errors, [0, 0, 0], [0, 1, 0], false],
     ['a value that was not measured', wait, [], [], false],
-  ])('judges %s', (_, figure, base, head, isMet) => {
+  ])('is correctly reported as met or missed for %s', (_, figure, base, head, isMet) => {
     expect(measure(figure, base, head, '1.0.0')[0]?.aim?.isMet).toBe(isMet)
   })
 
   test.each([['real-orders', ['≥ 0.8', '≤ 1', '≤ 1.15']]])(
-    'of %s against the fixed base has its own bounds',
+    'has special bounds for the scenario %s against the default base commit',
     (name, aims) => {
       const rows = evaluate(scenarios.get(name)?.figures ?? {}, { base: [], head: [] }, '5a8e490f')
       expect(rows.slice(0, aims.length).map(({ aim }) => aim?.text.replace('ratio ', ''))).toEqual(aims)
     },
   )
 
-  test('is not applied to the rows of the sources, which follow those of the bundle', () => {
+  test('applies only to the bundle’s results, not to the extra rows that measure the unbundled sources', () => {
     const base = [{ cost: 2, wait: 1 }]
     const head = [{ cost: 1, wait: 1 }]
     const checkout = [{ cost: 4, wait: 1 }]
@@ -76,7 +76,7 @@ describe('an aim', () => {
   })
 })
 
-test('a table shows both trees, the ratios and the aims', () => {
+test('a result table shows the values of base and head, their ratio, and whether each aim is met', () => {
   const rows = [
     ...measure(speed, [1_000, 1_234, 2_000], [2_000, 2_345, 3_000]),
     ...measure(cost, [0], [0.12345]),
@@ -103,14 +103,14 @@ describe('bench/README.md', () => {
     expect(names).toEqual([...scenarios.keys(), 'large'])
   })
 
-  test.each([...scenarios.keys()])('gets a new table for %s, and keeps everything else', (name) => {
+  test.each([...scenarios.keys()])('changes only in the table for %s when that table is replaced', (name) => {
     const first = replaceTable(document, name, 'FIRST')
     expect(replaceTable(first, name, 'SECOND')).toBe(first.replace('FIRST', 'SECOND'))
     const withoutTable = (text: string) => text.replace(new RegExp(`bench: ${name} [^]*end of ${name} `), '')
     expect(withoutTable(first)).toBe(withoutTable(document))
   })
 
-  test('is not written without the markers', () => {
+  test('can’t get a table for which it has no marker comment', () => {
     expect(() => replaceTable(document, 'carts', '')).toThrow('the report lacks <!-- bench: carts -->')
   })
 })

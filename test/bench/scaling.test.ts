@@ -20,15 +20,18 @@ const sample = {
 const samples = { base: { ...sample, visitFixedMs: 1.1 }, head: sample }
 const { document, sections, files } = renderScaling(samples, { base: 'old', head: 'new' }, 'today')
 
-test('the model divides the shared cost among the servers, but not the fixed one', () => {
+test('the scaling model divides the shared cost among the servers, but not the fixed cost', () => {
   expect(sections['modeled']).toContain('| 3 servers | 300 | 450 | 600 | 600 |')
   expect(sections['modeled']).toContain('| ceiling | 820 | 9,000 | 1,800 | 1,800 |')
 })
 
-test('the chart has a point for each tree and size', () => {
+test('the chart has a point for each measured version and cluster size', () => {
   expect(files['bench/scaling.svg']?.match(/<circle cx="\d+" cy="\d+"/g)).toHaveLength(6)
 })
 
-test.each(Object.entries(sections))('the document has a place for the section %s', (name, text) => {
-  expect(replaceTable(readFileSync(join(root, document), 'utf8'), name, text)).toContain(text)
-})
+test.each(Object.entries(sections))(
+  'bench/scaling.md has markers for the generated section %s',
+  (name, text) => {
+    expect(replaceTable(readFileSync(join(root, document), 'utf8'), name, text)).toContain(text)
+  },
+)

@@ -33,7 +33,7 @@ const more = [
 const operationsMin = 60
 const faultsMin = 1
 
-test('twelve seconds of chaos violate no guarantee', async ({ task }) => {
+test('a twelve-second run with injected faults on real nodes violates no guarantee', async ({ task }) => {
   const { directory, history, summary, violations, missing } = await runChaos({
     seed,
     nodes,

@@ -27,7 +27,7 @@ const commitWithinMs = 2_000
 const cutMs = 3_800
 
 test(
-  'a write commits in time through a member whose link has just healed',
+  'right after a partition heals, a write that needs the reconnected member for its quorum commits without waiting for TCP’s backoff',
   needs(...explainUnavailable(abilities, isWanted)),
   async () => {
     const directory = mkdtempSync(join(tmpdir(), runPrefix))

@@ -33,7 +33,7 @@ async function inject(only: readonly string[]) {
 }
 
 describe('power cuts', needs(...explainUnavailable(abilities, isWanted)), () => {
-  test('break no guarantee of safety', async () => {
+  test('break no safety guarantee', async () => {
     const { violations, summary } = await inject(['blackout', 'power cut'])
     expect(violations.filter(({ guarantee }) => guarantee !== 'latency')).toEqual([])
     expect(summary.shortfalls).toEqual([])

@@ -223,30 +223,36 @@ describe('alerts', () => {
     raised.set(rule as Rule, { before: up(1), now: up(0) })
   })
 
-  test.each(rules.filter(({ alert }) => Object.hasOwn(causes, alert)))('$alert', async (rule) => {
-    const shop = await startWatched()
-    const before = await scrape(shop)
-    await causes[rule.alert]?.(shop)
-    await vi.waitFor(
-      async () => {
-        const readings = { before, now: await scrapeLater(shop) }
-        expect(isTrue(rule.expr, readings)).toBe(true)
-        raised.set(rule, readings)
-      },
-      { timeout: waitMs, interval: 1 },
-    )
-  })
+  test.each(rules.filter(({ alert }) => Object.hasOwn(causes, alert)))(
+    '$alert fires when its failure is caused in a running shop',
+    async (rule) => {
+      const shop = await startWatched()
+      const before = await scrape(shop)
+      await causes[rule.alert]?.(shop)
+      await vi.waitFor(
+        async () => {
+          const readings = { before, now: await scrapeLater(shop) }
+          expect(isTrue(rule.expr, readings)).toBe(true)
+          raised.set(rule, readings)
+        },
+        { timeout: waitMs, interval: 1 },
+      )
+    },
+  )
 
-  test.each(Object.entries(troubleCauses))('the metric has the trouble %s', async (kind, cause) => {
-    const shop = await startWatched()
-    const count = (series: Series[]) =>
-      findHighest(select(series, { name: 'souk_troubles', labels: { kind } }))
-    await expect.poll(async () => count(await scrape(shop))).toBe(0)
-    await cause(shop)
-    await expect
-      .poll(async () => count(await scrapeLater(shop)), { timeout: waitMs, interval: 1 })
-      .toBeGreaterThan(0)
-  })
+  test.each(Object.entries(troubleCauses))(
+    'souk_troubles counts the trouble %s once it is caused',
+    async (kind, cause) => {
+      const shop = await startWatched()
+      const count = (series: Series[]) =>
+        findHighest(select(series, { name: 'souk_troubles', labels: { kind } }))
+      await expect.poll(async () => count(await scrape(shop))).toBe(0)
+      await cause(shop)
+      await expect
+        .poll(async () => count(await scrapeLater(shop)), { timeout: waitMs, interval: 1 })
+        .toBeGreaterThan(0)
+    },
+  )
 
   test('promtool agrees that each alert fires', needs(program('promtool', 'prometheus')), () => {
     expect(raised.size).toBe(rules.length)
@@ -259,7 +265,7 @@ describe('alerts', () => {
     expect(`${stdout}${stderr}`).toEqual(expect.stringContaining('SUCCESS'))
   })
 
-  test('every alert names the installed page of a trouble', () => {
+  test('the runbook of every alert is an existing troubleshooting page, at the path where the package installs it', () => {
     const hasPage = ({ annotations }: Rule): boolean => {
       const [, page] =
         /^\/usr\/share\/souk\/(docs\/operating\/troubles\/.+)$/.exec(

@@ -1,7 +1,7 @@
 /**
- * The backup file of every release restores into this tree, and the API shows all that the release showed of
- * it. A difference means that a migration or a reader has lost data. Never edit a recording; see
- * backups/README.md.
+ * Restores the backup file of every release with the current code, and checks that the API returns all the
+ * data that the release returned. A difference means that a migration or a reader has lost data. Never edit a
+ * recorded backup or response; see backups/README.md.
  */
 
 import { readFileSync } from 'node:fs'
@@ -31,22 +31,28 @@ function readSchema(bytes?: Uint8Array) {
   }
 }
 
-test.for(recordings)('$file is migrated to the schema of a new shop', ({ path }) => {
-  expect(readSchema(extractShopDatabase(readFileSync(path)))).toEqual(readSchema())
-})
+test.for(recordings)(
+  'the database in the old backup $file is migrated to the same schema as a new shop’s',
+  ({ path }) => {
+    expect(readSchema(extractShopDatabase(readFileSync(path)))).toEqual(readSchema())
+  },
+)
 
-test.for(recordings)('$file restores with everything that it held', async ({ version, path }) => {
-  const { exchanges } = readRecording(version)
-  await using shop = await openShopAt(restoredAtMs, readFileSync(path))
-  for (const recorded of exchanges) {
-    const { status, body } = await exchange(shop.fetch, recorded)
-    // Where the release failed to read its own rows, this tree must succeed.
-    const expected =
-      recorded.status === 500
-        ? { status: 200 }
-        : { status: recorded.status, body: addChanges(version, recorded) }
-    // The API only grows, so a response may have more fields. A list must have the same items.
-    expect.soft({ status, body }, recorded.route).toMatchObject(expected)
-  }
-  expect(shop.cluster.violations).toEqual([])
-})
+test.for(recordings)(
+  'after the old backup $file is restored, the API returns all the data that its release returned',
+  async ({ version, path }) => {
+    const { exchanges } = readRecording(version)
+    await using shop = await openShopAt(restoredAtMs, readFileSync(path))
+    for (const recorded of exchanges) {
+      const { status, body } = await exchange(shop.fetch, recorded)
+      // Where the release failed to read its own rows, this tree must succeed.
+      const expected =
+        recorded.status === 500
+          ? { status: 200 }
+          : { status: recorded.status, body: addChanges(version, recorded) }
+      // The API only grows, so a response may have more fields. A list must have the same items.
+      expect.soft({ status, body }, recorded.route).toMatchObject(expected)
+    }
+    expect(shop.cluster.violations).toEqual([])
+  },
+)

@@ -114,22 +114,22 @@ async function findSettings(): Promise<Setting<unknown>[]> {
   return [...settings]
 }
 
-describe('formats', () => {
-  it('keeps the requests and responses of all RPCs', async () => {
+describe('the wire, log and disk formats', () => {
+  it('the requests and responses of all RPCs match their golden file', async () => {
     const entries = Object.entries(application.rpcs).flatMap(([kind, { request, response }]) =>
       toEntries({ [`${kind} request`]: request, [`${kind} response`]: response }),
     )
     await expectGolden('rpcs', entries)
   })
 
-  it('keeps the gossip messages', async () => {
+  it('the gossip messages match their golden file', async () => {
     await expectGolden(
       'topics',
       Object.values(application.topics).map(({ name, message }) => [name, toJsonSchema(message)]),
     )
   })
 
-  it('keeps the frames', async () => {
+  it('the frames that peers exchange match their golden file', async () => {
     const frames = {
       proof: proofSchema,
       hello: helloSchema,
@@ -140,7 +140,7 @@ describe('formats', () => {
     await expectGolden('frames', toEntries(frames))
   })
 
-  it('keeps the commands of the log, and their feature levels', async () => {
+  it('the commands of the log, with their feature levels, match their golden file', async () => {
     const bodies = [...application.commands.byKind].map(
       ([kind, { level, body }]) => [kind, { level, body: toJsonSchema(body) }] as const,
     )
@@ -148,14 +148,14 @@ describe('formats', () => {
     await expectGolden('commands', [...shared, ...bodies])
   })
 
-  it('keeps the results of commands', async () => {
+  it('the results of commands match their golden file', async () => {
     const entries = [...application.commands.byKind].flatMap(([kind, { result }]) =>
       result === undefined ? [] : [[kind, toJsonSchema(result, { isStored: true })] as const],
     )
     await expectGolden('results', entries)
   })
 
-  it('keeps the queries, and their feature levels', async () => {
+  it('the queries, with their feature levels, match their golden file', async () => {
     const handle = vi.spyOn(VoterReads.prototype, 'handle')
     onTestFinished(() => handle.mockRestore())
     await startCluster({ nodes: 1 })
@@ -168,7 +168,7 @@ describe('formats', () => {
     await expectGolden('queries', entries)
   })
 
-  it('keeps the bytes and the hashes of cart documents', async () => {
+  it('cart documents, with their bytes and hashes, match their golden file', async () => {
     const cart = CartDocument.create({ clientId: 1, documentId: '0123456789abcdef' })
     const writer = writerId(user, 'first start', 0)
     const lamp = variantId('lamp')
@@ -200,7 +200,7 @@ describe('formats', () => {
     )
   })
 
-  it('keeps the derived keys, and the tokens that outlast an upgrade', async () => {
+  it('the derived keys and the tokens that stay valid across an upgrade match their golden file', async () => {
     const keyring = new Keyring(`test:${Buffer.alloc(32, 'made up').toString('base64')}`)
     const links = new OrderLinks(keyring, 'https://shop.test', () => 0)
     const order = { id: orderId(1), emailChangeIndex: 7 }
@@ -227,7 +227,7 @@ describe('formats', () => {
     await expectGolden('tokens', [...keys, ...payloads])
   })
 
-  it('keeps the settings, and the records that backups of releases have', async () => {
+  it('the settings and the records that are stored in backups match their golden file', async () => {
     const settings = await findSettings()
     // A release that rejects a newer one's field would use the setting's default.
     const strict = settings.filter(({ schema }) =>
@@ -260,7 +260,7 @@ describe('formats', () => {
     )
   })
 
-  it('keeps the parts of a backup file, a bucket, and a recovery file', async () => {
+  it('backup files, the objects in a backup bucket, and the recovery file match their golden file', async () => {
     const schemas = toEntries({
       summary: summarySchema,
       cart: cartCopySchema,
@@ -292,7 +292,7 @@ describe('formats', () => {
     await expectGolden('backup', [...schemas, ...keys, recovery])
   })
 
-  it('keeps the released migrations, apart from comments and white space', async () => {
+  it('the released migrations, apart from comments and white space, match their golden file', async () => {
     const entries = [logSchema, application.layout.schemas.shop, application.layout.schemas.local].flatMap(
       ({ title, applicationId, migrations }) =>
         Object.entries(migrations).flatMap(([module, steps]) =>
@@ -308,7 +308,7 @@ describe('formats', () => {
     await expectGolden('migrations', entries)
   })
 
-  it('changes shop.db only by additive migrations since the log carries rows', () => {
+  it('shop.db gets no new migration that is not additive', () => {
     // A node migrates at whichever entry it has reached. Any other migration would make the voters differ,
     // and the entries in a bucket unreadable. So this number never grows.
     const steps = Object.values(application.layout.schemas.shop.migrations).flat()

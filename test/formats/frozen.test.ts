@@ -1,6 +1,6 @@
 /**
- * Compares the golden files with those of the releases, so that `--update` can't accept a change that breaks
- * one.
+ * Compares the golden files with those of earlier releases, so that `--update` can't accept a change that is
+ * incompatible with a release.
  */
 
 import { readFileSync } from 'node:fs'
@@ -64,12 +64,15 @@ test.for([
   ['a required field', { ...having({ b: {} }), required: ['a', 'b'] }, []],
   ['a removed field', having({ a: undefined }), []],
   ['a removed error code', having({ code: { enum: ['x'] } }), []],
-] as const)('%s passes only where a format may grow by it', ([, after, allowed]) => {
-  const passing = Object.entries(growth).filter(
-    ([, paths]) => listChanges(before, after, paths, '').length === 0,
-  )
-  expect(passing.map(([name]) => name)).toEqual(allowed)
-})
+] as const)(
+  'the compatibility check accepts %s only under the rules that allow that kind of schema change',
+  ([, after, allowed]) => {
+    const passing = Object.entries(growth).filter(
+      ([, paths]) => listChanges(before, after, paths, '').length === 0,
+    )
+    expect(passing.map(([name]) => name)).toEqual(allowed)
+  },
+)
 
 /**
  * The modules whose migrations of `shop.db` through 1.0.0-rc.3 became a `baseline`. `backups.test.ts` shows
@@ -78,7 +81,7 @@ test.for([
 const replacedByBaseline =
   /^shop\.db (core|customers|orders|payments|remote-images|settings|withdrawals) \d+\.digest$/
 
-describe.for(releases)('for the backup files of $version', (release) => {
+describe.for(releases)('so that backup files of $version can still be restored', (release) => {
   test('no migration has changed', needs(history), () => {
     const changes = compare(release, 'migrations', () => growth.none)
     const isExcused = (path: string): boolean =>
@@ -87,7 +90,7 @@ describe.for(releases)('for the backup files of $version', (release) => {
   })
 
   test.for(['settings', 'backup', 'records'])(
-    'the formats in %s.txt have only grown',
+    'the formats in %s.txt have changed only by additions',
     needs(history),
     (name) => {
       const mayGrow = (key: string) => (key.endsWith('(divisible)') ? growth.choices : growth.fields)
@@ -96,50 +99,67 @@ describe.for(releases)('for the backup files of $version', (release) => {
   )
 })
 
-describe.for(releases)('for the data directories and the log of $version', (release) => {
-  test('the format is the same, and that of log entries has only grown', needs(history), () => {
-    expect(readReleased(release, 'node/core/sqlite/format.ts')).toContain(
-      `formatVersion = ${formatVersion}\n`,
+describe.for(releases)('so that data directories and logs of $version can still be read', (release) => {
+  test(
+    'the storage format version is the same, and the format of log entries has changed only by additions',
+    needs(history),
+    () => {
+      expect(readReleased(release, 'node/core/sqlite/format.ts')).toContain(
+        `formatVersion = ${formatVersion}\n`,
+      )
+      const changes = compare(release, 'commands', () => growth.fields)
+      expect(changes.filter((path) => path.startsWith('(entry)'))).toEqual([])
+    },
+  )
+
+  test(
+    'cart documents and derived keys are the same, and tokens have changed only by additions',
+    needs(history),
+    () => {
+      expect(compare(release, 'carts', () => growth.none)).toEqual([])
+      expect(compare(release, 'tokens', () => growth.fields)).toEqual([])
+    },
+  )
+})
+
+describe.for(compatibleRelease === null ? [] : [compatibleRelease])(
+  'so that this code can run in one cluster with $version',
+  (release) => {
+    test(
+      'peer messages have changed only by additions, unless the protocol version was raised',
+      needs(history),
+      () => {
+        const source = readReleased(release, 'node/core/network/handshake.ts')
+        const version = Number(/peerProtocol = .*newest: (\d+)/.exec(source)?.[1])
+        expect(peerProtocol.oldest).toBeLessThanOrEqual(version)
+        if (peerProtocol.newest > version) return
+        expect(
+          ['frames', 'rpcs', 'topics', 'commands'].flatMap((name) =>
+            compare(release, name, () => growth.fields),
+          ),
+        ).toEqual([])
+        // Rows get a new choice only at a later feature level, which all nodes then have.
+        const mayGrow = (key: string) => (key.endsWith(' request') ? growth.fields : growth.choices)
+        expect(['queries', 'results'].flatMap((name) => compare(release, name, mayGrow))).toEqual([])
+      },
     )
-    const changes = compare(release, 'commands', () => growth.fields)
-    expect(changes.filter((path) => path.startsWith('(entry)'))).toEqual([])
-  })
 
-  test('cart documents and keys are the same, and tokens have only grown', needs(history), () => {
-    expect(compare(release, 'carts', () => growth.none)).toEqual([])
-    expect(compare(release, 'tokens', () => growth.fields)).toEqual([])
-  })
-})
+    test('every new migration is additive, so that a host can be downgraded', needs(history), () => {
+      const [released, now] = readBoth(release, 'migrations').map(parseGolden)
+      const added = [...now!].filter(([key]) => !released!.has(key))
+      expect(added.filter(([, migration]) => (migration as Json)['isAdditive'] !== true)).toEqual([])
+    })
 
-describe.for(compatibleRelease === null ? [] : [compatibleRelease])('beside $version', (release) => {
-  test('messages have only grown, or have a new protocol version', needs(history), () => {
-    const source = readReleased(release, 'node/core/network/handshake.ts')
-    const version = Number(/peerProtocol = .*newest: (\d+)/.exec(source)?.[1])
-    expect(peerProtocol.oldest).toBeLessThanOrEqual(version)
-    if (peerProtocol.newest > version) return
-    expect(
-      ['frames', 'rpcs', 'topics', 'commands'].flatMap((name) => compare(release, name, () => growth.fields)),
-    ).toEqual([])
-    // Rows get a new choice only at a later feature level, which all nodes then have.
-    const mayGrow = (key: string) => (key.endsWith(' request') ? growth.fields : growth.choices)
-    expect(['queries', 'results'].flatMap((name) => compare(release, name, mayGrow))).toEqual([])
-  })
-
-  test('every new migration is additive, so that a host can go back', needs(history), () => {
-    const [released, now] = readBoth(release, 'migrations').map(parseGolden)
-    const added = [...now!].filter(([key]) => !released!.has(key))
-    expect(added.filter(([, migration]) => (migration as Json)['isAdditive'] !== true)).toEqual([])
-  })
-
-  test('new tables and columns of shop.db wait for a new feature level', needs(history), () => {
-    // The folder util/ was inside node/ until 1.0.0-rc.3.
-    const folder = release.version === '1.0.0-rc.3' ? 'node/util' : 'util'
-    const source = readReleased(release, `${folder}/feature-level.ts`)
-    const releasedLevel = Number(/featureLevel = (\d+)/.exec(source)?.[1])
-    const [released, now] = readBoth(release, 'migrations').map(parseGolden)
-    const added = [...now!].filter(([key]) => key.startsWith('shop.db') && !released!.has(key))
-    expect(
-      added.filter(([, migration]) => Number((migration as Json)['level'] ?? 1) <= releasedLevel),
-    ).toEqual([])
-  })
-})
+    test('new tables and columns of shop.db are used only at a new feature level', needs(history), () => {
+      // The folder util/ was inside node/ until 1.0.0-rc.3.
+      const folder = release.version === '1.0.0-rc.3' ? 'node/util' : 'util'
+      const source = readReleased(release, `${folder}/feature-level.ts`)
+      const releasedLevel = Number(/featureLevel = (\d+)/.exec(source)?.[1])
+      const [released, now] = readBoth(release, 'migrations').map(parseGolden)
+      const added = [...now!].filter(([key]) => key.startsWith('shop.db') && !released!.has(key))
+      expect(
+        added.filter(([, migration]) => Number((migration as Json)['level'] ?? 1) <= releasedLevel),
+      ).toEqual([])
+    })
+  },
+)

@@ -71,7 +71,7 @@ test.for([
   // 1.0.0-rc.1
   [109, true],
 ] as const)(
-  'a node, a recovery and a restore refuse user_version %i (checkpoint: %s)',
+  'starting, recovering and restoring all refuse a data directory with the old user_version %i, and leave it unchanged (WAL checkpointed: %s)',
   ([version, hasCheckpoint]) => {
     const directory = temporaryDirectory()
     writeOlderNode(directory, version, hasCheckpoint)
@@ -82,7 +82,7 @@ test.for([
 )
 
 test.for(['stopped', 'killed'] as const)(
-  'a node, a recovery and a restore refuse a %s node of 1.0.0-rc.2',
+  'starting, recovering and restoring all refuse the data directory of a %s node of 1.0.0-rc.2, and leave its data unchanged',
   (state) => {
     const directory = temporaryDirectory()
     writeNode(directory, state, 1)
@@ -94,13 +94,13 @@ test.for(['stopped', 'killed'] as const)(
   },
 )
 
-test('a node starts if the migrations of 1.0.0-rc.3 are only in its WAL', () => {
+test('a data directory can be opened if the migrations of 1.0.0-rc.3 are only in its WAL', () => {
   const directory = temporaryDirectory()
   writeNode(directory, 'killed', 2, 1)
   expect(() => openStores(directory, options()).close()).not.toThrow()
 })
 
-test('a node that was killed before its first checkpoint is not taken for an older one', () => {
+test('the data directory of a node that was killed before its first WAL checkpoint is not mistaken for an older format', () => {
   const live = temporaryDirectory()
   const copy = temporaryDirectory()
   using _ = closing(openStores(live, options()))
@@ -114,33 +114,43 @@ test.for([
   ['1.0.0-rc.1', readBackup('1.0.0-rc.1'), refusal],
   ['1.0.0-rc.2', readBackup('1.0.0-rc.2'), refusal],
   ['a newer format', Buffer.of(...Buffer.from('soukbak'), formatVersion + 1), /is newer than this release/],
-] as const)('a backup of %s is refused, and leaves no directory', async ([, bytes, message]) => {
-  const directory = temporaryDirectory()
-  const file = join(directory, 'shop.backup')
-  writeFileSync(file, bytes)
-  const before = readTree(directory)
-  const outcome = await runProgram(join(root, 'scripts/souk'), [
-    'restore',
-    file,
-    '--copy',
-    '--data',
-    join(directory, 'n1'),
-  ])
-  expect(outcome).toMatchObject({ code: 1, stderr: expect.stringMatching(message) })
-  expect(readTree(directory)).toEqual(before)
-})
+] as const)(
+  '`souk restore` refuses a backup of %s, and creates no data directory',
+  async ([, bytes, message]) => {
+    const directory = temporaryDirectory()
+    const file = join(directory, 'shop.backup')
+    writeFileSync(file, bytes)
+    const before = readTree(directory)
+    const outcome = await runProgram(join(root, 'scripts/souk'), [
+      'restore',
+      file,
+      '--copy',
+      '--data',
+      join(directory, 'n1'),
+    ])
+    expect(outcome).toMatchObject({ code: 1, stderr: expect.stringMatching(message) })
+    expect(readTree(directory)).toEqual(before)
+  },
+)
 
-test.for([['up'], ['start', 'n1'], ['add']])('the launcher’s %s refuses in one line', async (command) => {
-  const directory = temporaryDirectory()
-  writeRecord(
-    directory,
-    withMoreNodes(newRecord({ basePort: null, eligible: null, currency: null, sample: false }), 2),
-  )
-  mkdirSync(join(directory, 'n1'))
-  writeOlderNode(join(directory, 'n2'), 0x2_0003, true)
-  const before = readTree(directory)
-  const outcome = await runProgram(join(root, 'scripts/launch-cluster.sh'), [...command, '--data', directory])
-  expect(outcome).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(/^[^\n]* up --fresh\n$/) })
-  expect(outcome.stderr).toMatch(refusal)
-  expect(readTree(directory)).toEqual(before)
-})
+test.for([['up'], ['start', 'n1'], ['add']])(
+  'the launcher’s command %s refuses data of an older format with a one-line error, and changes nothing',
+  async (command) => {
+    const directory = temporaryDirectory()
+    writeRecord(
+      directory,
+      withMoreNodes(newRecord({ basePort: null, eligible: null, currency: null, sample: false }), 2),
+    )
+    mkdirSync(join(directory, 'n1'))
+    writeOlderNode(join(directory, 'n2'), 0x2_0003, true)
+    const before = readTree(directory)
+    const outcome = await runProgram(join(root, 'scripts/launch-cluster.sh'), [
+      ...command,
+      '--data',
+      directory,
+    ])
+    expect(outcome).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(/^[^\n]* up --fresh\n$/) })
+    expect(outcome.stderr).toMatch(refusal)
+    expect(readTree(directory)).toEqual(before)
+  },
+)

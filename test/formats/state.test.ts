@@ -1,6 +1,7 @@
 /**
- * Shows the shape of the rows. A changed value is only a changed rule, but the previous release must be able
- * to read a changed shape.
+ * Records the results and rows of a fixed list of commands in a golden file, so that a change to stored data
+ * shows up in review. A changed value is harmless, because it only reflects a changed rule. If the shape of a
+ * row changes, the previous release must still be able to read that row.
  */
 
 import { expect, test } from 'vitest'
@@ -58,7 +59,7 @@ const history = [
   { kind: 'state.check' },
 ]
 
-test('fixed commands produce the same results and rows', async () => {
+test('a fixed list of commands produces the results and database rows in the golden file', async () => {
   const stores = memoryStores()
   const stateMachine = new TestStateMachine(stores.shop)
   const lines = history.map((raw) => {

@@ -37,27 +37,27 @@ describe('tiers', () => {
     expect(classifyFile(file, toSource(tags)).tier).toBe(tier)
   })
 
-  test('a file that names two tiers is refused', () => {
+  test('a test file that is tagged with two tiers is refused', () => {
     expect(() => classifyFile('test/new.test.ts', toSource(['quick', 'gate']))).toThrow('both tags')
   })
 
-  test('no test of a module or a feature is left to the extended tier', () => {
+  test('the extended tier has only process, browser, chaos and simulator tests, and no test of a module or a feature', () => {
     expect(
       listFiles('extended').filter((path) => !/^test\/(processes|browser|chaos|sim)\//.test(path)),
     ).toEqual([])
   })
 
-  test('no test is skipped in a way that the reporter can’t explain', () => {
+  test('no test uses skip, skipIf, runIf or todo, for which the reporter could not print a reason', () => {
     const unexplained = /\b(test|describe)(\.\w+)*\.(skip|skipIf|runIf|todo)\b/
     expect(testFiles.filter((path) => unexplained.test(readFileSync(join(root, path), 'utf8')))).toEqual([])
   })
 
-  test('the quick tier runs a simulation, and the tour, which kills a node during a purchase', () => {
+  test('the quick tier includes a simulation and the tour, which kills a real node during a purchase', () => {
     expect(listFiles('quick')).toContain('test/sim/sim.test.ts')
     expect(listFiles('quick')).toContain('test/processes/launcher/tour.test.ts')
   })
 
-  test('the quick tier builds no bundle, so its nodes start from the sources as a user’s do', () => {
+  test('no test of the quick tier uses the bundle, so its nodes start from the sources', () => {
     expect(selectFiles(toSelection('quick')).filter(({ project }) => project.usesBundle)).toEqual([])
   })
 })
@@ -104,7 +104,7 @@ describe('shards of the extended tier', () => {
     expect(new Set(shards.map(() => commit('--message=next')))).toEqual(new Set(shards))
   })
 
-  test('an amended commit keeps its shard', () => {
+  test('amending a commit does not change which shard runs for it', () => {
     const commit = createRepository()
     const shard = commit('--message=first')
     for (const message of ['second', 'third']) expect(commit('--amend', `--message=${message}`)).toBe(shard)
@@ -120,7 +120,7 @@ describe('requirements', () => {
     expect(program('no-such-program').isMet).toBe(false)
   })
 
-  test('a missing program is an error in CI only', () => {
+  test('a missing program is an error in CI, and elsewhere only skips the test', () => {
     expect(findMissing([program('sh'), absent], {})).toEqual([absent])
     expect(findMissing([absent], { CI: 'false' })).toEqual([absent])
     expect(() => findMissing([absent], { CI: 'true' })).toThrow('nginx (apt-get install nginx)')

@@ -27,18 +27,18 @@ function reportPass(progress: Progress, namePattern?: RegExp): void {
   progress.onTestModuleEnd(module as unknown as TestModule)
 }
 
-describe('a file that has passed', () => {
+describe('when a test run is resumed, a file that has already passed', () => {
   const prepare = (): string => {
     const root = createTree({ 'code.ts': 'old' })
     reportPass(new Progress(root, []))
     return root
   }
 
-  test('is skipped after an interruption', () => {
+  test('is skipped', () => {
     expect(new Progress(prepare(), []).skipped).toEqual(['a.test.ts'])
   })
 
-  test('does not count as skipped in a run of other files', () => {
+  test('is not reported as skipped if the run selects only other files', () => {
     expect(new Progress(prepare(), ['b.test']).skipped).toEqual([])
   })
 
@@ -69,7 +69,7 @@ describe('a file that has passed', () => {
   })
 })
 
-test('a run saves only the files in which every test ran and nothing failed', async () => {
+test('a run records a file as passed only if all of its tests ran and nothing failed', async () => {
   const passing = `test('passes', () => {})\n`
   const root = createTree({
     'vitest.config.mjs': `import { Progress } from ${JSON.stringify(join(import.meta.dirname, 'progress.ts'))}

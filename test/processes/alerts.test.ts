@@ -1,7 +1,8 @@
 // @module-tag slow
 
 /**
- * An operator is told of a dead host and a damaged backup: by e-mail, a probe, a heartbeat and exit codes.
+ * Tests that the operator learns of a lost quorum and of a damaged backup, through e-mail, /statusz, the
+ * heartbeat URL and exit codes.
  */
 
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
@@ -32,7 +33,7 @@ function waitForMail(smtp: TestSmtpServer, pattern: RegExp) {
 
 // This shop has no backup. With a backup, the survivor sends one more e-mail if the other nodes die before
 // the survivor has learned that the last change was copied.
-test('the owner is told once of a lost quorum, and once of its end', async () => {
+test('the shop’s owner gets one e-mail when the quorum is lost, and one when it is back', async () => {
   const smtp = await new TestSmtpServer().listen()
   onTestFinished(() => smtp.close())
   let pingCount = 0
@@ -82,7 +83,7 @@ test('the owner is told once of a lost quorum, and once of its end', async () =>
   })
 }, 240_000)
 
-test('a damaged backup causes an e-mail, and a stale backup fails its verification', async () => {
+test('a damaged backup causes an alert e-mail, and a stale backup fails `souk backup verify --max-age`', async () => {
   const smtp = await new TestSmtpServer().listen()
   onTestFinished(() => smtp.close())
   const backups = temporaryDirectory()

@@ -47,7 +47,7 @@ test('the launcher returns once every node has loaded the sample catalog', () =>
   expect(started.primary).toMatch(/^n[123]$/)
 })
 
-test('the sample shop has rates, a seller, stock and a code, which no later launch restores', async () => {
+test('the launcher fills a sample shop with rates, a seller, stock and a discount code, and does not bring back a deleted code when it runs again', async () => {
   const admin = { token: api.admin }
   const read = async (path: string) => (await api.request('n1', `/api/admin/${path}`, admin)).json
   expect(await read('payment-methods')).toMatchObject({ onDelivery: { enabled: true } })
@@ -61,14 +61,14 @@ test('the sample shop has rates, a seller, stock and a code, which no later laun
   expect((await read('discounts'))['items']).toEqual([])
 })
 
-test('a product list can be paginated across nodes', async () => {
+test('paging through the product list returns each product once, even if the pages come from different nodes', async () => {
   const handles = (await fetchAllPages('/api/products?limit=100&sort=-price')).map(({ handle }) => handle)
   const { total } = (await api.request('n1', '/api/products?limit=1')).json
   expect(new Set(handles).size).toEqual(total)
   expect(handles.length).toEqual(total)
 })
 
-test('a cart deduplicates by key, is readable at any node, and responses name its home server', async () => {
+test('a cart change that is repeated at other nodes with the same idempotency key applies once, and every node returns the same cart', async () => {
   const { token, home } = await api.guest('n1')
   const expected = `${home} ${api.cluster.url(home)}`
   for (const [index, node] of nodes.entries()) {
@@ -86,7 +86,7 @@ test('a cart deduplicates by key, is readable at any node, and responses name it
 })
 
 describe('an order', () => {
-  test('is placed once per key, and reads the same at every node', async () => {
+  test('is placed once per idempotency key, and every node returns the same order', async () => {
     const { token, user } = await api.guest('n1')
     const hash = getHash(await api.add('n2', token, 'SHADE', 2))
     const body = { hash, contact: { name: 'Ada' }, note: 'ring twice' }
@@ -128,7 +128,7 @@ describe('an order', () => {
     expect(await fetchAllPages('/api/orders?limit=1', token)).toEqual(listed)
   })
 
-  test('stays pending until a quorum returns, then completes; any node accepts a retry', async () => {
+  test('stays pending while there is no quorum, and is placed when the quorum returns', async () => {
     const { token, home, away } = await api.guest('n1')
     const hash = getHash(await api.add('n1', token, 'SHADE'))
     await Promise.all(away.map((node) => api.cluster.pause(node)))
@@ -161,7 +161,7 @@ describe('an order', () => {
 })
 
 describe('the cluster', () => {
-  test('reports its nodes, primary and replicas accurately', async () => {
+  test('reports its members and its primary correctly, also after the primary’s role is handed to another node', async () => {
     const [view] = (await waitForConvergence(api.cluster, nodes)) as [ClusterView, ...ClusterView[]]
     expect(await waitForPrimary(api.cluster, nodes)).toBe(view.primary?.node)
     expect(view.members).toEqual(

@@ -12,7 +12,7 @@ import { addSampleProducts, fetchStatus } from './cluster-state.ts'
 /** Rebalancing begins when an imbalance has lasted 15 seconds. */
 const rebalancingTimeoutMs = 90_000
 
-test('draining, restarting and rebalancing cause no status other than 200 and 201', async () => {
+test('shoppers get only successful responses while a node is drained and restarted, and then gets its share of users back', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     await addSampleProducts(cluster, nodes)
     const api = new ApiClient(cluster, nodes)

@@ -32,7 +32,7 @@ function hasSearchKey(directory: string): boolean {
   return database.prepare('SELECT 1 FROM order_keys WHERE word = ?').get(email) !== undefined
 }
 
-test('an erased e-mail remains in no file', async () => {
+test('after a customer’s data is erased, their e-mail address remains in no file of any node', async () => {
   await withCluster({ nodes: 3 }, async (cluster, { primary }) => {
     const nodes = ['n1', 'n2', 'n3']
     const away = nodes.find((node) => node !== primary) ?? ''

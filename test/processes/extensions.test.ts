@@ -1,4 +1,4 @@
-/** Extensions in real nodes, which the launcher starts from the bundle. */
+/** Tests extensions in real nodes, which the launcher starts from the bundle. */
 
 import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -26,7 +26,7 @@ const careless = `export default { apiVersion: 1, name: 'careless', setup(souk) 
   })
 } }`
 
-test('three nodes serve the blog, survive a careless extension, and report a file that differs', async () => {
+test('a cluster keeps serving the blog extension while another extension throws errors, and reports a node whose extension file differs', async () => {
   const { cluster, close } = await prepareCluster({})
   onTestFinished(({ task }) => close(task.result?.state === 'fail'))
   const blog = join(temporaryDirectory(), 'blog.ts')
@@ -73,7 +73,7 @@ export default { apiVersion: 1, name: 'files', role: 'catalog', setup(souk) {
   })
 } }`
 
-test('the examples load together, and a queued e-mail and its download outlast their node', async () => {
+test('with the example extensions loaded, an e-mail that an extension queued is sent and its download link works after the queuing node crashes', async () => {
   const smtp = await new TestSmtpServer().listen()
   onTestFinished(() => smtp.close())
   const { cluster, close } = await prepareCluster({ env: { SOUK_SMTP_URL: smtp.url } })
@@ -105,7 +105,7 @@ test('the examples load together, and a queued e-mail and its download outlast t
   expect(await (await fetch(cluster.url('n3', '/products/book'))).text()).toContain('Write a review')
 })
 
-test('an extension that leaves an error while it loads stops the start', async () => {
+test('a node does not start if an extension causes an unhandled rejection while it loads', async () => {
   const file = write('a.js', `setInterval(() => {}, 1000); Promise.reject(new Error('no key')); ${careless}`)
   const flags = '--data none --http 127.0.0.1:1 --p2p 127.0.0.1:2 --secret-file none --admin-token-file none'
   const { code, stderr } = await souk('start', ...flags.split(' '), '--extension', file)
@@ -115,7 +115,7 @@ test('an extension that leaves an error while it loads stops the start', async (
   })
 })
 
-test('so does one that never yields', async () => {
+test('the process is killed with an explanation if an extension blocks the event loop while it loads', async () => {
   const file = write('a.js', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)')
   const script = `const { loadExtensions } = await import('./server/runtime/extension-loader.ts')
     await loadExtensions([${JSON.stringify(file)}], (load) => load(), 100)`

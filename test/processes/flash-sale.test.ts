@@ -1,8 +1,8 @@
 // @module-tag load
 
 /**
- * Many shoppers at three nodes want the last units, or the last uses of a code, while the primary is killed
- * (P17, P18).
+ * Many shoppers at three nodes compete for the last units in stock, or the last uses of a discount code,
+ * while the primary is killed (guarantees P17, P18).
  */
 
 import { randomUUID } from 'node:crypto'
@@ -101,7 +101,7 @@ async function expectWinners(
   expect(carts).toEqual(outcomes.map((text) => (text === '201' ? {} : { [sku]: 1 })))
 }
 
-test('the last ten units and a code for ten go to exactly ten buyers, as the primary is killed', async () => {
+test('in a rush during which the primary is killed, exactly ten buyers get the last ten units, and exactly ten get a discount code that is limited to ten uses', async () => {
   await withCluster({ nodes: 3, env }, async (cluster) => {
     const api = new ApiClient(cluster, nodes)
     for (const handle of ['vase', 'lamp']) await api.putProduct('n1', handle, 1_000)

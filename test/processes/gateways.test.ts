@@ -1,4 +1,7 @@
-/** Gateways in real processes: those of extensions, and PayPal from the launcher's file. */
+/**
+ * Tests payment gateways in real processes: gateways that extensions provide, and PayPal with the credentials
+ * file in the launcher's directory.
+ */
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -65,7 +68,7 @@ function writeGateway(fields: string): string {
   return write('gateway.js', text)
 }
 
-test('a node takes payments at Mollie and PayPal, and survives a careless gateway', async () => {
+test('a node takes payments through Mollie and PayPal, even though a third gateway causes unhandled rejections', async () => {
   const mollie = await listen(new MollieServer())
   const paypal = await listen(new PayPalServer())
   const env = { ...mollie.writeEnvironment(temporaryDirectory()), SOUK_PAYPAL_API_URL: paypal.url }
@@ -105,7 +108,7 @@ test('a node takes payments at Mollie and PayPal, and survives a careless gatewa
   }
 })
 
-test('`souk payments check` runs the gateway of an extension', async () => {
+test('`souk payments check` tests a payment gateway that an extension provides', async () => {
   const mollie = await listen(new MollieServer())
   const args = ['payments', 'check', '--extension', mollie.writeRedirection(), '--extension', example]
   const { stdout } = await souk(args, mollie.writeEnvironment(temporaryDirectory()))
@@ -116,12 +119,16 @@ test.for([
   { fields: 'brands: []', reason: 'gateway acme: invalid brands' },
   { fields: `id: 'paypal'`, reason: 'gateway paypal: this id is taken' },
   { fields: 'create: () => methods', reason: 'gateway acme: the gateway has no isLive' },
-])('a gateway with $fields stops the start, with its extension’s name', async ({ fields, reason }) => {
-  const file = writeGateway(fields)
-  const flags = '--data none --http 127.0.0.1:1 --p2p 127.0.0.1:2 --secret-file none --admin-token-file none'
-  const env = { SOUK_PAYPAL_CREDENTIALS_FILE: 'none' }
-  expect(await souk(['start', ...flags.split(' '), '--extension', file], env)).toMatchObject({
-    code: 2,
-    stderr: expect.stringContaining(`--extension ${file}: extension agency, ${reason}`),
-  })
-})
+])(
+  'a node does not start if an extension defines an invalid gateway ($fields), and the error names the extension',
+  async ({ fields, reason }) => {
+    const file = writeGateway(fields)
+    const flags =
+      '--data none --http 127.0.0.1:1 --p2p 127.0.0.1:2 --secret-file none --admin-token-file none'
+    const env = { SOUK_PAYPAL_CREDENTIALS_FILE: 'none' }
+    expect(await souk(['start', ...flags.split(' '), '--extension', file], env)).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining(`--extension ${file}: extension agency, ${reason}`),
+    })
+  },
+)

@@ -1,4 +1,4 @@
-/** Home servers are killed, and their secret is rotated, while shoppers keep shopping (guarantee P5). */
+/** Kills home servers and rotates the cluster secret while shoppers keep shopping (guarantee P5). */
 
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -19,7 +19,7 @@ const killsTimeoutMs = 600_000
 
 describe('home servers', () => {
   test(
-    `are killed ${kills} times in a row, and every acknowledged change reaches the next home server`,
+    `lose no acknowledged cart change when they are killed ${kills} times in a row`,
     { timeout: killsTimeoutMs },
     async () => {
       await withCluster({ nodes: 3 }, async (cluster) => {
@@ -49,7 +49,7 @@ describe('home servers', () => {
     },
   )
 
-  test('with --cart-acks 3, a change has three replicas, or reports fewer until a node returns', async () => {
+  test('with --cart-acks 3, report three replicas of a cart change, and only two while a node is down', async () => {
     await withCluster({ nodes: 3, env: { SOUK_CART_ACKS: '3' } }, async (cluster) => {
       await addSampleProducts(cluster, nodes)
       const api = new ApiClient(cluster, nodes)
@@ -88,7 +88,7 @@ async function installKeys(cluster: TestCluster, keys: readonly string[]): Promi
   }
 }
 
-test('rotating the cluster secret node by node disturbs no shopper and invalidates the old one', async () => {
+test('rotating the cluster secret node by node fails no shopper’s request, and ends the sessions that were signed with the old secret', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     await addSampleProducts(cluster, nodes)
     const old = readFileSync(join(cluster.directory, 'cluster-secret'), 'utf8').trim()

@@ -76,7 +76,7 @@ async function expectAll(cluster: TestCluster, price: number): Promise<void> {
 }
 
 test(
-  'an import survives the death of the primary and of the node that received it',
+  'a product import can be completed, with each product applied once, after a crash of the primary or of the node that received the file',
   async () => {
     await withCluster({ nodes: 3 }, async (cluster) => {
       const primary = await waitForPrimary(cluster, nodes)

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { until, withCluster } from '#test/fixtures/real-cluster.ts'
 
-test('a node that lost its disk causes no split brain when the whole cluster restarts', async () => {
+test('a node that lost its disk does not start a second cluster while the other nodes are down', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     await cluster.command('down')
     rmSync(join(cluster.directory, 'n1'), { recursive: true })

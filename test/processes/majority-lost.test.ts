@@ -6,7 +6,7 @@ import { ApiClient, outcome } from './api-client.ts'
 
 type Line = { readonly level: number | string; readonly msg: string }
 
-test('the survivor of three reports quorum loss and recovery in its log and its probes', async () => {
+test('when two of three nodes die, the survivor reports the loss of the quorum and its return, in its log and at /readyz?orders', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1', 'n2', 'n3'])
     const probes = async (): Promise<string[]> =>

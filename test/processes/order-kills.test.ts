@@ -127,7 +127,7 @@ async function checkConservation(
 }
 
 test(
-  `home and primary killed together ${killsWanted} times: every 201 and 202 is there exactly once`,
+  `every accepted order exists exactly once after the shopper's home server and the primary are killed together ${killsWanted} times`,
   async () => {
     await withCluster({ nodes: 5 }, async (cluster) => {
       const api = new ApiClient(cluster, nodes)

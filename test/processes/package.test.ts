@@ -1,8 +1,8 @@
 // @module-tag slow
 
 /**
- * Installs the packages, and uses all that a bundle can break: threads, child processes, assets, native and
- * lazy modules.
+ * Installs the packages, and exercises everything that bundling can break: threads, child processes, assets,
+ * native modules and lazily loaded modules.
  */
 
 import { isAscii } from 'node:buffer'
@@ -193,7 +193,7 @@ test(
   },
 )
 
-test('every chunk that is loaded on first use can be loaded', async () => {
+test('every lazily loaded chunk of the bundle can be imported', async () => {
   const lib = join(out, 'bundle/lib')
   const chunks = globSync('*.js', { cwd: lib }).filter(
     (name) => !/^main\.js$|-(worker|thread|process)\.js$/.test(name),
@@ -208,7 +208,7 @@ test('every chunk that is loaded on first use can be loaded', async () => {
   )
 })
 
-test('the bundle renders the same e-invoice as the checkout', async () => {
+test('the bundle renders the same e-invoice as the unbundled sources', async () => {
   const logo = { width: 1, height: 1, bytes: new Uint8Array([255, 0, 0]) }
   const render = async (path: string): Promise<Buffer> => {
     const thread = new Thread<object, Uint8Array>(pathToFileURL(path))
@@ -219,7 +219,7 @@ test('the bundle renders the same e-invoice as the checkout', async () => {
   expect(bundled.equals(await render(join(root, 'http/shop/invoices/pdf/worker.ts')))).toBe(true)
 })
 
-test('every chunk is ASCII, which V8 keeps in one byte per character', () => {
+test('every chunk of the bundle is pure ASCII, so that V8 stores it with one byte per character', () => {
   const chunks = globSync(join(out, 'bundle/lib/*.js'))
   expect(chunks).not.toEqual([])
   expect(chunks.filter((path) => !isAscii(readFileSync(path)))).toEqual([])
@@ -231,7 +231,7 @@ function runPatched(script: string) {
   return runProgram(join(out, 'bundle/bin/souk'), ['--version'], { env })
 }
 
-test('a stack trace names the source file and line', async () => {
+test('a stack trace from the bundle names the original source file and line', async () => {
   const { stderr } = await runPatched(
     `const { parse } = JSON; JSON.parse = (text) => text.includes('9.0.0') ? null : parse(text)`,
   )
@@ -239,7 +239,7 @@ test('a stack trace names the source file and line', async () => {
   expect(readFileSync(join(root, 'cli/main.ts'), 'utf8').split('\n')[line - 1]).toContain('JSON.parse')
 })
 
-test('an old Node.js gets a clear message', async () => {
+test('on a Node.js that is too old, the bundle exits with a message that names the required version', async () => {
   const { code, stderr } = await runPatched(
     `Object.defineProperty(process.versions, 'node', { value: '20.0.0' })`,
   )
@@ -247,7 +247,7 @@ test('an old Node.js gets a clear message', async () => {
   expect(stderr).toEqual(expect.stringContaining('Souk needs Node.js 26 or newer'))
 })
 
-test('the licenses cover bundled code and copied assets', () => {
+test('THIRD-PARTY-LICENSES covers both the bundled packages and the copied assets', () => {
   const text = readFileSync(join(out, 'bundle/THIRD-PARTY-LICENSES'), 'utf8')
   for (const name of ['yjs', 'libp2p', 'htmx.org', '@fontsource-variable/figtree'])
     expect(text).toContain(`\n${name} `)

@@ -21,7 +21,7 @@ async function collectOutcomes(responses: readonly Promise<ApiResponse>[]): Prom
   return results.map((one) => (one.status === 'fulfilled' ? outcome(one.value) : 'unknown'))
 }
 
-test('a primary that was paused with requests in flight serves none of them from stale state', async () => {
+test('a primary that is paused and replaced serves no request from its stale state when it resumes', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, nodes)
     const token = api.admin

@@ -1,4 +1,6 @@
-/** The real `fetch` and the files of PayPal's gateway, against the fake server. */
+/**
+ * Tests the PayPal gateway with the real `fetch` and a real credentials file, against a fake PayPal server.
+ */
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
@@ -35,7 +37,7 @@ test('`souk payments check` reports each step of a payment and a refund', async 
   expect(account.orders).toMatchObject([{ refunds: [{ amount: { value: '10.00' } }] }])
 })
 
-test('the set-up names malformed credentials, wrong ones and an unsupported currency', async () => {
+test('the check of the PayPal setup explains a malformed credentials file, wrong credentials and an unsupported currency', async () => {
   const { server, env } = await start()
   const { flags } = parseCommandLine({ flags: gatewayFlags, operands: [] }, [], env)
   const check = async (currency: string) => {

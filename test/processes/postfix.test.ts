@@ -57,7 +57,7 @@ smtpd_helo_restrictions = check_helo_access regexp:{ {/^\\[/ REJECT no address l
 }
 
 test(
-  'a local Postfix that requires TLS accepts mail from a machine without a domain',
+  'a local Postfix that requires TLS accepts mail from a machine whose host name has no domain',
   needs(linux, root, program('postfix'), program('openssl')),
   async () => {
     const { send } = createSmtpClient(

@@ -92,7 +92,7 @@ async function expectNoOrderLost(
   return next
 }
 
-test('a copy that was made between a stop and the next start', async () => {
+test('a node refuses to start from an old copy of its data directory that was made while it was stopped, and no order is lost', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1', 'n2', 'n3'])
     await api.putProduct('n1', 'lamp', 1_000)
@@ -113,7 +113,7 @@ test('a copy that was made between a stop and the next start', async () => {
   })
 })
 
-test('a copy of a running node, whose primary died', async () => {
+test('a node refuses to start from an old copy of its data directory that was made while it was running, and no order is lost', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1', 'n2', 'n3'])
     await api.putProduct('n1', 'lamp', 1_000)

@@ -84,8 +84,8 @@ function loggedProblems(cluster: TestCluster, nodes: readonly string[]): string[
   )
 }
 
-describe('a cluster you can shop at', () => {
-  test('three nodes: the home server is killed, then the primary, with no unexpected warning', async () => {
+describe('a shopper can fill a cart and order', () => {
+  test('on three nodes while first the home server and then the primary is killed, and no node logs an unexpected warning', async () => {
     await withCluster({ nodes: 3 }, async (cluster) => {
       const nodes = ['n1', 'n2', 'n3']
       await runScenario(cluster, nodes, false)
@@ -94,7 +94,7 @@ describe('a cluster you can shop at', () => {
     })
   })
 
-  test('five nodes, three of them voters: home and primary killed at once', async () => {
+  test('on five nodes with three voters while the home server and the primary are killed at once', async () => {
     await withCluster({ nodes: 5, eligible: 3 }, async (cluster) => {
       const nodes = ['n1', 'n2', 'n3', 'n4', 'n5']
       expect(voterNames(await fetchStatus(cluster, 'n5'))).toHaveLength(3)

@@ -1,6 +1,9 @@
 // @module-tag gate
 
-/** How a node handles signals, a closed terminal, an unwritable log, and a bad copy after a stop. */
+/**
+ * Tests how a node handles signals, a closed terminal, unwritable log output, and a data directory that was
+ * copied inconsistently.
+ */
 
 import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process'
 import { once } from 'node:events'
@@ -81,7 +84,7 @@ async function createStandaloneNode(stopDelay = '0s'): Promise<StandaloneNode> {
   }
 }
 
-test('SIGHUP reloads the secret, the token and the log level; an invalid file changes nothing', async () => {
+test('SIGHUP reloads the cluster secret, the admin token and the log level, and changes nothing if one of their files is invalid', async () => {
   const node = await createStandaloneNode()
   const { secret, token, level } = node.files
   const log = openSync(node.log, 'w')
@@ -114,7 +117,7 @@ test('SIGHUP reloads the secret, the token and the log level; an invalid file ch
   expect((await once(child, 'exit')) as unknown[]).toEqual([0, null])
 })
 
-test('a stopping node keeps serving for the stop delay; a second signal ends the delay', async () => {
+test('after SIGTERM, a node keeps serving until the stop delay ends or a second signal arrives', async () => {
   const node = await createStandaloneNode('1h')
   const log = openSync(node.log, 'w')
   const child = node.run('sh', ['-c', node.command], ['ignore', log, log])
@@ -129,7 +132,7 @@ test('a stopping node keeps serving for the stop delay; a second signal ends the
 })
 
 test(
-  'a terminal that closes stops its node cleanly',
+  'a node stops cleanly when its terminal is closed',
   needs(linux, program('script', 'bsdutils')),
   async () => {
     const node = await createStandaloneNode()
@@ -151,23 +154,27 @@ test('a node keeps running when its log output is on a full disk', needs(linux),
   expect((await once(child, 'exit')) as unknown[]).toEqual([0, null])
 })
 
-test('a node serves requests and stops while nobody reads its log', needs(linux), async () => {
-  const node = await createStandaloneNode()
-  writeFileSync(node.files.level, 'debug')
-  // The test holds the pipe open and never reads. The pipe is full before the node writes its first line.
-  const pipe = `${node.log}.fifo`
-  expect((await runProgram('mkfifo', [pipe])).code).toBe(0)
-  const held = openSync(pipe, constants.O_RDWR | constants.O_NONBLOCK)
-  onTestFinished(() => closeSync(held))
-  writeSync(held, Buffer.alloc(4 * 1024 * 1024))
-  const child = node.run('sh', ['-c', `${node.command} > ${pipe} 2>&1`], 'ignore')
-  await until('it is ready', node.isReady)
-  expect(await node.getStatus('/api/products')).toBe(200)
-  child.kill('SIGTERM')
-  expect((await once(child, 'exit')) as unknown[]).toEqual([0, null])
-})
+test(
+  'a node can serve requests and stop even if its log output goes to a full pipe that nobody reads',
+  needs(linux),
+  async () => {
+    const node = await createStandaloneNode()
+    writeFileSync(node.files.level, 'debug')
+    // The test holds the pipe open and never reads. The pipe is full before the node writes its first line.
+    const pipe = `${node.log}.fifo`
+    expect((await runProgram('mkfifo', [pipe])).code).toBe(0)
+    const held = openSync(pipe, constants.O_RDWR | constants.O_NONBLOCK)
+    onTestFinished(() => closeSync(held))
+    writeSync(held, Buffer.alloc(4 * 1024 * 1024))
+    const child = node.run('sh', ['-c', `${node.command} > ${pipe} 2>&1`], 'ignore')
+    await until('it is ready', node.isReady)
+    expect(await node.getStatus('/api/products')).toBe(200)
+    child.kill('SIGTERM')
+    expect((await once(child, 'exit')) as unknown[]).toEqual([0, null])
+  },
+)
 
-test('a node refuses a directory that was copied while it ran and again after its stop', async () => {
+test('a node refuses a data directory with stale WAL files, left by copying it once while the node ran and again after it stopped', async () => {
   const node = await createStandaloneNode()
   const copy = `${node.dataDirectory}-copy`
   const child = node.run('sh', ['-c', node.command], 'ignore')

@@ -48,7 +48,7 @@ function writer(cluster: TestCluster): () => Promise<number> {
   }
 }
 
-test('new and wiped nodes catch up by snapshot under load, without an election', async () => {
+test('new and wiped nodes catch up from a Raft snapshot under write load, without causing an election', async () => {
   const { cluster, close } = await prepareCluster({})
   let failed = true
   try {

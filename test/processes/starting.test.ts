@@ -1,4 +1,4 @@
-/** Real processes: a node that waits for the other members after its start. */
+/** Tests how a real node behaves after its start, while it waits for a member that does not respond. */
 
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -24,7 +24,7 @@ function fetchOnceOpen(cluster: TestCluster, path: string): Promise<Response> {
   return until('n3 accepts connections', () => fetch(cluster.url('n3', path)).catch(() => null))
 }
 
-test('a starting node refuses connections for as long as it would hold requests', async () => {
+test('a starting node refuses HTTP connections while it waits for the other members, instead of accepting requests that would hang', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     await startBesideHungMember(cluster)
     const readiness = await (await fetchOnceOpen(cluster, '/readyz')).text()
@@ -33,7 +33,7 @@ test('a starting node refuses connections for as long as it would hold requests'
   })
 })
 
-test('a starting node whose files are deleted opens its port, and says so there', async () => {
+test('if a node’s database is deleted while it waits for the other members, it opens its HTTP port and reports storage-failed', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     await startBesideHungMember(cluster)
     rmSync(join(cluster.directory, 'n3', 'local.db'))
@@ -42,7 +42,7 @@ test('a starting node whose files are deleted opens its port, and says so there'
   })
 })
 
-test('a starting node stops gracefully', async () => {
+test('a node stops gracefully while it is still waiting for the other members', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     await startBesideHungMember(cluster)
     await cluster.command('stop', 'n3')
@@ -50,7 +50,7 @@ test('a starting node stops gracefully', async () => {
   })
 })
 
-test('a port that is given twice ends the start before the node opens its port for peers', async () => {
+test('a node that is configured to use the same port twice fails to start before it accepts peers', async () => {
   await withCluster({ nodes: 1 }, async (cluster) => {
     await cluster.crash('n1')
     const { port } = cluster.address('n1')

@@ -12,7 +12,7 @@ import { StripeServer } from '#test/fixtures/stripe/server.ts'
 
 const patience = { timeout: 30_000 }
 
-test('a node takes a payment, reloads its key, refunds once, and stores no secret', async () => {
+test('a node takes a Stripe payment, refunds it once with an API key that was reloaded in between, and writes no Stripe secret to its files', async () => {
   const stripe = await new StripeServer().start()
   const secrets = mkdtempSync(join(tmpdir(), 'souk-stripe-'))
   onTestFinished(() => {

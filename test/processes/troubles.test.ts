@@ -1,6 +1,9 @@
 // @module-tag slow
 
-/** Real nodes tell the owner of a refused key, a dead webhook and a failed reload, and of their end. */
+/**
+ * Tests that real nodes report a rejected Stripe key, a failing webhook and a failed reload of secrets, and
+ * tell the shop's owner when these problems are resolved.
+ */
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,7 +18,7 @@ import { StripeServer } from '#test/fixtures/stripe/server.ts'
 
 const patience = { timeout: 90_000, interval: 500 }
 
-test('a shop that can’t sell fails its status, sends an alert, and stays ready', async () => {
+test('when Stripe rejects the API key, `souk status` and /statusz fail and an alert is sent, but /readyz still succeeds', async () => {
   const smtp = await new TestSmtpServer().listen()
   onTestFinished(() => smtp.close())
   const stripe = await new StripeServer().start()

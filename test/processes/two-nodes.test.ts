@@ -8,7 +8,7 @@ import { until, withCluster } from '#test/fixtures/real-cluster.ts'
 import { ApiClient, outcome } from './api-client.ts'
 import { fetchStatus, fetchStatuses, voterNames } from './cluster-state.ts'
 
-test('two nodes both store orders, wait while one is down, and need confirmation to shrink', async () => {
+test('a two-node cluster stores each order on both nodes, leaves orders pending while one is down, and shrinks to one node only with confirmation', async () => {
   await withCluster({ nodes: 2 }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1', 'n2'])
     await api.putProduct('n2', 'lamp', 1_000)

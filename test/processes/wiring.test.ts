@@ -1,6 +1,9 @@
 // @module-tag gate
 
-/** The protections that only `server/main.ts` and the launcher turn on. Other tests inject their own ports. */
+/**
+ * Tests the protections that only `server/main.ts` and the launcher turn on. In-process tests can't cover
+ * them, because those tests inject their own dependencies.
+ */
 
 import { once } from 'node:events'
 import { rmSync } from 'node:fs'
@@ -11,7 +14,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { until, withCluster } from '#test/fixtures/real-cluster.ts'
 import { ApiClient, outcome } from './api-client.ts'
 
-test('without its flag, a node neither accepts nor calls a webhook at a private address', async () => {
+test('without --webhooks-to-private-addresses, a node neither accepts nor calls a webhook at a private address', async () => {
   let calls = 0
   const receiver = createServer((_request, response) => response.end(String((calls += 1))))
   onTestFinished(() => receiver.close().closeAllConnections())
@@ -34,7 +37,7 @@ test('without its flag, a node neither accepts nor calls a webhook at a private 
   })
 })
 
-test('by default, a node limits rates, is not wiped unasked, and notices deleted files', async () => {
+test('by default, rate limits apply, the launcher wipes the only node only with --yes, and a node notices deleted files', async () => {
   await withCluster({ nodes: 1, env: { SOUK_DISABLE_BUDGETS: 'false' } }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1'])
     // The smallest budget: ten feeds at once, then one a minute.

@@ -36,22 +36,22 @@ function describeNames(text: string): string {
   return [...new Set(names)].toSorted().join()
 }
 
-test('each text has a German translation', () => {
+test('each text of the admin has a German translation', () => {
   expect([...texts].filter((text) => !Object.hasOwn(de, text))).toEqual([])
 })
 
-test('each translation has a text', () => {
+test('each German translation belongs to a text that is still in the source', () => {
   expect(Object.keys(de).filter((text) => !texts.has(text))).toEqual([])
 })
 
-test('a translation uses the values and tags of its text', () => {
+test('a translation has the same placeholders and HTML tags as its English text', () => {
   const differing = Object.entries<string>(de).filter(
     ([text, translation]) => describeNames(text) !== describeNames(translation),
   )
   expect(differing).toEqual([])
 })
 
-test('no text is built by a template, which could not be translated', () => {
+test('no translatable text is a template literal, which could not be looked up in the translations', () => {
   expect(sources.flatMap((source) => source.match(/(?<![\w.])(t|tHtml|msg)\(\s*`.*/g) ?? [])).toEqual([])
 })
 
@@ -96,7 +96,7 @@ function listPlaceholders(text: string): string[] {
   return [...text.matchAll(placeholder)].map(([name]) => name).toSorted()
 }
 
-test('the translation of an error message has the placeholders of its key', () => {
+test('the translation of an error message has the same placeholders as the English message', () => {
   const differing = Object.entries<string>(errors).filter(
     ([key, translation]) => listPlaceholders(key).join() !== listPlaceholders(translation).join(),
   )

@@ -18,7 +18,7 @@ const guarantees = [...read('docs/internals/guarantees.md').matchAll(/^- \*\*(P\
   }),
 )
 
-test('each guarantee names tests that exist, and not only the simulator', () => {
+test('each documented guarantee names test files that exist, at least one of them outside the simulator', () => {
   expect(guarantees.length).toBeGreaterThanOrEqual(28)
   expect(guarantees.map(({ id }) => id)).toEqual(guarantees.map((_, index) => `P${index + 1}`))
   const named = guarantees.flatMap(({ tests }) => tests)
@@ -26,14 +26,14 @@ test('each guarantee names tests that exist, and not only the simulator', () => 
   expect(guarantees.filter(({ tests }) => tests.every((path) => path.startsWith('test/sim/')))).toEqual([])
 })
 
-test('each guarantee names a test that `npm test` runs, besides the simulator', () => {
+test('each documented guarantee names a test outside the simulator that `npm test` runs', () => {
   const quick = selectFiles(toSelection('quick'))
     .map(({ path }) => path)
     .filter((path) => !path.startsWith('test/sim/'))
   expect(guarantees.filter(({ tests }) => !tests.some((path) => quick.includes(path)))).toEqual([])
 })
 
-test('every file that they name exists', () => {
+test('every file that the architecture pages name exists', () => {
   const pages = ['consistency', 'flows', 'glossary', 'guarantees', 'modules']
   const page = ['ARCHITECTURE.md', ...pages.map((name) => `docs/internals/${name}.md`)].map(read).join('')
   const named = [...page.matchAll(/`([\w.-]+(?:\/[\w.-]+)+\.(?:ts|js|txt|sh|md))`/g)].flatMap(
@@ -43,7 +43,7 @@ test('every file that they name exists', () => {
   expect(named.filter((path) => !files.has(path) && !files.has(`node/${path}`))).toEqual([])
 })
 
-test('every module is listed', () => {
+test('docs/internals/modules.md lists every module', () => {
   const page = read('docs/internals/modules.md')
   const folders = [...files].flatMap(
     (path) =>
@@ -58,7 +58,7 @@ test('every module is listed', () => {
   ).toEqual([])
 })
 
-test('each package has its reason', () => {
+test('docs/internals/dependencies.md lists every runtime dependency', () => {
   const { dependencies } = JSON.parse(read('package.json')) as {
     dependencies: { [name: string]: string }
   }

@@ -1,7 +1,9 @@
 // MDN's data takes much memory, which the other files of a shared process would keep.
 // @module-tag isolated
 
-/** Holds styles, scripts and markup to the `browserslist` of package.json. */
+/**
+ * Tests that styles, scripts and markup work in every browser that the `browserslist` of package.json names.
+ */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -35,7 +37,7 @@ const files = repositoryFiles().filter((path) => /^(http|features)\//.test(path)
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const listFiles = (extension: string): string[] => files.filter((path) => path.endsWith(extension))
 
-test('the lowered styles need nothing that a supported browser lacks', () => {
+test('after transpilation, the stylesheets require no CSS feature that a supported browser lacks', () => {
   const found = listFiles('.css').flatMap((path) =>
     checkCss(lowerCss(path, read(path))).map((feature) => ({ path, feature })),
   )
@@ -45,7 +47,7 @@ test('the lowered styles need nothing that a supported browser lacks', () => {
   ).toEqual([])
 })
 
-test('styles are lowered, and what can’t be is found', () => {
+test('modern CSS is transpiled for older browsers, and the check reports features that can’t be transpiled', () => {
   const check = (css: string): string[] => checkCss(lowerCss('a.css', css))
   const lowered = lowerCss('a.css', '@media (width >= 9px) { a { b { color: light-dark(red, tan) } } }')
   expect(lowered).toMatch(/^@media \(min-width:9px\)\{a b\{color:var\(/)

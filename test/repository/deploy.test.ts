@@ -22,7 +22,7 @@ const flags = new Set(Object.keys({ ...nodeFlags, ...clusterFlags }).map(environ
 const pages = repositoryFiles().filter((path) => path.startsWith('docs/operating/'))
 const files = [image, compose, manifests, unit, ...pages.filter((page) => /^ *SOUK_/m.test(read(page)))]
 
-test.each(files)('%s has only flags that exist', (file) => {
+test.each(files)('%s uses only flags and SOUK_ variables that exist', (file) => {
   const variables = read(file).match(/\bSOUK_[A-Z0-9_]+/g) ?? []
   const inUnit = file === unit ? [...read(file).matchAll(/ --([a-z0-9-]+)/g)] : []
   const used = [...variables, ...inUnit.map(([, flag]) => environmentName(flag as string))]
@@ -30,11 +30,14 @@ test.each(files)('%s has only flags that exist', (file) => {
   expect(used.filter((name) => !flags.has(name))).toEqual([])
 })
 
-test.each([manifests, 'deploy/kubernetes/restore.yaml'])('%s has the image’s secrets', (file) => {
-  expect(read(image)).toContain('SOUK_SECRET_FILE=/etc/souk/')
-  expect(read(file)).toContain('{ name: secrets, mountPath: /etc/souk,')
-  expect(read(file)).toMatch(/name: secrets\s+secret: \{ secretName: souk \}/)
-})
+test.each([manifests, 'deploy/kubernetes/restore.yaml'])(
+  '%s mounts the secrets where the Docker image expects them',
+  (file) => {
+    expect(read(image)).toContain('SOUK_SECRET_FILE=/etc/souk/')
+    expect(read(file)).toContain('{ name: secrets, mountPath: /etc/souk,')
+    expect(read(file)).toMatch(/name: secrets\s+secret: \{ secretName: souk \}/)
+  },
+)
 
 test('a checkout and a package run Node.js with the same flags and malloc settings', () => {
   const script = read('scripts/souk').replaceAll(/\\\n */g, '')
@@ -70,7 +73,7 @@ test('health checks use existing paths on the served port', () => {
   expect(ports).toEqual(Array(3).fill(['8080', '9080']))
 })
 
-test('stop timeouts outlast a graceful shutdown', () => {
+test('every deployment’s stop timeout is longer than a graceful shutdown can take', () => {
   const secondsOf = (file: string, name: RegExp): number => Number(name.exec(read(file))?.[1])
   const restSeconds = secondsOf('server/lifecycle/stop.ts', /stopTimeoutMs = (\d+)_000/)
   const usualDelay = Number.parseInt(nodeFlags['stop-delay'].fallback)
@@ -96,7 +99,7 @@ function programFiles(): string[] {
   return [...found]
 }
 
-test('the image has every file of the program', () => {
+test('.dockerignore lets every file of the program into the Docker image', () => {
   const kept = [...read('.dockerignore').matchAll(/^!(.+)$/gm)].map(([, path]) => path as string)
   const isKept = (path: string): boolean => kept.some((one) => path === one || path.startsWith(`${one}/`))
   const needed = programFiles()
@@ -107,7 +110,7 @@ test('the image has every file of the program', () => {
   expect(kept.filter((one) => !files.some((path) => `${path}/`.startsWith(`${one}/`)))).toEqual([])
 })
 
-test('the service may write to the backup directory that the guide uses', () => {
+test('the systemd unit may write to the backup directory that the operator’s guide uses', () => {
   const directory = /--backup-to (\/[\w/]+)/.exec(read('docs/operating/backups.md'))?.[1]
   expect(read(unit)).toContain(`\nReadWritePaths=-${directory}\n`)
 })
@@ -121,7 +124,7 @@ test.each([
   expect(read(file)).toContain(`\n    ${line}\n`)
 })
 
-test('nginx keeps its cache outside the directory from which a node runs compiled code', () => {
+test('nginx’s cache is outside the directory that holds a node’s compile cache', () => {
   const own = `/var/cache/${/^CacheDirectory=(.+)/m.exec(read(unit))?.[1]}/`
   const [, path] = /proxy_cache_path (\S+)/.exec(read('deploy/nginx.conf')) ?? []
   expect(path).toBeDefined()
@@ -134,7 +137,7 @@ test.for([
   [{ XDG_CACHE_HOME: '/xdg', HOME: '/ada' }, '/xdg/souk'],
   [{ HOME: '/ada' }, '/ada/.cache/souk'],
   [{}, 'none'],
-] as const)('with %o, the compile cache of a package is %s', ([env, expected]) => {
+] as const)('with the environment %o, the packaged `souk` uses the compile cache %s', ([env, expected]) => {
   const directory = mkdtempSync(join(tmpdir(), 'souk-package-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const souk = join(directory, 'bin/souk')

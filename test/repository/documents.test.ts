@@ -67,7 +67,7 @@ test.each(documents)('every section that %s links to exists', (document) => {
   expect(broken.map(([link]) => link)).toEqual([])
 })
 
-test('the documents are found', () => {
+test('the helpers of these tests find known documents, links and paths, so the checks above are not vacuous', () => {
   expect(documents).toEqual(
     expect.arrayContaining(['README.md', 'docs/operating/README.md', 'node/core/log/README.md']),
   )
@@ -76,7 +76,7 @@ test('the documents are found', () => {
   expect(findRelativeTests(read('node/core/log/README.md'))).toContain('test/node/core/log/disk.test.ts')
 })
 
-test('the page on errors has every problem with its status', () => {
+test('the API’s page on errors lists every problem code with its HTTP status', () => {
   const page = read('docs/extending/api/errors.md')
   const rows = Object.entries(problemKinds).map(([code, { status }]) => `| \`${code}\` | ${status} |`)
   expect(rows).toContain('| `not-found` | 404 |')

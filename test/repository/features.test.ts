@@ -32,17 +32,20 @@ function listImported(name: string): string[] {
     .toSorted()
 }
 
-test('the server lists the feature of every folder', () => {
+test('the server’s list of features has the feature of every feature folder', () => {
   expect(new Set(features.map((feature) => names.get(feature)))).toEqual(new Set(files.map(findName)))
 })
 
 // Each `feature.ts` imports the features that it needs. So two features that import each other's files would
 // form an import cycle, which the linter rejects.
-test.each([...declared])('%s needs exactly the features that it imports', (name, needs) => {
-  expect(needs).toEqual(listImported(name))
-})
+test.each([...declared])(
+  'the feature %s declares in `needs` exactly the features that it imports',
+  (name, needs) => {
+    expect(needs).toEqual(listImported(name))
+  },
+)
 
-test('in the picture of the layers, each feature is above those that it needs', () => {
+test('the diagram in docs/internals/modules.md draws each feature above the features that it needs', () => {
   const page = readSource('docs/internals/modules.md')
   const layers = [...page.matchAll(/^ +layer\d+\["(.+)"\]$/gm)].map(([, text]) => text!.split(' · '))
   const findDepth = (name: string): number => layers.findIndex((layer) => layer.includes(name))

@@ -27,18 +27,21 @@ function findImports(paths: readonly string[], isForbidden: (imported: Import, p
 describe('a module', () => {
   const listNeeds = ({ name, needs = [] }: Module): string[] => [name, ...needs.flatMap(listNeeds)]
 
-  test.for(application.modules)('$name imports only from the modules that it needs', (module) => {
-    const allowed = [undefined, ...listNeeds(module)]
-    const own = files.filter((path) => findModule(path) === module.name)
-    // The schema of a theme is plain data, which every layer from node/shop/ upward may use.
-    const isForbidden = ({ target }: Import): boolean =>
-      !allowed.includes(findModule(target)) && !target.startsWith('node/shop/theme/schema/')
-    expect(findImports(own, isForbidden)).toEqual([])
-  })
+  test.for(application.modules)(
+    '$name imports only from the modules that it declares in `needs`',
+    (module) => {
+      const allowed = [undefined, ...listNeeds(module)]
+      const own = files.filter((path) => findModule(path) === module.name)
+      // The schema of a theme is plain data, which every layer from node/shop/ upward may use.
+      const isForbidden = ({ target }: Import): boolean =>
+        !allowed.includes(findModule(target)) && !target.startsWith('node/shop/theme/schema/')
+      expect(findImports(own, isForbidden)).toEqual([])
+    },
+  )
 
   // A command must write the same rows for the same input. It gets its tables as arguments. A class of a module
   // is a service or a table, which holds state of its own and could reach the network or the clock.
-  test('has commands that load no class of any module, even indirectly', () => {
+  test('loads no file with a class from its commands.ts and apply.ts, even indirectly', () => {
     const loaded = new Set(files.filter((path) => findModule(path) && /\/(commands|apply)\.ts$/.test(path)))
     // The iterator of a Set also visits what is added during the iteration.
     for (const path of loaded)
@@ -64,7 +67,7 @@ describe('pages and endpoints', () => {
     return !hasClass && imports.every(({ target, typeOnly }) => typeOnly || isValueFile(target))
   }
 
-  test('call a node only through node/api.ts, and otherwise import only its schemas and plain functions', () => {
+  test('call a node only through node/api.ts, and import nothing else from the node except schemas and plain functions', () => {
     const pages = files.filter((path) => /^(http|features)\//.test(path) && findModule(path) === undefined)
     // A feature passes its module to the API, to get the module's services.
     const interfaces = /^(node\/(api|extension|ops\/monitoring\/status)|features\/[\w-]+\/node\/module)\.ts$/
@@ -77,12 +80,12 @@ describe('pages and endpoints', () => {
 describe('a payment gateway', () => {
   const contract = 'node/shop/payments/gateway.ts'
 
-  test('is written against a contract that has only types', () => {
+  test('implements an interface whose file has only types and no imports', () => {
     expect(analyzeFile(contract).imports).toEqual([])
     expect(readSource(contract)).not.toMatch(/^(export )?(const|function|class) /m)
   })
 
-  test('needs nothing else from Souk, as PayPal’s shows', () => {
+  test('needs no import from Souk except that interface, as the PayPal gateway shows', () => {
     const own = files.filter((path) => path.startsWith('server/payment-gateways/paypal'))
     const isForbidden = ({ target, typeOnly }: Import): boolean =>
       !own.includes(target) && !(target === contract && typeOnly)
@@ -97,7 +100,7 @@ test('no file names a type as `import("…").Name`, which would hide the import 
 
 // These packages take long to load, and most shops use only some of them.
 test.each(['acme-client', 'nodemailer', 'stripe', '@simplewebauthn/server'])(
-  '%s is loaded only inside the function that needs it',
+  'the package %s is imported only dynamically, when it is first needed',
   (name) => {
     // `import { type A } from …` loads the package too. Only `import type` does not.
     const staticImport = new RegExp(`^import (?!type )[^']*'${name}['/]`, 'm')

@@ -107,15 +107,15 @@ beforeAll(async () => {
 })
 
 describe('the linter', () => {
-  test.for(forbiddenImports)('rejects in %s/: %s', (example) => {
+  test.for(forbiddenImports)('rejects this import in %s/: %s', (example) => {
     expect(violations.get(toPath(example))).toContain('eslint(no-restricted-imports)')
   })
 
-  test.for(forbiddenGlobals)('rejects a clock or randomness in %s/: %s', (example) => {
+  test.for(forbiddenGlobals)('rejects direct use of the clock or of randomness in %s/: %s', (example) => {
     expect(violations.get(toPath(example))?.join()).toMatch(/no-restricted-(globals|properties)/)
   })
 
-  test.for(permitted)('permits in %s/: %s', (example) => {
+  test.for(permitted)('permits this code in %s/: %s', (example) => {
     expect(violations.get(toPath(example))).toEqual([])
   })
 

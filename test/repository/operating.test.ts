@@ -1,4 +1,7 @@
-/** Tests the indexes of the pages, and the messages and tests that name the operator's. */
+/**
+ * Tests the indexes of the documentation, and that the pages, commands and figures which the code and the
+ * documentation refer to exist.
+ */
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +20,7 @@ const listPages = (folder: string): string[] =>
 const sources = listProductFiles()
 
 test.each(['merchant', 'operating', 'extending', 'internals'])(
-  'the index of docs/%s is one click from both READMEs, and links to every page',
+  'README.md and docs/README.md link to the index of docs/%s, which links to all of its pages',
   (name) => {
     expect(read('README.md')).toContain(`](docs/${name}/README.md)`)
     expect(read('docs/README.md')).toContain(`](${name}/README.md)`)
@@ -31,18 +34,18 @@ test.each(['merchant', 'operating', 'extending', 'internals'])(
   },
 )
 
-test('docs/ has no page outside its folders', () => {
+test('every page in docs/ except the README is in a subfolder', () => {
   expect(listPages('docs/').filter((path) => path.split('/').length === 2)).toEqual(['docs/README.md'])
 })
 
-test('every page that the code names exists', () => {
+test('every documentation page that the code names exists', () => {
   const texts = files.filter((path) => /^(?!test\/|bench\/).*\.(ts|json|txt)$/.test(path))
   const named = texts.flatMap((path) => findAll(read(path), /\b(docs\/[\w/-]+\.md)/g))
   expect(named).toContain('docs/merchant/open.md')
   expect(named.filter((page) => !files.includes(page))).toEqual([])
 })
 
-test('every page that a message or a deployment file names exists', () => {
+test('every documentation page that a message or a deployment file names exists', () => {
   const inCode = sources.flatMap((path) => findAll(read(path), /(?:seePage|pagePath)\('([^']+)'/g))
   const ofIssues = Object.values(troubleKinds).map(({ page }) => `troubles/${page}`)
   const installed = files
@@ -54,12 +57,12 @@ test('every page that a message or a deployment file names exists', () => {
   }
 })
 
-test('no message spells out the path of an operator’s page, which differs where it is installed', () => {
+test('no message hard-codes a path in docs/operating, because an installed package has those pages elsewhere', () => {
   const hasPath = (path: string): boolean => /^(?!\s*(\/?\*|\/\/)).*docs\/operating/m.test(read(path))
   expect(sources.filter(hasPath)).toEqual([])
 })
 
-test('each `souk` command on the pages exists, and takes the flags that it is given', async () => {
+test('every `souk` command in the documentation exists, and accepts the flags that are shown with it', async () => {
   const commands = await loadCommands()
   const text = [
     'README.md',
@@ -77,7 +80,7 @@ test('each `souk` command on the pages exists, and takes the flags that it is gi
   expect(calls.filter((call) => !isValid(call))).toEqual([])
 })
 
-test('the production test follows every command of its pages, and finds those that it follows', () => {
+test('the production test runs the commands of every section of its guide pages, and refers only to sections that exist', () => {
   const steps = ['main', 'scene', 'snapshots'].map((name) => read(`test/production/${name}.ts`)).join('')
   for (const heading of findAll(steps, /\bfollow\(\w+, '([^']+)'/g))
     expect(readBlocks(heading, { VERSION: '1.0.0' })).toContain('souk')
@@ -85,7 +88,7 @@ test('the production test follows every command of its pages, and finds those th
 })
 
 test.each(['README.md', 'docs/operating/capacity.md'])(
-  'each figure in %s is one of the benchmarks',
+  'every performance figure in %s also appears in the benchmark results',
   (page) => {
     const figures = findAll(read(page), /(?<=\| )([\d.,]+(?:\/s| ms| MiB))(?= \|)/g)
     const results = read('bench/README.md')

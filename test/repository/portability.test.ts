@@ -16,7 +16,7 @@ function findForeignNames(path: string): string[] {
   })
 }
 
-test('no file names a package registry, or a path of one machine', () => {
+test('no file contains the URL of a package registry or a machine-specific path', () => {
   const texts = repositoryFiles().filter((path) => !/\.(png|jpe?g|gif|ico|woff2?|gz|db|backup)$/.test(path))
   expect(texts.flatMap(findForeignNames)).toEqual([])
 })

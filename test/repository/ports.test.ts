@@ -1,4 +1,7 @@
-/** Tests that the contract suites mention every method of each port. */
+/**
+ * Tests that the contract suites mention every method of each port. A port is an interface, such as the
+ * peer transport, that has both a real implementation and one for tests.
+ */
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -29,7 +32,7 @@ function listMembers(name: string, source: string): string[] {
   return [...body.matchAll(/^ {2}(\w+)[<(]/gm)].flatMap(([, member]) => member ?? [])
 }
 
-test.each(Object.entries(ports))('%s', (name, file) => {
+test.each(Object.entries(ports))('the contract tests use every member of the interface %s', (name, file) => {
   const members = listMembers(name, read(file))
   expect(members.length).toBeGreaterThan(0)
   expect(members.filter((member) => !new RegExp(`\\.${member}\\b|\\b${member}\\(`).test(suites))).toEqual([])

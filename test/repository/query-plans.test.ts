@@ -1,7 +1,7 @@
 /**
- * SQLite runs on the event loop, so a statement that scans or sorts a growing table stalls its node. This
- * checks the plan of every statement in the source and in the triggers. One whose text is built at run time
- * must be run by `runBuiltStatements`.
+ * Checks the query plan of every SQL statement in the source and in the triggers. SQLite runs on the event
+ * loop, so a statement that scans or sorts a growing table stalls its node. A statement whose text is built
+ * at run time must be run by `runBuiltStatements`, so that this test sees it.
  */
 
 import { readFileSync } from 'node:fs'
@@ -122,7 +122,7 @@ function listTriggerStatements(database: Database.Database): string[] {
 
 const normalize = (sql: string): string => sql.replaceAll(/\s+/g, ' ').replaceAll('+?', '?').trim()
 
-test('no statement scans or sorts a table that grows', async () => {
+test('no SQL statement scans or sorts a table that can grow without bound', async () => {
   const databases = Object.values(memoryStores().connections).map(({ database }) => database)
   for (const database of databases) database.function('accepts', { varargs: true }, () => 1)
   const { shop } = createStateMachine()

@@ -10,18 +10,21 @@ import { flags as launcherFlags } from '#scripts/cluster/options.ts'
 import { referencePages } from './reference.ts'
 import { root } from './sources.ts'
 
-test.each(Object.entries(referencePages))('docs/reference/%s is current', async (name, render) => {
-  await expect(await render()).toMatchFileSnapshot(join(root, 'docs/reference', name))
-})
+test.each(Object.entries(referencePages))(
+  'docs/reference/%s matches what the code generates',
+  async (name, render) => {
+    await expect(await render()).toMatchFileSnapshot(join(root, 'docs/reference', name))
+  },
+)
 
-test('the launcher’s page names every command and option', () => {
+test('the launcher’s reference page names every command and option', () => {
   const page = referencePages['launcher.md']()
   const commands = 'status start resume add stop down kill pause wipe remove logs'.split(' ')
   const options = Object.keys(launcherFlags).map((name) => `--${name}`)
   expect(['[up]', ...commands, ...options].filter((word) => !page.includes(` ${word} `))).toEqual([])
 })
 
-test('the page of metrics has those of the alerts and the dashboard', () => {
+test('the reference page of metrics lists every metric that the alerts and the dashboard use', () => {
   const page = referencePages['metrics.md']()
   const names = ['alerts.yaml', 'grafana.json'].flatMap(
     (file) => readFileSync(join(root, 'deploy', file), 'utf8').match(/\bsouk_\w+/g) ?? [],

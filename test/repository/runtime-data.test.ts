@@ -40,7 +40,7 @@ test('Temporal comes from one file, because the other entry points of its packag
   expect(findFiles(isShipped, /'temporal-polyfill/)).toEqual(['util/temporal.ts'])
 })
 
-test('replicated modules use time zone rules only before a command is proposed, or to answer a read', () => {
+test('replicated modules import time zone rules only in the files that run before a command is proposed, or that serve reads', () => {
   expect(findFiles(isSimulated, /\/temporal\.ts'/)).toEqual([
     'node/shop/invoices/month-report.ts',
     'node/shop/invoices/retention.ts',
@@ -48,7 +48,7 @@ test('replicated modules use time zone rules only before a command is proposed, 
   ])
 })
 
-test('the replicated modules use Unicode tables only where another version of them does no harm', () => {
+test('replicated modules use Unicode-dependent functions only in reviewed files, where nodes with different Unicode versions can’t diverge', () => {
   // The categories Cc, Co and Cs never change.
   const unicodeTables =
     /\.normalize\(|normalizeUnicode\(|\.to(Lower|Upper)Case\(|localeCompare|\\p\{(?!C[cos]\})/

@@ -11,12 +11,12 @@ const chapters = read('docs/internals/security.md')
   .slice(1)
   .map((text) => ({ name: text.slice(0, text.indexOf(' ')), text }))
 
-test('the self-assessment has all 17 chapters, and the security policy links to it', () => {
+test('the OWASP ASVS self-assessment has all 17 chapters, and SECURITY.md links to it', () => {
   expect(chapters.map(({ name }) => name)).toEqual(Array.from({ length: 17 }, (_, at) => `V${at + 1}`))
   expect(read('SECURITY.md')).toContain('](docs/internals/security.md)')
 })
 
-test('each chapter names a test, except those on OAuth and WebRTC, which do not apply', () => {
+test('each chapter of the self-assessment names a test, except those on OAuth and WebRTC, which do not apply', () => {
   const untested = chapters.filter(({ text }) => !/`test\/[\w/-]+\.test\.ts`/.test(text))
   expect(untested.map(({ name }) => name)).toEqual(['V10', 'V17'])
   for (const { text } of untested) expect(text).toContain('Not applicable')

@@ -1,4 +1,7 @@
-/** Holds each top-level folder to its size in `size-limits.json`. See "Scope" in CONTRIBUTING.md. */
+/**
+ * Tests that each top-level folder stays within its limit in `size-limits.json`. See "Scope" in
+ * CONTRIBUTING.md.
+ */
 
 import { execFileSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
@@ -14,7 +17,7 @@ const unlimitedFolders = ['bench/', 'examples/', 'test/']
 /** How far a limit may be above its folder's size. Otherwise deleted code would leave room for any addition. */
 const headroomTokensMax = 2_000
 
-test('every top-level folder with code has a limit', () => {
+test('every top-level folder with code has a size limit, or is explicitly exempt', () => {
   expect(new Set([...Object.keys(limits), ...unlimitedFolders])).toEqual(new Set(filesByFolder.keys()))
 })
 
@@ -25,7 +28,7 @@ test.each(Object.entries(limits))('%s is within its limit of %i tokens', (folder
   expect(limit - size, `${advice}, and lower its limit`).toBeLessThanOrEqual(headroomTokensMax)
 })
 
-test('every commit that has raised a limit gives its reason', () => {
+test('every commit that has raised a size limit gives the reason in its message', () => {
   const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8' })
   const readLimits = (commit: string) => JSON.parse(git('show', `${commit}:${limitsFile}`)) as Limits
   const commits = git('log', '--format=%H', '--diff-filter=M', '--', limitsFile).match(/\w+/g) ?? []
@@ -38,23 +41,23 @@ test('every commit that has raised a limit gives its reason', () => {
   expect(unexplained).toEqual([])
 })
 
-describe('an increase of a limit', () => {
+describe('an increase of a size limit', () => {
   const before = { 'node/': 1_000, 'http/': 1_000 }
   const after = { 'node/': 1_500, 'http/': 500 }
 
-  test('is explained by a line that names the folder and a reason', () => {
+  test('counts as explained if the commit message has a Size-Increase line with the folder and a reason', () => {
     const message = 'orders: add returns\n\nSize-Increase: node/ returns must restock in the same command\n'
     expect(findUnexplainedIncreases(before, after, message)).toEqual([])
   })
 
   test.each(['orders: add returns', 'Size-Increase: node/ ', 'Size-Increase: http/ pages for returns'])(
-    'is not explained by "%s"',
+    'does not count as explained by the commit message "%s"',
     (message) => {
       expect(findUnexplainedIncreases(before, after, message)).toEqual(['node/'])
     },
   )
 
-  test('includes the limit of a new folder', () => {
+  test('also needs an explanation if it is the first limit of a new folder', () => {
     expect(findUnexplainedIncreases(before, { ...before, 'lib/': 500 }, 'add lib')).toEqual(['lib/'])
   })
 })

@@ -1,7 +1,7 @@
 // @module-tag gate
 // @module-tag slow
 
-/** Runs the simulations that `npm test` leaves to the gate. `sim.test.ts` runs the first seed. */
+/** Runs five more simulations in `.ci/run`. `npm test` runs only the first seed, in `sim.test.ts`. */
 
 import { test } from 'vitest'
 import { seed } from '#test/harness/settings.ts'

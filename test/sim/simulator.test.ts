@@ -7,7 +7,7 @@ import { seed } from '#test/harness/settings.ts'
 import { runSimulator } from './run-simulator.ts'
 import { runSimulation } from './simulation.ts'
 
-test('one seed gives the same run every time', async () => {
+test('two simulations with the same seed produce the same events', async () => {
   const one = await runSimulation({ seed, trace: true })
   const other = await runSimulation({ seed, trace: true })
   expect(one.events.length).toBeGreaterThan(50)
@@ -21,6 +21,9 @@ test.for([
   ['main.ts', '--jobs', '0'],
   ['main.ts', '--minutes', 'many'],
   ['order-steps.ts', '--victim', 'nobody'],
-] as const)('%s %s %s would run nothing, and fails', async ([program, flag, value], { signal }) => {
-  await expect(runSimulator(program, [flag, value], { signal })).rejects.toThrow(`${flag} must be`)
-})
+] as const)(
+  'the simulator’s %s rejects `%s %s` instead of passing without running anything',
+  async ([program, flag, value], { signal }) => {
+    await expect(runSimulator(program, [flag, value], { signal })).rejects.toThrow(`${flag} must be`)
+  },
+)

@@ -19,7 +19,7 @@ describe('a soak of twelve minutes', () => {
     return { commands, replays, nowMs }
   }
 
-  test('gives half of its time to the full cases, and the rest to the simulator', async () => {
+  test('spends half of its time on the randomized test files with all their cases, and the rest on the simulator', async () => {
     const { commands } = await simulateSoak()
     expect(commands).toEqual([
       ...Array.from({ length: 3 }, () => expect.stringContaining('SOUK_TEST_CASES=full npm run -s vitest')),
@@ -47,23 +47,23 @@ describe('a soak of twelve minutes', () => {
   })
 })
 
-describe('a step', () => {
+describe('a step of a soak', () => {
   const run = (command: string): Promise<string[]> => runStep(command, () => undefined)
 
-  test('that passes has nothing to replay', async () => {
+  test('returns no replay command if it passes', async () => {
     expect(await run('true')).toEqual([])
   })
 
-  test('that fails is replayed by the commands in its output', async () => {
+  test('returns the replay commands from its output if it fails', async () => {
     expect(await run('echo "Replay: first"; echo "  replay: second"; exit 1')).toEqual(['first', 'second'])
   })
 
-  test('that crashes is replayed by its own command', async () => {
+  test('returns its own command for the replay if it is killed', async () => {
     expect(await run('kill -KILL $$')).toEqual(['kill -KILL $$'])
   })
 })
 
-test('a soak takes the test files that depend on the seed or the number of cases', () => {
+test('a soak selects the test files that depend on the seed or on the number of random cases', () => {
   const files = listRandomizedFiles()
   expect(files).toContain('test/crdt/converge.test.ts')
   expect(files).toContain('test/node/core/raft/simulation.test.ts')

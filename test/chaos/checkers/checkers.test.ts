@@ -34,28 +34,31 @@ const everything = [
 ]
 
 describe('the checkers of chaos runs', () => {
-  test('report nothing for correct histories', () => {
+  test('report no violation for the histories of a correct shop', () => {
     for (let seed = 1; seed <= goodSeeds; seed += 1) {
       const found = checkHistory(new History(new PerfectShop(seed).run()))
       expect({ seed, found }).toEqual({ seed, found: [] })
     }
   })
 
-  test.each(everything)('$guarantee: $what', ({ guarantee, words, corrupt }) => {
-    let corrupted = 0
-    for (let seed = 1; seed <= badSeeds; seed += 1) {
-      const lines = new PerfectShop(seed).run()
-      if (!corrupt(lines, seededRandom(seed))) continue
-      corrupted += 1
-      const found = checkHistory(new History(lines)).filter(
-        (one) => one.guarantee === guarantee && words.test(one.text),
-      )
-      expect({ seed, found: found.length > 0 }).toEqual({ seed, found: true })
-    }
-    expect(corrupted).toBeGreaterThan(2)
-  })
+  test.each(everything)(
+    'report a violation of $guarantee in a corrupted history: $what',
+    ({ guarantee, words, corrupt }) => {
+      let corrupted = 0
+      for (let seed = 1; seed <= badSeeds; seed += 1) {
+        const lines = new PerfectShop(seed).run()
+        if (!corrupt(lines, seededRandom(seed))) continue
+        corrupted += 1
+        const found = checkHistory(new History(lines)).filter(
+          (one) => one.guarantee === guarantee && words.test(one.text),
+        )
+        expect({ seed, found: found.length > 0 }).toEqual({ seed, found: true })
+      }
+      expect(corrupted).toBeGreaterThan(2)
+    },
+  )
 
-  test('a truncated last line is ignored', () => {
+  test('ignore a truncated last line of the history file', () => {
     const lines = new PerfectShop(1).run()
     const text = lines.map((line) => `${JSON.stringify(line)}\n`).join('')
     expect(parseHistory(text).lines).toEqual(lines)
@@ -83,7 +86,7 @@ const began: HistoryLine[] = [
   },
 ]
 
-test('an empty run has no violations, but still does not pass', () => {
+test('an empty run has no violations, but does not pass because it tested nothing', () => {
   const history = new History(began)
   expect(checkHistory(history)).toEqual([])
   expect(findShortfalls(history)).toEqual([
@@ -102,10 +105,10 @@ test('an empty run has no violations, but still does not pass', () => {
   ])
 })
 
-describe('the timeline of a run', () => {
+describe('the record of node states during a run', () => {
   const createTimeline = (more: HistoryLine[]): Timeline => new Timeline(new History([...began, ...more]))
 
-  test('a quorum must be alive and connected in both directions', () => {
+  test('shows a quorum only while a majority of nodes is alive and connected in both directions', () => {
     const dead: HistoryLine = { type: 'node', node: 'n1', condition: 'dead', atMs: 10 }
     const back: HistoryLine = { type: 'node', node: 'n1', condition: 'live', atMs: 30 }
     const cut: HistoryLine = { type: 'cut', pairs: [['n2', 'n3']], atMs: 20 }
@@ -114,7 +117,7 @@ describe('the timeline of a run', () => {
     expect([15, 25, 35].map((atMs) => timeline.stableMajoritySince(atMs))).toEqual([10, null, 30])
   })
 
-  test('a node counts as serving unless it is starting, paused or down at any point in the interval', () => {
+  test('counts a node as serving during an interval only if it was never starting, paused or down in that interval', () => {
     const paused: HistoryLine = { type: 'node', node: 'n1', condition: 'paused', atMs: 10 }
     const back: HistoryLine = { type: 'node', node: 'n1', condition: 'live', atMs: 20 }
     const timeline = createTimeline([paused, back])
@@ -129,7 +132,7 @@ describe('the timeline of a run', () => {
   })
 })
 
-describe('order latency', () => {
+describe('the check of order latency', () => {
   const attempt = (atMs: number, more: Partial<Attempt>): Attempt => ({
     type: 'attempt',
     process: 's1',
@@ -154,7 +157,7 @@ describe('order latency', () => {
   }
   const refused = { status: 409, problem: 'empty-cart' }
 
-  test('a refusal may wait for the complete cart, if the shopper got a timely response saying so', () => {
+  test('accepts a late refusal only if the shopper was told in time that the cart is incomplete', () => {
     expect(lateIn([attempt(100, lacking), attempt(5_000, refused)])).toBe(0)
     expect(lateIn([attempt(100, {}), attempt(5_000, refused)])).toBe(1)
     expect(lateIn([attempt(100, {}), attempt(4_000, lacking), attempt(5_000, refused)])).toBe(1)
@@ -167,7 +170,7 @@ describe('order latency', () => {
   })
 })
 
-describe('carts accessed through any node', () => {
+describe('the check of carts that are accessed through any node', () => {
   const getCart = (home: string, quantity: number, complete = true): CartSeen => ({
     user: 'u',
     home,
@@ -206,18 +209,18 @@ describe('carts accessed through any node', () => {
     atMs: 9_000,
   })
 
-  test('a removal may miss entries unseen by its home server, if a node was recently unresponsive', () => {
+  test('lets an item survive its removal only if a node was recently unresponsive, so that the home server may not have seen the item', () => {
     const left = [added, done('cart.remove', 200, getCart('n2', 1)), done('cart.view', 300, getCart('n2', 1))]
     expect(found(...left)).toEqual(['P6', 'P6'])
     expect(found(paused, ...left)).toEqual([])
   })
 
-  test('entries missing from a removal’s response must stay removed, even after a node stalled', () => {
+  test('reports an item that reappears after a response showed it as removed, even if a node was unresponsive', () => {
     const back = [added, done('cart.remove', 200, getCart('n2', 0)), done('cart.view', 300, getCart('n2', 1))]
     expect(found(paused, ...back)).toEqual(['P6'])
   })
 
-  test('entries that an order may have reserved can return', () => {
+  test('lets a removed item reappear if a node was unresponsive and an order with an unknown outcome may have reserved the item', () => {
     const order = { ...done('order.place', 150, getCart('n2', 0)), outcome: 'unknown', output: {} } as const
     const back = [
       added,
@@ -229,7 +232,7 @@ describe('carts accessed through any node', () => {
     expect(found(...back)).toEqual(['P6'])
   })
 
-  test('a change reported as incomplete by another home server is required only after convergence', () => {
+  test('lets a change be missing until the end of the run if a new home server marked its response as incomplete', () => {
     const moved = [
       added,
       done('cart.add', 200, getCart('n3', 2, false)),

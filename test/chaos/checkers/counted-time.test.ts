@@ -15,12 +15,12 @@ function summarizeWith(...stalls: [fromSeconds: number, toSeconds: number][]) {
   return summarize(new History([...lines, ...added]), null, [])
 }
 
-test('a run that counts four fifths of its time is conclusive, whatever precedes or follows it', () => {
+test('the latency verdict is conclusive if the machine was not overloaded for four fifths of the time under faults, whatever happened before and after', () => {
   const summary = summarizeWith([-30, 2], [20, 29], [59, 200])
   expect(summary.latency).toEqual({ totalMs: 60_000, countedMs: 48_000, isConclusive: true })
 })
 
-test('a run that counts less is inconclusive on latency', () => {
+test('the latency verdict is inconclusive if the machine was overloaded for more than a fifth of the time under faults', () => {
   const summary = summarizeWith([10, 16], [20, 27])
   expect(summary.latency).toEqual({ totalMs: 60_000, countedMs: 47_000, isConclusive: false })
 })

@@ -15,7 +15,7 @@ function runOn(neededSlowdown: number, isPaced = true) {
   return { slowdown: pace.slowdown, starvedPolls }
 }
 
-test('the clients run as fast as the machine allows, within limits', () => {
+test('paced clients slow down as much as a busy machine requires, up to a maximum', () => {
   expect(runOn(0).slowdown).toBe(1)
   expect(runOn(Infinity).slowdown).toBe(slowdownMax)
   expect(runOn(Infinity, false).slowdown).toBe(1)

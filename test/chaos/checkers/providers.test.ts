@@ -1,4 +1,4 @@
-/** Tests the checkers of payments and e-mail: a correct record passes, and each kind of error is found. */
+/** Tests the checkers of payments and e-mail: correct records pass, and each kind of error is reported. */
 
 import { expect, test } from 'vitest'
 import { History, type HistoryLine } from '#test/chaos/history.ts'
@@ -66,7 +66,7 @@ function replace(old: LedgerEntry, ...entries: LedgerEntry[]): Partial<PaymentRe
   return { entries: books.entries.flatMap((one) => (one === old ? entries : [one])) }
 }
 
-test('correct books and a confirmation that arrives twice pass', () => {
+test('correct payment records pass the check, even if a confirmation e-mail arrives twice', () => {
   expect(check({})).toEqual([])
 })
 
@@ -105,7 +105,7 @@ test.each<[string, Partial<PaymentRecord>]>([
   ['P21: chargeback D1 is recorded, and no provider has it', { disputes: [] }],
   ['P21: order a is held, and has lost no dispute', { held: ['a'] }],
   ['P9: 1 webhooks of providers got 500', { webhooks: { ...books.webhooks, crashed: 1 } }],
-])('%s', (violation, change) => {
+])('the payment checker reports "%s"', (violation, change) => {
   expect(check(change)).toContain(violation)
 })
 
@@ -115,11 +115,11 @@ test.each([
   ['order 2 of b@chaos.test was confirmed to a@chaos.test', [first, { ...second, to: first.to }]],
   ['order 3 was confirmed, and is not placed', [first, second, { ...first, number: '3', messageId: '<3>' }]],
   ['several orders share the Message-ID <1>', [first, { ...second, messageId: '<1>' }]],
-])('P22: %s', (text, confirmations) => {
+])('the e-mail checker reports "P22: %s"', (text, confirmations) => {
   expect(check({}, { confirmations })).toEqual([`P22: ${text}`])
 })
 
-test('even a short run needs a payment, a refund and a confirmation, and a long one every fault', () => {
+test('a run has tested too little without a payment, a refund and a confirmation e-mail, and a long run also needs every fault of the providers', () => {
   const findNew = (history: History): string[] =>
     findShortfalls(history).filter((text) => !findShortfalls(createHistory({}, {})).includes(text))
   expect(findNew(createHistory({ payments: [], refunds: [] }, { confirmations: [] }, 0.2))).toEqual([

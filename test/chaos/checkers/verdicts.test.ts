@@ -9,7 +9,7 @@ import { PerfectShop } from './good-history.ts'
 import { getOrder } from './orders.ts'
 import { auditor } from './sales.ts'
 
-describe('the verdicts', () => {
+describe('the verdicts on safety and latency, and the exit code', () => {
   const clean: Findings = {
     faults: 8,
     kills: 5,
@@ -38,7 +38,7 @@ describe('the verdicts', () => {
     ['a timeout on a busy machine', violate('progress', busy), 'INCONCLUSIVE', 'INCONCLUSIVE', 4],
     ['a failed setup', violate('error', { ...clean, faults: 0 }), 'INCONCLUSIVE', 'INCONCLUSIVE', 4],
     ['too little tested', { ...clean, shortfalls: ['no order'] }, 'INCONCLUSIVE', 'INCONCLUSIVE', 4],
-  ])('of %s', (_what, findings, safety, latency, exitCode) => {
+  ])('are correct for %s', (_what, findings, safety, latency, exitCode) => {
     const text = renderVerdicts(findings)
     expect(text).toContain(`Safety:  ${safety}.`)
     expect(text).toContain(`Latency: ${latency}.`)
@@ -50,7 +50,7 @@ describe('the verdicts', () => {
 
 const run = { type: 'run', seed: 1, nodes: 1, minutes: null, command: '', patience: 1, atMs: 0 } as const
 
-describe('the summary', () => {
+describe('the summary of a chaos run', () => {
   const perfect = new History(new PerfectShop(1).run())
   const placed = perfect.attempts.find(({ kind, status }) => kind === 'order.place' && status === 201)!
   const attempt = (atMs: number, fields: Partial<Attempt>): Attempt => ({
@@ -74,7 +74,7 @@ describe('the summary', () => {
     return summarize(history, null, checkHistory(history))
   }
 
-  test('counts a repeated confirmation once, and tells the gap with a majority from the whole gap', () => {
+  test('counts an order once if it is confirmed twice, and reports the longest gap in sales both with and without the time that had no quorum', () => {
     const { sales } = summarizeLines(
       confirm('first', 10),
       { type: 'node', node: 'n1', condition: 'dead', atMs: 20 },
@@ -85,11 +85,11 @@ describe('the summary', () => {
     expect(sales).toEqual({ confirmed: 2, lost: 0, gapMs: 80, gapWithMajorityMs: 30 })
   })
 
-  test('counts a gap that lasts until the end', () => {
+  test('counts the time from the last sale to the end of the run as a gap in sales', () => {
     expect(summarizeLines(confirm('first', 10)).sales.gapMs).toBe(90)
   })
 
-  test('reports a confirmed order that is not found later, even without a final state', () => {
+  test('reports a confirmed order as lost if a later read does not find it, even if the run recorded no final state', () => {
     const confirmation = confirm('first', 10)
     const input = { order: getOrder(confirmation) }
     const lookup = attempt(20, { process: auditor, kind: 'order.read', outcome: 'fail', status: 404, input })
@@ -98,7 +98,7 @@ describe('the summary', () => {
     expect(text).toContain(`confirmed order ${placed.output.order?.number} to a shopper`)
   })
 
-  test('counts a late revocation against latency only if stalls explain the delay', () => {
+  test('reports a session that outlives its logout as a latency problem if stalled nodes explain the delay, and otherwise as a broken guarantee', () => {
     const judge = (lastedMs: number) =>
       summarizeLines(attempt(2_000, { kind: 'logout' }), attempt(3_500, { kind: 'session' }), {
         type: 'stall',
@@ -111,7 +111,7 @@ describe('the summary', () => {
   })
 })
 
-test('a missing ability excuses only the faults that need it', () => {
+test('on a machine that can’t inject some faults, a run is still required to include all other faults', () => {
   const find = (...lacks: AbilityName[]) =>
     findVolumeShortfalls(new History([{ ...run, minutes: 10, lacks }]))
   const remaining = find('partitions', 'priority', 'failing fsync')

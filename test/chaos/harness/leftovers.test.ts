@@ -37,14 +37,17 @@ async function startRun(): Promise<Run> {
   return { end, resources }
 }
 
-describe('a run', needs(...missing), () => {
-  test.each(['SIGINT', 'SIGTERM', 'SIGHUP', 'a crash'] as const)('leaves nothing after %s', async (how) => {
-    const run = await startRun()
-    await run.end(how)
-    expect(run.resources()).toEqual({ hasMount: false, hasNamespace: false, hasBridge: false })
-  })
+describe('a chaos run', needs(...missing), () => {
+  test.each(['SIGINT', 'SIGTERM', 'SIGHUP', 'a crash'] as const)(
+    'leaves no mount, network namespace or bridge behind after %s',
+    async (how) => {
+      const run = await startRun()
+      await run.end(how)
+      expect(run.resources()).toEqual({ hasMount: false, hasNamespace: false, hasBridge: false })
+    },
+  )
 
-  test('cleans up after a run that was killed, and spares one that is alive', async () => {
+  test('removes the mounts and networks of a killed run, but not those of a run that is still alive', async () => {
     const killed = await startRun()
     const alive = await startRun()
     await killed.end('SIGKILL')

@@ -28,7 +28,7 @@ async function prepare() {
   return { writes, run, read: (name: string) => readFileSync(join(data, name), 'utf8') }
 }
 
-describe('a power cut', needs(...explainUnavailable(abilities, isWanted)), () => {
+describe('a simulated power cut', needs(...explainUnavailable(abilities, isWanted)), () => {
   test.for([
     ['an append', `fs.appendFileSync('a', ' and more')`],
     ['a write at the current position', `fs.writeSync(fs.openSync('a', 'r+'), 'XX')`],
@@ -37,7 +37,7 @@ describe('a power cut', needs(...explainUnavailable(abilities, isWanted)), () =>
     ['a vectored write', `fs.writevSync(fs.openSync('a', 'r+'), [Buffer.from('X'), Buffer.from('Y')], 1)`],
     ['a truncation', `fs.truncateSync('a', 2)`],
     ['overlapping writes', `for (const text of ['XXX', 'YY']) fs.writeSync(fs.openSync('a', 'r+'), text, 1)`],
-  ] as const)('undoes %s without an fsync', async ([, script]) => {
+  ] as const)('undoes %s that was not followed by an fsync', async ([, script]) => {
     const { writes, run, read } = await prepare()
     await run(script)
     expect(read('a')).not.toBe('synced')

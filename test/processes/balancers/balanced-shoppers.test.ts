@@ -57,7 +57,7 @@ async function killOne(
 }
 
 test(
-  `${shoppersCount} shoppers see no error from ${kills} killed nodes, or a primary killed while all order`,
+  `${shoppersCount} shoppers behind load balancers see no error when nodes are killed ${kills} times, or when the primary is killed while they all order`,
   { timeout: timeLimitMs, meta: { missing } },
   async () => {
     await withCluster({ nodes: nodes.length, env: { SOUK_TRUSTED_PROXY: '127.0.0.1' } }, async (cluster) => {

@@ -58,7 +58,7 @@ describe('behind a caching nginx', needs(...nginx.requirements), () => {
     return { cookies, open }
   }
 
-  test('catalog pages come from the cache, and nobody gets another’s page, token or form key', async () => {
+  test('catalog pages come from the cache, and no shopper gets another shopper’s private page, session cookie or form key', async () => {
     const browsers = ['Ada', 'Grace', 'Guest'].map((name) => ({ name, ...createBrowser() }))
     for (const [at, { name, open, cookies }] of browsers.entries()) {
       const account = { name: `${name} Example`, email: `${name}@example.org`, password: 'correct horse' }
@@ -98,7 +98,7 @@ describe('behind a caching nginx', needs(...nginx.requirements), () => {
     expect(new Set(keys).size).toBe(keys.length)
   })
 
-  test('the next request shows a new price, and that a product is sold out', async () => {
+  test('cached pages show a price change or a sold-out product on the next request', async () => {
     const { open } = createBrowser()
     const expectEverywhere = async (text: string): Promise<void> => {
       for (const path of sharedPaths.slice(0, -1)) expect((await open(path)).text).toContain(text)
@@ -115,7 +115,7 @@ describe('behind a caching nginx', needs(...nginx.requirements), () => {
     await expectEverywhere('Sold out')
   })
 
-  test('nginx serves assets without asking a node', async () => {
+  test('a repeated request for a stylesheet is served from the cache without reaching a node', async () => {
     const { open } = createBrowser()
     const [styles = ''] = /\/assets\/shop-\w+\.css/.exec((await open('/login')).text) ?? []
     const responses = [await open(styles), await open(styles)]

@@ -17,7 +17,7 @@ const withoutKey: WebRequest = { method: 'POST', headers: json, body: '{"sku":"L
 
 for (const shipped of shippedBalancers) {
   test(
-    `${shipped.name} soon stops giving requests to a paused node`,
+    `${shipped.name} soon stops sending requests to a paused node`,
     needs(...shipped.requirements),
     async () => {
       const nodes = new ScriptedNodes()
@@ -123,7 +123,7 @@ for (const shipped of shippedBalancers) {
       }
     })
 
-    test('does not keep retrying at a node that responds 503, though it has fewest connections', async () => {
+    test('retries at another node after a 503, even if the node that responded 503 has the fewest connections', async () => {
       nodes.busy.add('b')
       const stream: Step = (_request, response) => {
         response.writeHead(200, { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' })
@@ -163,7 +163,7 @@ for (const shipped of shippedBalancers) {
       ).toEqual(Array.from({ length: 6 }, () => 200))
     })
 
-    test('does not buffer events, and passes large imports and images', async () => {
+    test('streams server-sent events without buffering, and accepts large uploads of imports and images', async () => {
       nodes.expect((_request, response) => {
         response.writeHead(200, { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' })
         response.write('data: 1\n\n')

@@ -16,7 +16,7 @@ import { createAcmeSite, withPebble } from './acme-site.ts'
 import { createSecret, createSite } from './site.ts'
 
 test(
-  'three hosts get one certificate when the last one joins, and close their ports while others serve better',
+  'three hosts share one ACME certificate, which is issued once all have joined, and a host that is cut off from its peers closes its public ports while those peers serve',
   withPebble,
   async () => {
     const site = await createAcmeSite('bücher.test')
@@ -97,7 +97,7 @@ test(
 )
 
 test(
-  'the operator’s files are validated at the start, and reloaded on SIGHUP',
+  'certificate and key files from the operator are validated at startup, and reloaded on SIGHUP',
   needs(program('openssl')),
   async () => {
     const site = await createSite('shop.test', 1)
@@ -127,7 +127,7 @@ test(
 )
 
 test(
-  'an alias has a certificate and redirects, and a command replaces all certificates',
+  'an alias domain gets its own certificate and redirects to the shop, and `souk certificate replace` replaces all certificates',
   withPebble,
   async () => {
     const site = await createAcmeSite('shop.test')

@@ -11,7 +11,7 @@ import { createAcmeSite, withPebble } from './acme-site.ts'
 import { type SiteHost } from './site.ts'
 
 test(
-  'the certificate is renewed while the former primary is down, and connections stay open',
+  'the certificate is renewed while the former primary is down, without closing open connections',
   withPebble,
   async () => {
     const site = await createAcmeSite('shop.test', { lifetimeSeconds: 45 })
@@ -49,7 +49,7 @@ test(
 )
 
 test(
-  'a certificate is replaced when the CA moves its window into the past, as for a revocation',
+  'a certificate is replaced when the CA moves its suggested renewal window into the past, as it does before a revocation',
   needs(linux, ...pebbleRequirements, recentPebble),
   async () => {
     const site = await createAcmeSite('shop.test', { hasRenewalInfo: true })

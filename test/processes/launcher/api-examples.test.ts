@@ -12,7 +12,7 @@ const folder = 'docs/extending/api'
 /** The other pages need the variables of the first, and one needs the order of the second. */
 const pages = new Set(['basics.md', 'sell.md', ...readdirSync(join(root, folder)).toSorted()])
 
-test('the examples of the API work as written', needs(program('curl')), async () => {
+test('the examples in the API documentation work as written', needs(program('curl')), async () => {
   await withCluster({ nodes: 3, sample: true }, async (cluster) => {
     const outputs = paste(cluster, [...pages].map((page) => extractExamples(`${folder}/${page}`)).join(''))
     // One example demonstrates an error.

@@ -1,5 +1,6 @@
 /**
- * The commands in docs/operating/ work, and its event stream survives the crash of the node that serves it.
+ * Tests that the commands in docs/operating/ work, and that the stream of cluster events continues after a
+ * crash of the node that serves it.
  */
 
 import { spawn, spawnSync } from 'node:child_process'
@@ -47,7 +48,7 @@ function followedAt(cluster: TestCluster, node: string): () => string {
   return () => output
 }
 
-test("the guide's commands for a lost disk, routine operations and exports work", async () => {
+test('the commands in the operator’s guide for a lost disk, routine operations and exports work as written', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'souk-guide-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   await withCluster({ nodes: 3, sample: true }, async (cluster) => {

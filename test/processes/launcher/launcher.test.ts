@@ -15,8 +15,8 @@ import { needs, program } from '#test/harness/requirements.ts'
 import { root } from '#test/repository/sources.ts'
 import { database, entry, states } from './fake-cluster.ts'
 
-describe('up', () => {
-  test('starts a cluster, and prints only JSON', async () => {
+describe('the launcher’s `up`', () => {
+  test('starts a cluster, and prints only JSON with --json', async () => {
     const { cluster, close } = await prepareCluster({ entry })
     try {
       const { code, stdout } = await cluster.run('up', '3', '--json')
@@ -94,7 +94,7 @@ describe('up', () => {
     }
   })
 
-  test.concurrent('reports a process that holds the shared port, and starts nothing', async () => {
+  test.concurrent('reports that the port which the nodes share is in use, and starts nothing', async () => {
     const { cluster, close } = await prepareCluster({ entry })
     const intruder = createServer().listen(cluster.basePort, '127.0.0.1')
     try {
@@ -108,7 +108,7 @@ describe('up', () => {
     }
   })
 
-  test.concurrent('reports that no node got the shared port, and leaves the cluster running', async () => {
+  test.concurrent('warns if no node responds on the shared port, and leaves the cluster running', async () => {
     const { cluster, close } = await prepareCluster({ entry, env: { FAKE_SHOP: 'no' } })
     try {
       const { code, stderr } = await cluster.run('up', '1')
@@ -136,7 +136,7 @@ describe('up', () => {
     }
   })
 
-  test('shows why a node exited', async () => {
+  test('shows the error of a node that exits while starting', async () => {
     const { cluster, close } = await prepareCluster({ entry: '/nonexistent/node.ts' })
     try {
       const { code, stderr } = await cluster.run('up', '1')
@@ -147,7 +147,7 @@ describe('up', () => {
     }
   })
 
-  test('two concurrent runs create one cluster', async () => {
+  test('creates only one cluster when it is run twice concurrently', async () => {
     const { cluster, close } = await prepareCluster({ entry })
     try {
       const [one, other] = await Promise.all([cluster.command('up', '3'), cluster.command('up', '3')])
@@ -159,7 +159,7 @@ describe('up', () => {
   })
 })
 
-describe('processes', () => {
+describe('the launcher’s node processes', () => {
   test(
     'run in their own session and inherit no file descriptors from the caller',
     needs(program('ps', 'procps')),
@@ -187,7 +187,7 @@ describe('processes', () => {
     },
   )
 
-  test('of two clusters do not interfere', async () => {
+  test('keep running when another cluster is stopped', async () => {
     await withCluster({ nodes: 1, entry }, async (one) => {
       await withCluster({ nodes: 1, entry }, async (other) => {
         await one.command('down')
@@ -196,7 +196,7 @@ describe('processes', () => {
     })
   })
 
-  test('of a nonexistent cluster', async () => {
+  test('are listed as an empty list if there is no cluster, in which case `status` fails and `down` succeeds', async () => {
     const { cluster, close } = await prepareCluster({ entry })
     try {
       const { code, stdout, stderr } = await cluster.run('status', '--json')
@@ -228,7 +228,7 @@ test('a usage error is reported in one line, without the full help', async () =>
   }
 })
 
-test('a manually started node with no data and nothing to bootstrap or join fails instead of hanging', () => {
+test('`souk start` with an empty data directory and no --join fails with advice instead of hanging', () => {
   const directory = mkdtempSync(join(tmpdir(), 'souk-alone-'))
   try {
     const [secret, token] = [join(directory, 'secret'), join(directory, 'token')]

@@ -9,8 +9,8 @@ import { describe, expect, test } from 'vitest'
 import { withCluster, type ClusterInfo } from '#test/fixtures/real-cluster.ts'
 import { database, entry, states } from './fake-cluster.ts'
 
-describe('one node', () => {
-  test('is killed, started, paused, resumed, stopped', async () => {
+describe('with the launcher, a node', () => {
+  test('can be killed, started, paused, resumed and stopped, and the status shows each state', async () => {
     await withCluster({ nodes: 3, entry }, async (cluster) => {
       expect(states(await cluster.command('kill', 'n2'))).toEqual(['ready', 'dead', 'ready'])
       expect(states(await cluster.command('kill', 'n2'))).toEqual(['ready', 'dead', 'ready'])
@@ -36,7 +36,7 @@ describe('one node', () => {
     })
   })
 
-  test('`kill primary` kills the primary, and `kill` says what it did', async () => {
+  test('can be named by its role in `kill primary`, which prints which node it killed', async () => {
     await withCluster({ nodes: 3, entry, env: { FAKE_PRIMARY: 'n2' } }, async (cluster, { nodes }) => {
       const { stderr } = await cluster.run('kill', 'primary')
       expect(stderr).toContain(`killed the primary, n2 (pid ${nodes[1]?.pid})`)
@@ -50,7 +50,7 @@ describe('one node', () => {
     })
   })
 
-  test('rejoins after it was wiped, including n1', async () => {
+  test('rejoins the cluster after it was wiped, even if it is the first node', async () => {
     await withCluster({ nodes: 3, entry }, async (cluster) => {
       const wiped = await cluster.command('wipe', 'n1')
       expect(states(wiped)).toEqual(['dead', 'ready', 'ready'])
@@ -76,7 +76,7 @@ describe('one node', () => {
     })
   })
 
-  test('is added, and removed permanently', async () => {
+  test('can be added and removed, and the name of a removed node is not reused', async () => {
     await withCluster({ nodes: 2, entry }, async (cluster) => {
       expect((await cluster.command('add')).nodes.map(({ node }) => node)).toEqual(['n1', 'n2', 'n3'])
       expect((await cluster.command('remove', 'n2')).nodes.map(({ node }) => node)).toEqual(['n1', 'n3'])
@@ -107,7 +107,7 @@ describe('one node', () => {
     })
   })
 
-  test('shows its log', async () => {
+  test('has its log printed by `logs`', async () => {
     await withCluster({ nodes: 1, entry }, async (cluster) => {
       const { stdout } = await cluster.run('logs', 'n1')
       expect(stdout).toContain('listening')

@@ -28,7 +28,7 @@ function isAlive(pid: number): boolean {
 }
 
 test.each(['SIGTERM', 'SIGKILL'] as const)(
-  'a parent that is ended by %s leaves no node running',
+  'the nodes of a test cluster exit when the test process is ended by %s',
   async (signal) => {
     const child = spawn(process.execPath, ['--input-type=module', '--eval', program], {
       stdio: ['ignore', 'pipe', 'inherit'],

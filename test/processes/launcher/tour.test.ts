@@ -6,16 +6,20 @@ import { withCluster } from '#test/fixtures/real-cluster.ts'
 import { needs, program } from '#test/harness/requirements.ts'
 import { extractExamples, paste, problemsIn } from './examples.ts'
 
-test('the commands of the tour place one order across a failover, and show the catalog broadcast', needs(program('curl')), async () => {
-  await withCluster({ nodes: 3, sample: true }, async (cluster) => {
-    const tour = extractExamples('docs/internals/tour.md')
-    expect(tour).toContain('launch-cluster.sh kill')
-    const seen = paste(cluster, tour)
-    expect(problemsIn(seen)).toEqual([])
-    const orders = [...seen.matchAll(/"id":"(o\w+)","number":"S-000001","[^\n]*"status":"placed"/g)]
-    expect(orders.length).toBe(2)
-    expect(new Set(orders.map(([, id]) => id)).size).toBe(1)
-    expect(seen).toMatch(/^"vendor":"Atelier \d+"$/m)
-    expect(seen).toMatch(/^souk_catalog_broadcasts_applied_total [1-9]/m)
-  })
-})
+test(
+  'the commands in docs/internals/tour.md place exactly one order across a failover, and show the catalog broadcast',
+  needs(program('curl')),
+  async () => {
+    await withCluster({ nodes: 3, sample: true }, async (cluster) => {
+      const tour = extractExamples('docs/internals/tour.md')
+      expect(tour).toContain('launch-cluster.sh kill')
+      const seen = paste(cluster, tour)
+      expect(problemsIn(seen)).toEqual([])
+      const orders = [...seen.matchAll(/"id":"(o\w+)","number":"S-000001","[^\n]*"status":"placed"/g)]
+      expect(orders.length).toBe(2)
+      expect(new Set(orders.map(([, id]) => id)).size).toBe(1)
+      expect(seen).toMatch(/^"vendor":"Atelier \d+"$/m)
+      expect(seen).toMatch(/^souk_catalog_broadcasts_applied_total [1-9]/m)
+    })
+  },
+)

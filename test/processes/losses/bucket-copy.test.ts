@@ -1,4 +1,7 @@
-/** A copy of a shop, and the backups of a replaced cluster, in a real S3 server. */
+/**
+ * Tests, with a real S3 server, that a restored copy of a shop leaves the shop's bucket alone, and how the
+ * backups of a replaced cluster are discarded.
+ */
 
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -22,7 +25,7 @@ for (const kind of hasFullCases ? s3Kinds : (['rclone'] as const))
     beforeAll(async () => void (server = await startS3Server(kind)))
     afterAll(() => server.stop())
 
-    test('the launcher starts a copy beside the shop; backups with more orders go only by name', async () => {
+    test('a copy of a shop writes nothing to the shop’s bucket, and a replaced cluster’s backups that hold extra orders are deleted only by a confirmed `souk backup discard`', async () => {
       const env = server.toEnvironment(`${server.url}/copied`)
       await withCluster({ nodes: 1, env }, async (cluster) => {
         const data = join(cluster.directory, 'n1')

@@ -20,7 +20,7 @@ for (const kind of hasFullCases ? s3Kinds : (['rclone'] as const))
     beforeAll(async () => void (server = await startS3Server(kind)))
     afterAll(() => server.stop())
 
-    test('wrong credentials show until SIGHUP, and a gap is refused by name', async () => {
+    test('the status reports wrong S3 credentials until SIGHUP reloads correct ones, and a restore refuses a backup with a missing log segment and names that segment', async () => {
       const file = join(temporaryDirectory(), 'credentials')
       const { accessKeyId, secretAccessKey } = server.credentials
       writeFileSync(file, server.credentialsText.replace(secretAccessKey, `${secretAccessKey}-wrong`))

@@ -57,7 +57,7 @@ for (const kind of hasFullCases ? s3Kinds : (['seaweedfs'] as const))
       })
     }
 
-    test('a shop that loses all hosts twice comes back, and then goes back to a time', async () => {
+    test('a shop is restored from its bucket after each of two losses of all hosts, and can then be restored to an earlier point in time', async () => {
       const env = server.toEnvironment(`${server.url}/twice`)
       await withCluster({ nodes: 3, env }, async (cluster) => {
         const data = join(cluster.directory, 'n1')

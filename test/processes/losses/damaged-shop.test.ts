@@ -28,7 +28,7 @@ function zeroIndex(path: string, index: string): void {
   closeSync(descriptor)
 }
 
-test('a zeroed page is repaired, whether a query or the background check finds it', async () => {
+test('a node repairs a zeroed page of shop.db, whether a query or the background integrity check finds it', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, nodes)
     await api.putProduct('n1', 'lamp', 6_990)

@@ -1,6 +1,9 @@
 // @module-tag slow
 
-/** Listings of a real SeaweedFS with versioning continue behind more than a page of delete markers. */
+/**
+ * Tests that listing a versioned bucket in a real SeaweedFS continues past more than a page of delete
+ * markers.
+ */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { TimelineId } from '#node/ops/backup/bucket/keys.ts'
@@ -41,7 +44,7 @@ describe('SeaweedFS with versioning', needs(s3Program('seaweedfs')), () => {
   beforeAll(async () => void (server = await startS3Server('seaweedfs')))
   afterAll(() => server.stop())
 
-  test('later changes and expired segments are found behind more than 1,000 deleted segments', async () => {
+  test('finding and deleting log segments works even if more than 1,000 delete markers come first in the bucket’s listing', async () => {
     const { bucket, turnVersioningOn } = await createBucket(server, 'later')
     await turnVersioningOn()
     const id = { origin: 'a'.repeat(32), cluster: 'b'.repeat(32) } as TimelineId
@@ -57,7 +60,7 @@ describe('SeaweedFS with versioning', needs(s3Program('seaweedfs')), () => {
     expect(await bucket.get(key)).toBeNull()
   })
 
-  test('more than 1,000 deleted segments hide no order from the node or from a restore', async () => {
+  test('a restarted node and a restore find every order, even if more than 1,000 delete markers come first in the bucket’s listing', async () => {
     const { url, env, bucket, turnVersioningOn } = await createBucket(server, 'busy')
     await turnVersioningOn()
     await withCluster({ nodes: 1, env }, async (cluster) => {

@@ -16,7 +16,7 @@ function deleteDatabases(cluster: TestCluster, node: string): void {
   for (const name of readdirSync(directory)) if (name.includes('.db')) rmSync(join(directory, name))
 }
 
-test('nodes with deleted files acknowledge no writes, report why, and lose nothing on restart', async () => {
+test('running nodes whose files are deleted stop acknowledging writes, report why, and have lost nothing after a restart', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, nodes)
     await api.putProduct('n1', 'lamp', 6_990)

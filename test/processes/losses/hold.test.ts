@@ -1,6 +1,9 @@
 // @module-tag slow
 
-/** Real processes go on hold after a snapshot or a move, and `souk recover` reopens the shop. */
+/**
+ * Tests that a real node goes on hold (it elects no primary) after it is reset to a disk snapshot or moved to
+ * another machine, and that `souk recover` reopens the shop.
+ */
 
 import { cpSync, globSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -30,7 +33,7 @@ async function waitForHold(cluster: TestCluster): Promise<void> {
   await until('the shop is on hold', isOnHold)
 }
 
-test('a snapshot that is older than the kept log is on hold until a recovery adds the orders', async () => {
+test('a node that is reset to a disk snapshot stays on hold until `souk recover` adds the later orders from the backup, even if the backup’s log has expired', async () => {
   const backups = temporaryDirectory()
   const env = { SOUK_BACKUP_TO: backups, SOUK_BACKUP_EVERY: '1s', SOUK_BACKUP_KEEP: '1' }
   await withCluster({ nodes: 1, env }, async (cluster) => {
@@ -66,7 +69,7 @@ test('a snapshot that is older than the kept log is on hold until a recovery add
   })
 })
 
-test('a shop that has moved is on hold, and keeps its numbers once the move is confirmed', async () => {
+test('a shop that moved to another machine stays on hold until `souk recover` confirms the move, and then continues its order numbers without a gap', async () => {
   await withCluster({ nodes: 1, env: { SOUK_MACHINE_ID: 'old' } }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1'])
     await api.putProduct('n1', 'lamp', 1_000)

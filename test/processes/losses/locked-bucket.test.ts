@@ -17,7 +17,7 @@ describe('SeaweedFS with Object Lock', needs(s3Program('seaweedfs')), () => {
   beforeAll(async () => void (server = await startS3Server('seaweedfs')))
   afterAll(() => server.stop())
 
-  test('a locked bucket restores after a burglar has deleted and overwritten its objects', async () => {
+  test('a shop can be restored from old object versions after an attacker has overwritten and deleted its backups', async () => {
     const headers = { 'x-amz-bucket-object-lock-enabled': 'true' }
     expect((await server.request('/locked', { method: 'PUT', headers })).status).toBe(200)
     const keyFile = join(temporaryDirectory(), 'key')

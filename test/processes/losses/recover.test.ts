@@ -10,7 +10,7 @@ import { souk } from '#test/fixtures/souk.ts'
 import { ApiClient } from '#test/processes/api-client.ts'
 import { fetchStatus } from '#test/processes/cluster-state.ts'
 
-test('the survivor of three keeps its orders, catalog and carts, and two new nodes join it', async () => {
+test('after two of three nodes are lost, `souk recover` turns the survivor into a cluster that has the orders, catalog and carts, and that new nodes can join', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1', 'n2', 'n3'])
     await api.putProduct('n1', 'lamp', 1_000)

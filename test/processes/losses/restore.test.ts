@@ -75,7 +75,7 @@ async function exportedOrders(cluster: TestCluster, api: ApiClient): Promise<Ord
   return text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line) as Order]))
 }
 
-test('with all disks lost under load, a restore has backed-up orders once, carts and accounts', async () => {
+test('after all disks are lost under load, a restore has every backed-up order exactly once, and also the carts and accounts', async () => {
   const directory = temporaryDirectory()
   const env = { SOUK_BACKUP_EVERY: '2s', SOUK_BACKUP_KEEP: '3', SOUK_BACKUP_TO: directory }
   await withCluster({ nodes: 3, env }, async (cluster) => {

@@ -1,4 +1,7 @@
-/** The requests whose responses differ between S3 servers. The other tests each use only one server. */
+/**
+ * Runs the requests whose responses differ between S3 implementations against each S3 server. The other tests
+ * each use only one server.
+ */
 
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
@@ -20,7 +23,7 @@ for (const kind of s3Kinds)
     beforeAll(async () => void (server = await startS3Server(kind)))
     afterAll(() => server.stop())
 
-    test('lists more than a page of nested keys, and only those of its prefix', async () => {
+    test('a listing returns all keys below its prefix and no others, even if they fill more than one page', async () => {
       const bucket = server.open('many')
       const keys = Array.from(
         { length: cases(2_100, 1_050) },
@@ -40,7 +43,7 @@ for (const kind of s3Kinds)
       expect(await bucket.get(keys[0]!)).toBeNull()
     })
 
-    test('checkBucket leaves nothing behind, and names a missing bucket', async () => {
+    test('checkBucket leaves no test object behind, and reports a bucket that does not exist', async () => {
       expect(await checkBucket({ ...server.flags, backupTo: `${server.url}/new` })).toEqual({
         hasShop: false,
         canDelete: true,

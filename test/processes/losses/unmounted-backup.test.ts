@@ -9,7 +9,7 @@ import { temporaryDirectory } from '#test/fixtures/stores.ts'
 import { fetchStatus } from '#test/processes/cluster-state.ts'
 import { listNumbers, openShop, sell } from './backed-up-shop.ts'
 
-test('a host from a snapshot goes on hold once its backup is mounted', async () => {
+test('a node that starts from an old disk snapshot while its backup directory is unmounted goes on hold once the directory is mounted and shows later orders', async () => {
   const directory = join(temporaryDirectory(), 'backups')
   const snapshot = temporaryDirectory()
   await withCluster({ nodes: 1, env: { SOUK_BACKUP_TO: directory } }, async (cluster) => {

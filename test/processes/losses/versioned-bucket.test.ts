@@ -24,7 +24,7 @@ describe('SeaweedFS with versioning', needs(s3Program('seaweedfs')), () => {
   beforeAll(async () => void (server = await startS3Server('seaweedfs')))
   afterAll(() => server.stop())
 
-  test('objects from before versioning neither fail a verification nor get lost to a thief', async () => {
+  test('a backup that was begun before versioning was turned on can be restored, even after all its objects are deleted', async () => {
     const { url, env, bucket, turnVersioningOn } = await createBucket(server, 'late')
     const retention = { SOUK_BACKUP_EVERY: '10s', SOUK_BACKUP_KEEP: '1', SOUK_BACKUP_KEEP_DAYS: '0' }
     await withCluster({ nodes: 1, env: { ...env, ...retention } }, async (cluster) => {
@@ -41,7 +41,7 @@ describe('SeaweedFS with versioning', needs(s3Program('seaweedfs')), () => {
     await expectRestorable(server, url, /orders: 1,.*images: 1.*were read from old versions/s)
   })
 
-  test('a shop that follows a trial in an emptied bucket is the one that is restored', async () => {
+  test('if a trial shop’s bucket is emptied and reused for a new shop, a restore picks the new shop and not the trial’s old object versions', async () => {
     const { url, env, bucket, turnVersioningOn } = await createBucket(server, 'reused')
     await turnVersioningOn()
     await withCluster({ nodes: 1, env }, openShop)

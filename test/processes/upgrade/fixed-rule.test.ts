@@ -1,8 +1,9 @@
 // @module-tag slow
 
 /**
- * A fix of the tax goes through an upgrade, a rollback and a restore while orders arrive. The old release is
- * a copy of this tree's bundle without the fix. Nothing else differs, not even the version.
+ * Upgrades a cluster to a release that fixes a tax bug, rolls it back and restores it, while orders arrive.
+ * No confirmed order may change. The old release is a copy of the current bundle without the fix. Nothing
+ * else differs, not even the version.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -82,7 +83,7 @@ async function buy(cluster: TestCluster, node: string, attemptsMax: number): Pro
 }
 
 test(
-  'no release decides again about an order that another has confirmed',
+  'confirmed orders keep their totals through an upgrade, a rollback and a restore between releases that compute tax differently',
   needs(s3Program('rclone')),
   async () => {
     const old = copyWithoutFix()

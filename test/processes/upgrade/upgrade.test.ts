@@ -2,9 +2,9 @@
 // @module-tag slow
 
 /**
- * A rolling upgrade to a release with a new column, a rollback, the switch, and a restore across it, all
- * while shoppers keep ordering. It starts from the newest compatible release, or from this tree while there
- * is none.
+ * Tests a rolling upgrade to a release with a new column, a rollback, the finalization of the upgrade, and a
+ * restore across it, while shoppers keep ordering. The cluster starts on the newest compatible release, or on
+ * the current code if there is no such release.
  */
 
 import { once } from 'node:events'
@@ -53,7 +53,7 @@ function souk(cluster: TestCluster, ...args: string[]) {
 }
 
 test(
-  'all voters begin to use a new column at once, and until then they can go back',
+  'during a rolling upgrade, nodes can be downgraded until the upgrade is finalized, and then all voters start to use a new column at once',
   needs(history, s3Program('rclone')),
   async () => {
     const sockets = temporaryDirectory()

@@ -1,6 +1,7 @@
 /**
- * Puts errors into correct books, and expects `checkBooks` to report each error. No mutant in `../mutants/`
- * causes these errors, so only this file shows that the checker detects them.
+ * Puts errors into correct books (orders, stock, discount codes and invoices), and expects `checkBooks` to
+ * report each error. No mutant in `../mutants/` causes these errors, so only this file shows that the checker
+ * detects them.
  */
 
 import { expect, test } from 'vitest'
@@ -62,7 +63,7 @@ const goodBooks: Books = {
 }
 const { orders, documents } = goodBooks
 
-test('correct books pass', () => {
+test('the checker reports nothing for consistent orders, stock, discount codes and invoices', () => {
   expect(checkBooks(goodBooks, documents)).toEqual([])
 })
 

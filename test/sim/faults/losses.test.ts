@@ -1,4 +1,7 @@
-/** Tests which replicas the simulated operators count before they destroy a disk. */
+/**
+ * Tests how the simulator decides whether a disk holds the last replica of a cart, before it destroys that
+ * disk.
+ */
 
 import { afterEach, expect, test } from 'vitest'
 import { CartDocument, newDocumentId } from '#crdt/cart.ts'
@@ -20,7 +23,7 @@ function put(host: Host): void {
   host.incarnation?.stores.local.carts.put({ ...row, state: document.encode(), hash: document.contentHash() })
 }
 
-test('only a replica on another member of the server set counts as surviving', async () => {
+test('a cart counts as surviving the loss of a disk only if another current member of its server set has a replica', async () => {
   cluster = new Cluster({ seed: 1, nodes: 4, eligible: 4, trace: false })
   expect(await cluster.boot(bootLimitMs)).toBe(true)
   const ids = cluster.incarnations()[0]?.incarnation.replica.parts.homes.serverSet(user) ?? []

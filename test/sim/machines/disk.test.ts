@@ -26,12 +26,12 @@ function faultyDisk(): { disk: FaultyDisk; calls: string[] } {
 
 type Stores = FaultyDisk['stores']
 const writes: [string, (stores: Stores) => unknown][] = [
-  ['the mark of sold notices', ({ local }) => local.sales.setWatermark(1)],
+  ['the watermark of sales', ({ local }) => local.sales.setWatermark(1)],
   [
     'a revocation',
     ({ local }) => local.revocations.revoke([{ id: 'x', expiresAtMs: 1 }], { isInLog: false }),
   ],
-  ['the feed', ({ shop }) => shop.setReplicationMode('log')],
+  ['the replication mode', ({ shop }) => shop.setReplicationMode('log')],
   ['the log', ({ log }) => log.persist({ hardState: null, truncateFrom: 1, append: [] })],
   [
     'a transaction',
@@ -39,7 +39,7 @@ const writes: [string, (stores: Stores) => unknown][] = [
   ],
 ]
 
-describe.each(writes)('%s', (_name, write) => {
+describe.each(writes)('on the simulated disk, writing %s', (_name, write) => {
   test('fails in a killed process and on a full disk', () => {
     const { disk, calls } = faultyDisk()
     disk.fill(['log', 'shop', 'local'])

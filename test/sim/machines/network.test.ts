@@ -42,7 +42,7 @@ describe('determinism', () => {
     expect(one.delivered).toBeGreaterThan(500)
   })
 
-  test('forks of a random stream are independent of what is drawn from it', () => {
+  test('drawing from a seeded random generator does not change the generators that are forked from it', () => {
     const one = seededRandom(1)
     const other = seededRandom(1)
     one.next()
@@ -112,7 +112,7 @@ describe('faults of the network', () => {
     expect(one.handlers.raftMessages).toHaveLength(1)
   })
 
-  test('a partitioned peer disconnects after the idle timeout and reconnects after healing', async () => {
+  test('partitioned peers disconnect after the idle timeout, and reconnect after the partition heals', async () => {
     const fixture = new SimulatedFixture(2)
     const [one, other] = await mesh(fixture, 2)
     if (one === undefined || other === undefined) throw new Error('two nodes')
@@ -152,7 +152,7 @@ describe('faults of the network', () => {
     expect(await fixture.settle(pending)).toEqual({ index: 1 })
   })
 
-  test('a dead process refuses a probe, a dead machine times out, and a paused process accepts', async () => {
+  test('a probe is refused by a crashed process, times out at a dead machine, and finds a paused process unresponsive', async () => {
     const fixture = new SimulatedFixture(3)
     const [one, dead, dark, paused] = await mesh(fixture, 4)
     if (!one || !dead || !dark || !paused) throw new Error('four nodes')

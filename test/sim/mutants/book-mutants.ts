@@ -223,7 +223,7 @@ const invoicing: Scenario = {
  */
 export const bookMutants: readonly Mutant[] = [
   {
-    name: 'applying an order accepts a total that has changed',
+    name: 'an order is placed although its total has changed since the shopper saw it',
     scenario: rateChangeDuringCheckout,
     violation: /P7: key costs \d+, the shopper saw/,
     apply: () =>
@@ -232,25 +232,25 @@ export const bookMutants: readonly Mutant[] = [
       ),
   },
   {
-    name: 'an order needs only one unit in stock',
+    name: 'an order for several units is placed as long as one unit is in stock',
     scenario: lastUnits,
     violation: /P17: variant-0 is oversold/,
     apply: () => mutate(stockRules, 'canSell', (canSell, level) => canSell(level, 1)),
   },
   {
-    name: 'an order that expires keeps its units',
+    name: 'an expired order does not return its units to stock',
     scenario: expiry,
     violation: /P17: variant-0 has 0 in stock and 0 sold, but 1 were supplied/,
     apply: () => mutate(ledger, 'countRestocked', (_count, { lines }) => lines.map(() => 0)),
   },
   {
-    name: 'the log accepts an attempt from before its variant sold out',
+    name: 'an order that was refused as sold out is placed after a restock, by a delayed earlier attempt',
     scenario: restockAfterRefusal,
     violation: /P17: key was refused as sold out, and is placed/,
     apply: () => mutate(AvailabilityTable.prototype, 'hasChangedSince', () => false),
   },
   {
-    name: 'a code ignores its limit',
+    name: 'a discount code can be used more often than its limit allows',
     scenario: lastUse,
     violation: /P18: the code CODE-1 is used too often/,
     apply: () =>
@@ -259,25 +259,25 @@ export const bookMutants: readonly Mutant[] = [
       ),
   },
   {
-    name: 'an order that expires keeps its use of a code',
+    name: 'an expired order still counts as a use of its discount code',
     scenario: expiry,
     violation: /P18: the code CODE-1 counts 1 uses, and 0 orders hold it/,
     apply: () => mutate(DiscountTable.prototype, 'release', () => undefined),
   },
   {
-    name: 'a client may reserve any number of units',
+    name: 'the limit on the units that one client may reserve without paying is not enforced',
     scenario: hoarding,
     violation: /P23: the hoarder has 4 unpaid units of 3/,
     apply: () => mutate(unpaidLimits, 'checkUnpaidUnits', () => null),
   },
   {
-    name: 'a paid order still counts against its client',
+    name: 'a paid order still counts toward its client’s limit on unpaid units',
     scenario: hoarding,
     violation: /P23: the hoarder has 0 unpaid units of 3, and 2 are counted/,
     apply: () => mutate(UnpaidTable.prototype, 'delete', () => undefined),
   },
   {
-    name: 'a refund ignores earlier refunds',
+    name: 'a refund ignores earlier refunds, so more is refunded than was paid',
     scenario: refundInParts,
     violation: /P19: order \S+ is \w+, with payments of/,
     apply: () =>
@@ -286,7 +286,7 @@ export const bookMutants: readonly Mutant[] = [
       ),
   },
   {
-    name: 'a credit books its tax as a net amount',
+    name: 'a refund records its tax as part of the net amount',
     scenario: refundInParts,
     violation: /P19: order \S+ is of .*, and its credits are/,
     apply: () =>
@@ -299,7 +299,7 @@ export const bookMutants: readonly Mutant[] = [
       }),
   },
   {
-    name: 'a shipment ignores earlier shipments',
+    name: 'units that were already shipped can be shipped again',
     scenario: shipmentInParts,
     violation: /P25: order \S+ ships 3 of line 0, with 2 left/,
     apply: () =>
@@ -308,7 +308,7 @@ export const bookMutants: readonly Mutant[] = [
       ),
   },
   {
-    name: 'a shipment ignores refunds',
+    name: 'units that were refunded can still be shipped',
     scenario: shipmentInParts,
     violation: /P25: order \S+ ships 3 of line 0, with 2 left/,
     apply: () =>
@@ -326,7 +326,7 @@ export const bookMutants: readonly Mutant[] = [
       ),
   },
   {
-    name: 'an invoice names the current seller',
+    name: 'an issued invoice changes when the seller’s details change',
     scenario: invoicing,
     violation: /P20: the document INV-000001 is .* and/,
     apply: () => {
@@ -342,7 +342,7 @@ export const bookMutants: readonly Mutant[] = [
     },
   },
   {
-    name: 'a restored shop continues the series of invoices',
+    name: 'a restored shop continues the old series of invoice numbers, and so issues a number twice',
     scenario: invoicing,
     violation: /P20: after a restore, the document INV-000001 is/,
     apply: () =>

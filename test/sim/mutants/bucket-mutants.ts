@@ -74,19 +74,19 @@ const cartsAhead: Scenario = {
 /** Mutants that break P24. */
 export const bucketMutants: readonly Mutant[] = [
   {
-    name: 'the writer ships entries that are not committed',
+    name: 'uncommitted log entries are uploaded to the backup bucket',
     scenario: isolatedWriter,
     violation: /P24: entry \d+ of term \d+ was shipped, but not committed/,
     apply: () => mutate(bucketContext, 'findEndIndex', (_find, { log }) => log.lastIndex()),
   },
   {
-    name: 'a failed upload counts as shipped',
+    name: 'log entries are reported as backed up although their upload failed',
     scenario: outage,
     violation: /P24: entry \d+ is reported as copied/,
     apply: () => mutate(bucketContext, 'upload', (upload, ...values) => upload(...values).catch(() => '')),
   },
   {
-    name: 'a restore takes carts that are newer than its log',
+    name: 'a restore uses carts that are newer than the restored log, so ordered items are in neither a cart nor an order',
     scenario: cartsAhead,
     violation: /P4: in the bucket .* is sold, and no order has it/,
     apply: () =>

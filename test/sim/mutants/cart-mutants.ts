@@ -236,7 +236,7 @@ const lostInTheEnd = /P5: .* of variant-0, at least \d were acknowledged/
 /** Mutants that lose an acknowledged change, bring back a removed entry, or prevent a takeover (P5, P6). */
 export const cartMutants: readonly Mutant[] = [
   {
-    name: 'carts expire by the wall clock of the primary',
+    name: 'carts expire by the primary’s wall clock, so a clock jump deletes them',
     scenario: clockJump,
     violation: lostInTheEnd,
     apply: () => {
@@ -265,13 +265,13 @@ export const cartMutants: readonly Mutant[] = [
     apply: () => mutate(LocalDatabase.prototype, 'flushed', async () => undefined),
   },
   {
-    name: 'the watermark confirms an edit that a member did not get',
+    name: 'the home server tells the replicas that all of them have a cart change, although one missed it',
     scenario: replicaDeliversChange,
     violation: /P6: replicas of the cart/,
     apply: () => mutate(CartStream.prototype, 'watermark', (watermark) => ({ ...watermark(), after: 0 })),
   },
   {
-    name: 'the stored cursors pass the carts in the backlog',
+    name: 'the saved replication position moves past undelivered carts, so they are never delivered after a restart',
     scenario: restartBeforeDelivery,
     violation: /P6: replicas of the cart/,
     apply: () =>
@@ -281,25 +281,25 @@ export const cartMutants: readonly Mutant[] = [
       })),
   },
   {
-    name: 'sold entries are not looked up',
+    name: 'items that were already ordered still appear in the cart',
     scenario: readAfterOrder,
     violation: /P[46]: .* 1 of variant-0, at most 0 can be there/,
     apply: () => mutate(SoldEntries.prototype, 'mark', () => undefined),
   },
   {
-    name: 'a takeover does not pull the cart from the other replicas',
+    name: 'a new home server does not fetch the cart from the other replicas',
     scenario: takeoverByStaleReplica,
     violation: lostAtTakeover,
     apply: () => mutate(Takeover.prototype, 'pull', async () => true),
   },
   {
-    name: 'a takeover ignores the server sets from before a membership change',
+    name: 'a new home server does not ask the nodes that stored the cart before a membership change',
     scenario: takeoverAfterSetChange,
     violation: lostAtTakeover,
     apply: () => mutate(Homes.prototype, 'earlierSets', () => []),
   },
   {
-    name: 'compaction keeps only the live cart entries',
+    name: 'compacting a cart forgets its removed entries, so a stale replica brings them back',
     scenario: replicaMissesCompaction,
     violation: /P6: .* 1 of variant-0, at most 0 can be there/,
     apply: () =>
@@ -317,7 +317,7 @@ export const cartMutants: readonly Mutant[] = [
       }),
   },
   {
-    name: 'the home server with the lower epoch wins',
+    name: 'an older assignment of a home server wins over a newer one, so a dead home server is never replaced',
     scenario: takeoverByStaleReplica,
     violation: /P5: without n\d shopper has no home server/,
     apply: () =>

@@ -93,7 +93,7 @@ export const catalogMutants: readonly Mutant[] = [
     },
   },
   {
-    name: 'the digest of a broadcast is not checked against its rows',
+    name: 'a catalog broadcast is applied without checking its products against its digest',
     scenario: forgedBroadcast,
     violation: /P7: the rows of n4 are not those of version/,
     apply: () =>

@@ -33,13 +33,13 @@ export const historyMutants: readonly Mutant[] = [
       'snapshot of one host of three, and a recovery',
     ] as const
   ).map((fault) => ({
-    name: `a node ignores later changes in the bucket after a ${fault}`,
+    name: `a node with old data is not put on hold although the backup bucket has later changes (fault: ${fault})`,
     scenario: after(fault),
     violation: noHold,
     apply: () => mutate(hold, 'missingIndex', () => 0),
   })),
   {
-    name: 'a node does not notice that its clock has jumped',
+    name: 'a node that resumes from a memory snapshot does not check the backup bucket for later changes again',
     scenario: after('snapshot with memory'),
     violation: noHold,
     apply: () => {
@@ -51,13 +51,13 @@ export const historyMutants: readonly Mutant[] = [
     },
   },
   {
-    name: 'a node does not remember its machine',
+    name: 'nodes do not store their machine id, so a shop that moved to other machines is not put on hold',
     scenario: after('move of all hosts'),
     violation: noHold,
     apply: () => mutate(LocalDatabase.prototype, 'holdNote', (read) => ({ ...read(), machineId: null })),
   },
   {
-    name: 'a moved node is not accepted by the other members',
+    name: 'a single node that moved to another machine is never accepted there, although the other members kept running',
     scenario: after('move of one host of three'),
     violation: /P29: .*(the moved host belongs on its machine|the shop does not sell)/,
     apply: () =>
@@ -66,26 +66,26 @@ export const historyMutants: readonly Mutant[] = [
       }),
   },
   {
-    name: 'the status ignores members whose disks are old',
+    name: 'the status does not report a hold when the members were reset to snapshots of different times',
     scenario: after('snapshots of three different moments'),
     violation: noHold,
     apply: () =>
       mutate(HoldMonitor.prototype, 'findCause', (find) => (typeof find() === 'string' ? find() : null)),
   },
   {
-    name: 'an object without a signature puts the shop on hold',
+    name: 'an unsigned object that an attacker wrote to the backup bucket puts the shop on hold',
     scenario: after('restart after a burglar has written to the bucket'),
     violation: /P29: the shop is on hold/,
     apply: () => mutate(keys, 'isSigned', () => true),
   },
   {
-    name: 'a running shop does not record that it has seen a clone',
+    name: 'a running shop does not record that it has seen its clone’s backups, so they later put it on hold',
     scenario: after('clone without a machine id'),
     violation: /P29: the shop is on hold/,
     apply: () => mutate(HistoryMonitor.prototype, 'recordForks', async () => undefined),
   },
   {
-    name: 'a recovery skips no order numbers',
+    name: 'a recovery skips no order numbers, so a number is given to two orders',
     scenario: after('snapshot on the same machines'),
     violation: /P29: S-\d+ was given twice/,
     apply: () =>
@@ -94,13 +94,13 @@ export const historyMutants: readonly Mutant[] = [
       }),
   },
   {
-    name: 'terms have no generation',
+    name: 'Raft terms have no random id (generation), so a clone’s log can’t be told from the original’s',
     scenario: after('clone without a machine id'),
     violation: /P29: /,
     apply: () => mutate(generations, 'extendGenerations', () => []),
   },
   {
-    name: 'retention deletes the other history',
+    name: 'backup retention deletes the backups of a forked history, which hold the only copy of an order',
     scenario: after('snapshot that sells while its bucket is down'),
     violation: /P29: the last copy of an order was deleted/,
     apply: () =>
@@ -111,13 +111,13 @@ export const historyMutants: readonly Mutant[] = [
       }),
   },
   {
-    name: 'an idle primary gives no sign of life',
+    name: 'an idle primary does not reply to probes in the backup bucket, so a restore replaces a shop that is still running',
     scenario: after('mistaken takeover'),
     violation: /P29: a running shop was replaced/,
     apply: () => mutate(signsOfLife, 'replyToProbes', async () => undefined),
   },
   {
-    name: 'a takeover reads the bucket before it fences',
+    name: 'a restore that replaces a running shop reads the backup before it stops that shop, and so misses a confirmed order',
     scenario: after('forced takeover'),
     violation: /P29: the shop lacks a confirmed order/,
     apply: () => mutate(takeover, 'fenceShop', (fence, ...values) => fence(...values).then(() => false)),

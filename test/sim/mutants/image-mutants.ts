@@ -39,7 +39,7 @@ const hastyMove: Scenario = {
 /** Mutants that lose images in a move (P12). */
 export const imageMutants: readonly Mutant[] = [
   {
-    name: 'a removal does not wait for images',
+    name: 'a member is removed before its images are copied to the other members',
     scenario: hastyMove,
     violation: /P12: .* was removed while .* lacked/,
     apply: () => mutate(removalGuard, 'waitUntilDispensable', () => Promise.resolve()),

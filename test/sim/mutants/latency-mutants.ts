@@ -27,25 +27,25 @@ function slowDown(role: 'primary' | 'secondary', kind: SlowHostKind): Scenario {
 /** Mutants that keep a slow host in the shoppers' way (P31). */
 export const latencyMutants: readonly Mutant[] = [
   {
-    name: 'fsyncs are not timed',
+    name: 'fsync latency is not measured, so shoppers keep waiting for a node with a slow disk',
     scenario: slowDown('secondary', 'throttled disk'),
     violation: /P31: .*shopper/,
     apply: () => mutate(DiskWaits.prototype, 'sample', () => 0),
   },
   {
-    name: 'round trips are not timed',
+    name: 'round-trip times are not measured, so shoppers keep waiting for a node with lossy links',
     scenario: slowDown('secondary', 'lossy links'),
     violation: /P31/,
     apply: () => mutate(RoundTrips.prototype, 'sample', () => new Map()),
   },
   {
-    name: 'a slow primary keeps its role',
+    name: 'a primary with a slow disk does not hand its role to another voter',
     scenario: slowDown('primary', 'throttled disk'),
     violation: /P31: .*shopper/,
     apply: () => mutate(RaftDriver.prototype, 'transfer', async () => false),
   },
   {
-    name: 'a slow node waits for its disk before it forwards',
+    name: 'a node with a slow disk waits for a disk write before it forwards a request to the home server',
     scenario: slowDown('secondary', 'throttled disk'),
     violation: /P31: .*shopper/,
     apply: () =>
@@ -54,7 +54,7 @@ export const latencyMutants: readonly Mutant[] = [
       }),
   },
   {
-    name: 'a connection is used without an echo of a full-size packet',
+    name: 'a link that silently drops full-size packets is not detected',
     scenario: slowDown('secondary', 'black hole'),
     violation: /P31/,
     apply: () => mutate(BlackHoleDetector.prototype, 'onClosed', () => undefined),

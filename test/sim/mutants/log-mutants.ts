@@ -89,7 +89,7 @@ const overlappingBatches: Scenario = {
 /** Mutants that break durability, the lease, linearizable reads, or the rows of entries (P1, P2, P26). */
 export const logMutants: readonly Mutant[] = [
   {
-    name: 'rows are computed on an old state',
+    name: 'the primary runs a command without the effects of earlier entries that are not applied yet',
     scenario: overlappingBatches,
     violation: /P7: the rows of n\d are not those of version/,
     apply: () =>
@@ -100,7 +100,7 @@ export const logMutants: readonly Mutant[] = [
       }),
   },
   {
-    name: 'the primary keeps the rows of a command before its entry is committed',
+    name: 'the primary stores the rows of a command before its log entry is committed',
     scenario: overlappingBatches,
     violation: /P26: at n\d, a read shows entry \d+, which is not applied/,
     apply: () =>
@@ -118,7 +118,7 @@ export const logMutants: readonly Mutant[] = [
       }),
   },
   {
-    name: 'the vote is not persisted',
+    name: 'a node does not persist its Raft vote',
     scenario: restartAfterElection,
     violation: /P1: the disk of n\d lost its vote/,
     apply: () =>
@@ -140,7 +140,7 @@ export const logMutants: readonly Mutant[] = [
     apply: () => mutate(LogRows.prototype, 'flushed', async () => undefined),
   },
   {
-    name: 'the primary keeps its lease during a transfer',
+    name: 'the primary keeps its lease while it hands its role to another voter',
     scenario: primaryTransfer,
     violation: /P1: n\d keeps its lease/,
     apply: () =>

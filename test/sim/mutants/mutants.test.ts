@@ -41,7 +41,7 @@ const groups = {
 
 afterEach(() => void vi.restoreAllMocks())
 
-describe.each(Object.entries(groups))('%s', (_group, mutants) => {
+describe.each(Object.entries(groups))('mutants of %s', (_group, mutants) => {
   // test.each would shorten the names.
   for (const { name, scenario, violation, apply } of mutants)
     test(`catches: ${name}`, async () => {

@@ -108,7 +108,7 @@ function mutateOrderTables(overrides: (tables: OrderRows, intent: OrderIntent) =
 /** Mutants that sell twice, change a decision, charge a wrong price, or drop an order (P2, P3, P4, P7). */
 export const orderMutants: readonly Mutant[] = [
   {
-    name: 'applying an order does not check whether a cart entry is sold',
+    name: 'an order is placed without checking whether its cart entries are already sold',
     scenario: sameCartTwice,
     violation: /P4: entry \S+ was sold to \S+ and to/,
     apply: () =>
@@ -122,7 +122,7 @@ export const orderMutants: readonly Mutant[] = [
       })),
   },
   {
-    name: 'applying an order does not check whether its id is decided',
+    name: 'a retried order is evaluated again instead of getting its first result',
     scenario: lostResponse,
     violation: /P2: key changed from/,
     apply: () => {
@@ -138,7 +138,7 @@ export const orderMutants: readonly Mutant[] = [
     },
   },
   {
-    name: 'applying an order accepts a price that has changed',
+    name: 'an order is placed at a price that is no longer the catalog’s',
     scenario: priceChangeDuringCheckout,
     violation: /P7: order \S+ takes variant-0 at/,
     apply: () =>
@@ -153,7 +153,7 @@ export const orderMutants: readonly Mutant[] = [
       })),
   },
   {
-    name: 'the outbox gives up an order after one failed attempt',
+    name: 'a pending order is not proposed again after one failed attempt',
     scenario: outageDuringCheckout,
     violation: /P3: key got the response 202 and is still pending/,
     apply: () => {

@@ -23,7 +23,7 @@ const fence = TimelineFence.prototype
 /** Mutants that break P28. */
 export const rescueMutants: readonly Mutant[] = [
   {
-    name: 'output does not wait for the check of the bucket',
+    name: 'a cluster sends e-mails, webhooks or refunds without first checking in the backup bucket whether it was replaced',
     scenario: toScenario(rescues.oldHostsReturn),
     violation: /P28: a replaced cluster has caused/,
     apply: () => {
@@ -33,25 +33,25 @@ export const rescueMutants: readonly Mutant[] = [
     },
   },
   {
-    name: 'a cluster that takes over leaves no fencing record',
+    name: 'a restored cluster writes no fencing record, so the cluster that it replaced keeps acting',
     scenario: toScenario(rescues.oldHostsReturn),
     violation: /P28: a replaced cluster has caused/,
     apply: () => mutate(fence, 'createRecord', () => null),
   },
   {
-    name: 'a copy acts like the live shop',
+    name: 'a restored test copy sends e-mails, webhooks or refunds like the live shop',
     scenario: toScenario(rescues.rehearsal),
     violation: /P28: a copy has caused/,
     apply: () => mutate(fence, 'isCopy', () => false),
   },
   {
-    name: 'a fencing record needs no signature',
+    name: 'a forged fencing record without a valid signature stops the live shop',
     scenario: toScenario(rescues.burglary),
     violation: /P28: the live shop has stopped/,
     apply: () => mutate(fence, 'isAuthentic', () => true),
   },
   {
-    name: 'output needs a bucket that responds',
+    name: 'the live shop stops sending e-mails, webhooks and refunds while its backup bucket is down',
     scenario: toScenario(rescues.outage),
     violation: /P28: the live shop sends nothing/,
     apply: () => {
@@ -66,7 +66,7 @@ export const rescueMutants: readonly Mutant[] = [
     },
   },
   {
-    name: 'a recovery ignores the bucket',
+    name: 'a recovery ignores orders that the backup bucket has and the surviving node lacks',
     scenario: toScenario(rescues.laggingSurvivor),
     violation: /P28: a recovery lacks an order/,
     apply: () =>
@@ -77,7 +77,7 @@ export const rescueMutants: readonly Mutant[] = [
       })),
   },
   {
-    name: 'retention deletes every older timeline',
+    name: 'backup retention deletes a replaced cluster’s backups although they hold the only copy of an order',
     scenario: toScenario(rescues.blindRecovery),
     violation: /P28: the last copy of an order was deleted/,
     apply: () =>

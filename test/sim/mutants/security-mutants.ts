@@ -43,7 +43,7 @@ const logOutEverywhere: Scenario = {
 /** Mutants that let an intruder stop the cluster, or accept a revoked session (P9, P10). */
 export const securityMutants: readonly Mutant[] = [
   {
-    name: 'a node takes the member list from anyone who has the cluster secret',
+    name: 'a node accepts a member list from a non-member that knows the cluster secret',
     scenario: intrusion,
     violation: /P9: n\d logged: this node was removed from the cluster/,
     apply: () => mutate(TrustedSources.prototype, 'choose', (_choose, peer) => peer),

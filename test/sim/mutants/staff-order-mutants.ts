@@ -49,7 +49,7 @@ const disputedOrder: Scenario = {
 /** Mutants that repeat an order of staff, or lose units or money in a change (P4, P17, P19, P21). */
 export const staffOrderMutants: readonly Mutant[] = [
   {
-    name: 'a chargeback is booked only in part',
+    name: 'a chargeback is recorded with too small an amount',
     scenario: disputedOrder,
     violation: /P21: dp_\d+ of \d+ was .*"lost":"done".*, and has taken/,
     apply: () =>
@@ -58,7 +58,7 @@ export const staffOrderMutants: readonly Mutant[] = [
       ),
   },
   {
-    name: 'each attempt of staff makes an order',
+    name: 'a repeated request by staff creates a second order',
     scenario: telephoneOrder,
     violation: /P4: clerk 1 was done and done, and has applied 2 times/,
     apply: () => {
@@ -67,7 +67,7 @@ export const staffOrderMutants: readonly Mutant[] = [
     },
   },
   {
-    name: 'an edit forgets its request',
+    name: 'an order edit does not store its request’s reference, so a retry of the edit is refused',
     scenario: telephoneOrder,
     violation: /P4: clerk 2 was done, and a retry is refused/,
     apply: () =>
@@ -79,7 +79,7 @@ export const staffOrderMutants: readonly Mutant[] = [
       ),
   },
   {
-    name: 'an edit gives no stock back',
+    name: 'an edit that removes units from an order does not return them to stock',
     scenario: telephoneOrder,
     violation: /P17: variant-0 has 17 in stock and 2 sold, but 20 were supplied/,
     apply: () =>
@@ -89,7 +89,7 @@ export const staffOrderMutants: readonly Mutant[] = [
       }),
   },
   {
-    name: 'the money for an exchange also stays with the first order',
+    name: 'money that is transferred to an exchange order is not deducted from the original order',
     scenario: telephoneOrder,
     violation: /P19: the exchange \S+ has the transfers \d+, and its first order $/,
     apply: () =>

@@ -19,13 +19,13 @@ const secondRestore: Scenario = {
 /** Mutants that reuse an order or event number, or let a feed reader miss events (P13). */
 export const timelineMutants: readonly Mutant[] = [
   {
-    name: 'every restore skips the same distance',
+    name: 'every restore skips the same count of order numbers, so two restores of one backup reuse a number',
     scenario: secondRestore,
     violation: /P13: order number S-\d+ means/,
     apply: () => mutate(timelineRules, 'skipAhead', (_skipAhead, newest) => newest + 1_000_000),
   },
   {
-    name: 'the feed accepts a cursor from another timeline',
+    name: 'the event feed accepts a cursor from another timeline, so its reader misses events after a restore',
     scenario: secondRestore,
     violation: /P13: a reader of .* without an error/,
     apply: () => mutate(EventTable.prototype, 'hasCursor', () => true),

@@ -38,7 +38,7 @@ export const catalogCorruptions: CorruptionCase[] = [
     })),
   },
   {
-    what: 'a change was applied twice',
+    what: 'a catalog change was applied twice',
     guarantee: 'P1',
     words: /was applied in version/,
     corrupt: replaceOne(isBrowse, (line) => ({
@@ -53,7 +53,7 @@ export const catalogCorruptions: CorruptionCase[] = [
     })),
   },
   {
-    what: 'a refused change was made',
+    what: 'a refused catalog change was applied',
     guarantee: 'P1',
     words: /was refused/,
     corrupt: (lines) => {
@@ -75,7 +75,7 @@ export const catalogCorruptions: CorruptionCase[] = [
     },
   },
   {
-    what: 'a conditional change overwrote what its author had not seen',
+    what: 'a conditional write overwrote a version that its author had not seen',
     guarantee: 'P1',
     words: /was to follow/,
     corrupt: (lines) => {
@@ -98,7 +98,7 @@ export const catalogCorruptions: CorruptionCase[] = [
     },
   },
   {
-    what: 'a client that saw a version is shown an older one',
+    what: 'a client gets an older catalog version than it has already seen',
     guarantee: 'P7',
     words: /served version .* had seen/,
     corrupt: replaceOne(isBrowse, (line) => ({
@@ -132,7 +132,7 @@ export const catalogCorruptions: CorruptionCase[] = [
     },
   },
   {
-    what: 'the catalog of a node goes back',
+    what: 'the catalog version of a node decreases',
     guarantee: 'P7',
     words: /went from version/,
     corrupt: (lines) => {
@@ -144,7 +144,7 @@ export const catalogCorruptions: CorruptionCase[] = [
     },
   },
   {
-    what: 'two nodes differ at one version',
+    what: 'two nodes have different catalogs at the same version',
     guarantee: 'P7',
     words: /another digest/,
     corrupt: replaceOne(
@@ -212,7 +212,7 @@ export const nodeCorruptions: CorruptionCase[] = [
       lines.push({ type: 'final', of: 'images', node: 'n1', count: 9, unreadable: ['/a'], atMs: 1 }) > 0,
   },
   {
-    what: 'nothing settles',
+    what: 'the cluster never recovers',
     guarantee: 'progress',
     words: /n1 does not settle/,
     corrupt: (lines) => {
@@ -224,7 +224,7 @@ export const nodeCorruptions: CorruptionCase[] = [
 
 export const accessCorruptions: CorruptionCase[] = [
   {
-    what: 'a request makes a node fail',
+    what: 'a request gets status 500',
     guarantee: 'P9',
     words: /got 500/,
     corrupt: replaceOne(isBrowse, (line) => ({
@@ -235,7 +235,7 @@ export const accessCorruptions: CorruptionCase[] = [
     })),
   },
   {
-    what: 'a user sees the cart of another',
+    what: 'a user sees another user’s cart',
     guarantee: 'P10',
     words: /the data of/,
     corrupt: replaceOne(isAttempt(isFullView), (line) => ({
@@ -325,19 +325,19 @@ const corruptEvents =
 
 export const eventCorruptions: CorruptionCase[] = [
   {
-    what: 'a consumer misses an order',
+    what: 'an event consumer misses an order',
     guarantee: 'P11',
     words: /knows it as undefined/,
     corrupt: corruptEvents((received) => received.slice(1)),
   },
   {
-    what: 'a consumer receives an order that does not exist',
+    what: 'an event consumer receives an order that does not exist',
     guarantee: 'P11',
     words: /which does not exist/,
     corrupt: corruptEvents((received) => [...received, { id: 1_000, order: 'o1', status: 'placed' }]),
   },
   {
-    what: 'a consumer receives the events of an order out of order',
+    what: 'an event consumer receives an order’s events in the wrong sequence',
     guarantee: 'P11',
     words: /received event 0 after/,
     corrupt: corruptEvents((received) => received.flatMap((event) => [event, { ...event, id: 0 }])),

@@ -37,7 +37,7 @@ export const orderCorruptions: CorruptionCase[] = [
     ),
   },
   {
-    what: 'an order has other lines in the end',
+    what: 'a placed order’s total has changed in the end',
     guarantee: 'P2',
     words: /was .* and is .* in the end/,
     corrupt: corruptPlacedOrder(
@@ -46,7 +46,7 @@ export const orderCorruptions: CorruptionCase[] = [
     ),
   },
   {
-    what: 'an order is at one voter only',
+    what: 'the voters have different orders',
     guarantee: 'P2',
     words: /differs/,
     corrupt: replaceOne(isFinal<FinalOrders>('orders'), (line) => ({
@@ -55,13 +55,13 @@ export const orderCorruptions: CorruptionCase[] = [
     })),
   },
   {
-    what: 'an order is there twice',
+    what: 'an order is stored twice',
     guarantee: 'P2',
     words: /twice/,
     corrupt: corruptFinalOrders((orders) => [...orders, ...orders.slice(0, 1)]),
   },
   {
-    what: 'two orders have one number',
+    what: 'two orders have the same number',
     guarantee: 'P2',
     words: /have number/,
     corrupt: corruptFinalOrders((orders) =>
@@ -134,7 +134,7 @@ export const orderCorruptions: CorruptionCase[] = [
     },
   },
   {
-    what: 'one key is two orders',
+    what: 'one idempotency key returns two orders',
     guarantee: 'P4',
     words: /returned order/,
     corrupt: replaceOne(isAttempt(isPlaced), (line) => ({
@@ -143,7 +143,7 @@ export const orderCorruptions: CorruptionCase[] = [
     })),
   },
   {
-    what: 'another price is charged than was seen',
+    what: 'an item is charged at a price that the shopper did not see',
     guarantee: 'P7',
     words: /the shopper saw/,
     corrupt: (lines) => {
@@ -186,7 +186,7 @@ export const orderCorruptions: CorruptionCase[] = [
     },
   },
   {
-    what: 'a unit vanishes',
+    what: 'a unit is neither in stock nor sold',
     guarantee: 'P17',
     words: /0 in stock and 5 sold, but 6 were supplied/,
     corrupt: replaceOne(isFinal<FinalStock>('stock'), (line) => ({ ...line, left: 0 })),
@@ -226,13 +226,13 @@ const corruptRemoval =
 
 export const cartCorruptions: CorruptionCase[] = [
   {
-    what: 'a removal is acknowledged and not done',
+    what: 'an item stays in the cart after its removal was acknowledged',
     guarantee: 'P6',
     words: /at most \d+ can be there/,
     corrupt: corruptRemoval((removal) => removal),
   },
   {
-    what: 'what was removed is back at the next read',
+    what: 'a removed item is back at the next read',
     guarantee: 'P6',
     words: /at most \d+ can be there/,
     corrupt: corruptRemoval((removal, attempts) =>
@@ -278,7 +278,7 @@ export const cartCorruptions: CorruptionCase[] = [
     },
   },
   {
-    what: 'more is in the cart than was ever put in',
+    what: 'a cart has more units than were added',
     guarantee: 'P6',
     words: /at most \d+ can be there/,
     corrupt: replaceOne(isAttempt(isFullView), (line) => {
@@ -303,7 +303,7 @@ export const cartCorruptions: CorruptionCase[] = [
     ),
   },
   {
-    what: 'more was ordered than was put in',
+    what: 'an order has more units than were added to the cart',
     guarantee: 'P4',
     words: /put in \d+ at most/,
     corrupt: corruptFinalOrders((orders) =>

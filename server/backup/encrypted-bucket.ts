@@ -57,6 +57,6 @@ class EncryptedBucket implements Bucket {
 
   async delete(key: string): Promise<void> {
     if (key.endsWith(plainSuffix)) return await this.#bucket.delete(key.slice(0, -plainSuffix.length))
-    await this.#bucket.delete(key.endsWith('.age') ? key : key + this.#suffix)
+    await this.#bucket.delete(isFencingKey(key) || key.endsWith('.age') ? key : key + this.#suffix)
   }
 }

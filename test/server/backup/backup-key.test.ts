@@ -89,6 +89,16 @@ test('an encrypted bucket can be restored only with its key, and a restore with 
   expect(plain.objects.size).toBe(0)
 })
 
+test('an encrypted bucket deletes an object below `fencing/`, which it stores without encryption', async () => {
+  const stored = new SimBucket()
+  const bucket = encryptBucket(stored, key)
+  const probe = 'shops/origin/fencing/probe-0123456789abcdef'
+  await bucket.put(probe, new Uint8Array([1]))
+  expect([...stored.objects.keys()]).toEqual([probe])
+  await bucket.delete(probe)
+  expect([...stored.objects.keys()]).toEqual([])
+})
+
 test('a recovery file tolerates an editor’s line endings but not a missing line', () => {
   const text = formatRecoveryFile(settings)
   expect(readRecoveryFile(save(`\uFEFF\n${text.replaceAll('\n', '\r\n')}`))).toEqual(settings)

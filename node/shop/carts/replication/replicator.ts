@@ -122,14 +122,16 @@ export class CartReplicator {
 
   /**
    * Deletes this node's replica of a cart whose server set no longer includes this node. It does so only once
-   * at least `--cart-acks` members of the set, and all its live members, are among the `holders`.
+   * at least `--cart-acks` members of the set, and all its live members, are among the `holders`. A node that
+   * was removed from the cluster deletes nothing, because its whole data directory is deleted next.
    */
   async dropIfHandedOff(
     { user, hash }: Pick<CartVersion, 'user' | 'hash'>,
     set: readonly MemberId[],
     holders: readonly MemberId[],
   ): Promise<void> {
-    const { homes, selfId } = this.#context
+    const { homes, members, selfId } = this.#context
+    if (members.isRemoved(selfId)) return
     if (set.length === 0 || set.includes(selfId) || this.#backlog.isUnderReplicated(set, holders)) return
     if (set.some((member) => !holders.includes(member) && !homes.lookup.isKnownDead(member))) return
     const { placement } = this.#cursors

@@ -51,7 +51,7 @@ function exportHead(title: Html | string, query: Record<string, string>): Html {
 }
 
 function monthForm(month: string, currentMonth: string): Html {
-  // List the months in a `<select>`, because desktop Firefox and Safari don't support `<input type="month">`.
+  // List the months in a `<select>`, because desktop Firefox and Safari have no input field for a month.
   const newest = [addMonths(month, 12), currentMonth].toSorted()[0]!
   const months = new Set([month, ...Array.from({ length: 36 }, (_, age) => addMonths(newest, -age))])
   const choices = [...months]

@@ -58,7 +58,7 @@ test('the type and member names of the extension interface don’t change', asyn
 
 test('the typings for extensions export only types, and import only the types of payment gateways', () => {
   expect(typings.match(/^(import|export) (?!type ).*/gm)).toBeNull()
-  expect(typings.match(/(?<= from ').+(?=')/g)).toEqual(['./shop/payments/gateway.ts'])
+  expect(typings.match(/(?<= from ').+(?=')/g)).toEqual(['#node/shop/payments/gateway.ts'])
 })
 
 const nothing = (): null => null

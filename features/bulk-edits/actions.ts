@@ -323,8 +323,8 @@ export async function applyBulkChange(
   await sendAll(shop, lines(), { ...options, keyHash }, tally)
   const report = tally.toReport(options.dryRun)
   const rejected = report.rejected.map(({ line, reason }) => ({ handle: handles[line] ?? '', reason }))
-  // A preview returns the catalog version that it read. To apply the change, the client sends that version
-  // back.
+  // A preview returns the catalog version on which it is based. To apply the change, the client sends that
+  // version back.
   const catalogVersion = options.dryRun ? seen : report.catalogVersion
   return { ...report, catalogVersion, matched: handles.length, rejected }
 }

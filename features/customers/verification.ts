@@ -119,7 +119,7 @@ export const verificationRoutes = [
   ]),
 ]
 
-/** The e-mail with the link, which is valid for a day. */
+/** The e-mail that contains the verification link. The link is valid for a day. */
 export const verificationMail: MailRule = {
   on: 'account.verification-requested',
   to: 'customer',

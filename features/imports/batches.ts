@@ -104,8 +104,9 @@ export class ImportTally {
   readonly #needsPriorPrice: boolean
 
   /**
-   * If `needsPriorPrice` is set, the tally warns of each product whose compare-at price is above its recent
-   * lowest price. EU law forbids advertising such a price, so shoppers won't see it.
+   * If `needsPriorPrice` is set, the tally warns of each product whose compare-at price is above its lowest
+   * price in the 30 days before the reduction. EU law forbids advertising such a compare-at price, so
+   * shoppers won't see it.
    */
   constructor(catalogVersion: number, needsPriorPrice = false) {
     this.#needsPriorPrice = needsPriorPrice
@@ -141,9 +142,9 @@ export class ImportTally {
    * Records a batch's result. Call it for the batches in file order. Returns the rejected items that the
    * caller should retry one at a time:
    *
-   * - items that were rejected because the whole batch was too large
-   * - items with a variant id conflict, if this batch committed ahead of an earlier batch, which may since
-   *   have freed the id
+   * - Items that were rejected because the whole batch was too large.
+   * - Items that were rejected because their variant id was in use, if this batch overtook an earlier batch
+   *   in the log. The earlier batch may have freed the id since.
    */
   add(items: readonly LineChange[], { version, outcomes, history = [] }: Result): LineChange[] {
     const isReordered = version < this.#newest
@@ -261,8 +262,9 @@ export async function retryBatch<Value>(isFirst: boolean, commit: () => Promise<
 
 /** Returns a function that commits one batch of products. */
 function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }: SendOptions): Send {
-  // Track the catalog version of this import's last committed batch. After a batch commits, wait only until
-  // this node has applied that earlier version, and not the new one, so that the next batch isn't held up.
+  // `ownVersion` is the catalog version that this import's previous batch produced. After committing a batch,
+  // the calls below wait only until this node has applied `ownVersion`. Waiting for the new batch to be
+  // applied too would hold up the next batch.
   let ownVersion = 0
   const importId = Number.parseInt(keyHash.slice(0, 12), 16)
   return async (batch, isFirst) => {

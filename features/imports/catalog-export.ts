@@ -45,7 +45,10 @@ async function* readProducts(node: NodeApi): AsyncGenerator<Product[]> {
   yield products
 }
 
-/** The stock by variant. A variant whose stock is unknown is absent. */
+/**
+ * The stock level of each variant, or null if its stock is not tracked. A variant whose stock is unknown is
+ * absent.
+ */
 type Levels = ReadonlyMap<VariantId, StockLevel | null>
 
 async function readLevels({ stock }: NodeApi, products: Product[], tracking: Tracking): Promise<Levels> {

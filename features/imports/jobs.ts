@@ -84,8 +84,8 @@ class ImportJobs {
   }
 
   /**
-   * Imports a previewed file on the node that holds it, and returns the new job's id. With a `choice`, the
-   * new job is another preview.
+   * Imports a previewed file on the node that stores the file, and returns the new job's id. If `choice` (a
+   * different file kind or column mapping) is given, the new job is another preview instead of a real import.
    * @throws `not-found` if no node has the file anymore
    */
   async importPreviewed(preview: string, importer: Importer, choice?: ColumnChoice): Promise<string> {
@@ -103,8 +103,9 @@ class ImportJobs {
     const choice = request.choice && columnChoiceSchema.parse(request.choice)
     const { importedAs, previewedAs, state } = this.#jobs.get(preview) ?? {}
     if (importedAs !== undefined) return importedAs
-    // If this preview was already replaced by another one, pass the request on to that newer preview, which
-    // now owns the file. This happens after a double click or the browser's Back button.
+    // If this preview was already replaced by a newer preview of the same file, pass the request on to the
+    // newer preview, which now owns the file. Staff can submit an outdated preview by double-clicking or by
+    // using the browser's Back button.
     if (choice !== undefined && previewedAs !== undefined)
       return (await this.#importLocalPreview(previewedAs, request)) ?? previewedAs
     const file = choice === undefined && state === 'failed' ? null : this.#files.take(preview)

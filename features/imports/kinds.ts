@@ -74,15 +74,16 @@ export function applyChoice(
   given: Header,
   choice: ColumnChoice,
 ): { header: Header; columns: NonNullable<ImportJob['columns']> } {
-  // Only a file of subscribers comes with `consent`. Its columns can't tell, because it may look like a
-  // file of customers.
+  // Treat a request with a `consent` answer as a subscriber import, because only that import asks for one.
+  // The header can't be used to detect the kind, since a subscriber file may have the same columns as a
+  // customer file.
   const kind = choice.kind ?? (choice.consent ? 'subscribers' : detectKind(given, choice.columns))
   const { translate, fields: fixed } = fileKinds[kind]
   const fields = 'oldUrl' in fixed ? { ...fixed, ...listOldUrlFields(given, kind) } : fixed
   const header = chooseColumns(translate?.(given) ?? given, fields, choice.columns)
   const map = mapColumns(header, fields)
-  // Blank the titles if the file has no header row and its first line contains an e-mail address. The titles
-  // are shown in the import job, which every staff role can read.
+  // If the first line contains an e-mail address, the file has no header row, and the "titles" are really a
+  // person's data. Blank them, because titles are shown in the import job, which every staff role can read.
   if (beginsWithAddress(given)) map.titles.fill('')
   return { header, columns: { ...map, kind, consent: choice.consent, wording: choice.wording } }
 }

@@ -27,7 +27,10 @@ const consentFields = {
     .describe('How these people have agreed. Required if the file subscribes anybody'),
 }
 
-/** What staff choose for a CSV file whose titles Souk does not know, or that has subscribers. */
+/**
+ * The options that staff choose for a CSV file: its kind and column mapping if Souk doesn't recognize the
+ * header, and the consent answers for a subscriber file.
+ */
 export const columnChoiceSchema = z.object({
   kind: fileKindField.optional().describe('How to read a CSV file. By default, its columns tell'),
   columns: createColumnsSchema('those of the `kind`, which docs/merchant/import.md lists'),
@@ -119,7 +122,7 @@ export const importResponse = responseObject('ImportAnswer', {
 /** The result of a finished import, as the API returns it. */
 export type ImportResponse = z.output<typeof importResponse>
 
-/** The result of a finished import, with messages that the admin can translate. */
+/** The result of a finished import, with messages that the admin UI can translate. */
 export type ImportReport = Omit<ImportResponse, 'rejected' | 'warnings'> & {
   rejected: { line: number; reason: Message }[]
   warnings?: ImportWarning[] | undefined

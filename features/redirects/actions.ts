@@ -25,13 +25,19 @@ export function requireRedirect({ shop, context }: AppRequest): Redirect {
   return redirect
 }
 
-/** Returns whether a page is shown at a path, so that a redirect from it has no effect. */
+/**
+ * Returns whether the shop has a page at `path`. A redirect from such a path has no effect, because pages
+ * take precedence.
+ */
 export function isShadowed(shop: AppContext, path: string): boolean {
   const url = toLocalUrl(path)
   return !isOldHomeUrl(url) && findLivePage(shop, url) !== null
 }
 
-/** Returns the most frequent 404s of the cluster that still lead nowhere. */
+/**
+ * Returns the paths that most often caused a 404 across the cluster, leaving out those that now have a page
+ * or a redirect.
+ */
 export async function listBrokenLinks(request: AppRequest): Promise<BrokenLink[]> {
   const { shop } = request
   const links: BrokenLink[] = []

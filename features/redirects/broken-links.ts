@@ -52,8 +52,9 @@ function toCountedPath(url: URL): string | null {
 
 /** Counts a request that was not found, in this node's memory. */
 export function countBrokenLink(shop: AppContext, context: Context, url: URL): void {
-  // Count only page loads. A missing image is not a broken link, and a theme's CSS could leak a private
-  // page's values through an image's URL.
+  // Count only page loads. A missing image is not a broken link. Its URL may also be sensitive: a malicious
+  // theme's CSS could put values from a private page into an image URL, which the list of broken links would
+  // then show.
   if ((context.req.header('sec-fetch-dest') ?? 'document') !== 'document') return
   const path = url.pathname.length > 1_000 ? null : toCountedPath(url)
   if (path !== null)

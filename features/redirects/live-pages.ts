@@ -39,7 +39,10 @@ export function hasForeignVariant({ variants }: Product, query: URLSearchParams)
   return /^\d{6,}$/.test(id) && variants.every((variant) => variant.id !== id)
 }
 
-/** Drops Shopify's variant id, and selects the variant that WooCommerce's `attribute_pa_color=blue` names. */
+/**
+ * Converts the variant parameters in an old product URL's query to Souk's. It removes a Shopify variant id,
+ * and replaces WooCommerce parameters such as `attribute_pa_color=blue` with the matching variant's id.
+ */
 function translateVariant(product: Product, given: URLSearchParams): URLSearchParams {
   const query = new URLSearchParams([...given].filter(([name]) => !name.startsWith('attribute_')))
   if (hasForeignVariant(product, given)) query.delete('variant')

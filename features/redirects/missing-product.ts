@@ -14,7 +14,10 @@ import { findProductSlug } from './standard-urls.ts'
 const productsMax = 4
 const wordsMax = 8
 
-/** Shows the products that a search finds for the words of the URL. The status stays 404. */
+/**
+ * Adds suggestions to the 404 page of a product URL, by searching the catalog for the words in the URL's
+ * slug. The response status stays 404.
+ */
 export const similarProducts = missingPages.fill({
   async render(shop, context) {
     const slug = findProductSlug(context.req.path.slice(0, 1_000).toLowerCase()) ?? ''

@@ -48,14 +48,14 @@ class Resolution {
   readonly #start: string | null
   #steps = 0
   /**
-   * The first redirect target found at which Souk has no page. It is the fallback if no page is found,
-   * because a reverse proxy in front of Souk may serve that path.
+   * The first redirect target encountered that has no page in Souk. If no target leads to a page, the visitor
+   * is sent here anyway, because a reverse proxy in front of Souk may serve that path.
    */
   missingTarget: URL | null = null
 
   /**
-   * `start` is the URL that returned 404. It is never accepted as a target, which would redirect it to
-   * itself.
+   * `start` is the URL that returned 404. It is never accepted as a target, because the URL would then
+   * redirect to itself.
    */
   constructor(request: Lookup, start: URL | null) {
     this.#request = request
@@ -91,8 +91,8 @@ class Resolution {
   }
 
   /**
-   * Returns the targets of the stored redirects that match a URL, the most specific first. If a redirect has
-   * no query of its own and its target is in the shop, the URL's query is passed on to the target.
+   * Returns the targets of the stored redirects that match a URL, the most specific first. The URL's query is
+   * passed on to a target within the shop, unless the redirect's source path itself includes a query.
    */
   #listTargets(url: URL): URL[] {
     const { shop, context } = this.#request

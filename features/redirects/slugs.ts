@@ -44,7 +44,10 @@ export function listWordPressSlugs(title: string): string[] {
   return [...new Set(languages.map((letters) => toSlug(title, letters)))].filter(Boolean)
 }
 
-/** Returns a slug, and the handles that it may stand for: `blaue-muetze` may be `blaue-mutze`. */
+/**
+ * Returns a slug, plus its spellings with digraphs such as `ue` shortened to one letter. For example,
+ * WordPress turns "Blaue Mütze" into `blaue-muetze`, while Souk's handle is `blaue-mutze`.
+ */
 export function listSpellings(slug: string): string[] {
   const positions = [...slug.matchAll(digraph).take(digraphsMax)].map(({ index }) => index)
   return positions.reduceRight(

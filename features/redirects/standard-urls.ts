@@ -255,7 +255,8 @@ export async function* listStandardTargets(request: Lookup, url: URL): Candidate
 const privatePaths = under('orders new-password \\d+', '/.+')
 
 /**
- * Returns whether a path, without its first slash, is below a shopper's own pages, where it may have a token.
+ * Returns whether a path, given without its first slash, belongs to a shopper's private pages, such as an
+ * order or a password reset. Such a path may contain a secret token.
  */
 export function isPrivatePath(path: string): boolean {
   return privatePaths.test(path) && !/^\d{4}\//.test(path)

@@ -139,8 +139,9 @@ export const checklistSection = dashboardSections.fill({
 })
 
 /**
- * Shows a dashboard warning if the tax rates have gaps. It is hidden from staff who see the checklist while
- * the sample's tax rates remain, because the checklist asks them to replace those first.
+ * Shows a dashboard warning if the tax rates have gaps. While the shop still has the sample's tax rates, the
+ * warning is hidden from staff with the `system` permission. Their setup checklist already asks them to
+ * replace those rates.
  */
 export const taxNotice = dashboardNotices.fill({
   position: 20,

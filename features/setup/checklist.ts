@@ -182,9 +182,11 @@ const definitions: Record<StepId, StepDefinition> = {
 }
 
 /**
- * Returns whether a step can be skipped. Three can't. Tax: even a merchant who charges none must give the
- * reason, for invoices. Alerts: without them, automatic failover hides a failed node until a second one
- * fails. Recovery file: no backup can be restored without it.
+ * Returns whether a step can be skipped. These three steps can't:
+ *
+ * - `tax`: even a merchant who charges no tax must give the reason, for invoices.
+ * - `alerts`: without alerts, automatic failover hides a failed node until a second one fails.
+ * - `recovery`: no backup can be restored without the recovery file.
  */
 export function isSkippable(id: StepId): boolean {
   return id !== 'tax' && id !== 'alerts' && id !== 'recovery'

@@ -23,7 +23,10 @@ export const recoveryCodesSetting: Setting<string[]> = {
   initial: [],
 }
 
-/** Returns what the owner must do with this host's recovery file, or null if it is stored. */
+/**
+ * Returns the instruction to store this host's recovery file in a safe place, or null if an owner has
+ * confirmed doing so.
+ */
 export function checkRecoveryFile({ node, readRecoveryCode }: AppContext): string | null {
   const stored = node.settings.read(recoveryCodesSetting).value
   if (stored.includes(readRecoveryCode() ?? '')) return null

@@ -49,7 +49,10 @@ type SampleRecord = { readonly [part in ContentPart]?: string[] } & {
   readonly discounts?: [code: string, revision: number][]
 }
 
-/** What the sample has added to the shop. */
+/**
+ * The setting that lists the sample content with which the shop started, so that it can be recognized and
+ * removed later.
+ */
 export const sampleSetting: Setting<SampleRecord> = {
   name: 'sample',
   schema: recordSchema as z.ZodType<SampleRecord>,
@@ -171,8 +174,8 @@ export type SampleSelection = {
 }
 
 /**
- * Records the selected items, in their current state, as sample content. The records of the parts that are
- * not selected stay unchanged.
+ * Marks the selected items, in their current state, as sample content. Parts that `selection` omits keep
+ * their existing marks.
  * @throws the errors of writing a setting
  */
 export async function markSample(shop: AppContext, selection: SampleSelection): Promise<void> {
@@ -271,7 +274,8 @@ async function removeContent(shop: AppContext, part: ContentPart): Promise<void>
   else if (part === 'home') await removeWelcome(shop, isSample)
   else if (part === 'payments') {
     await settings.update(paymentSetting, (current) => {
-      // Keep a payment method on if the merchant has entered a real bank account for it.
+      // Clear the sample's instructions and disable the payment method. Leave the method enabled if the
+      // merchant has entered a real bank account for it.
       const clear = (method: (typeof current)['bankTransfer']) =>
         method.account === undefined ? { enabled: false, instructions: '' } : { ...method, instructions: '' }
       const cleared = methods.filter((name) => isSample(current[name].instructions))

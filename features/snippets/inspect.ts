@@ -22,7 +22,10 @@ type Inspection = {
   readonly metas: Attributes[]
   /** Its other elements, without the content of `<noscript>`. */
   readonly elements: { readonly name: string; readonly attributes: Attributes }[]
-  /** The origins that it names, other than in links. Its scripts may load from more. */
+  /**
+   * The origins of the URLs in the snippet's scripts and resource attributes, but not in ordinary links. At
+   * run time, its scripts may load from other origins too.
+   */
   readonly namedOrigins: string[]
   /** Whether it has text outside of all elements. */
   hasBareText: boolean

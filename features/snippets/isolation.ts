@@ -71,16 +71,17 @@ async function refuse(shop: AppContext, context: Context): Promise<Response> {
     const error = new SoukError('forbidden', t('This page is out of date. Reload it and try again.'))
     return problemPage(shop, context, toProblem(error))
   })
-  // Make the browser reload the error page after a second. A navigation that the service worker repeats looks
-  // like a script's request and is wrongly refused, but the reload is a real navigation and succeeds.
+  // Make the browser reload the error page after a second, in case the request was refused wrongly. That
+  // happens when the service worker re-sends a navigation, which then looks like a script's request. The
+  // reload is a real navigation and succeeds.
   if (context.req.method === 'GET') response.headers.set('Refresh', '1')
   return response
 }
 
 /**
- * Serves an admin page only to a navigation, whose response no script can read, or to a request with the page
- * token (a synchronizer token). A request without `Sec-Fetch-Mode` is allowed, because snippets don't run in
- * clients that lack Fetch Metadata.
+ * Serves an admin page only to a browser navigation, whose response no script can read, or to a request that
+ * carries the page token (a secret embedded in admin pages, like a CSRF token). A request without
+ * `Sec-Fetch-Mode` is allowed, because snippets don't run in clients that lack Fetch Metadata.
  */
 async function guardAdmin(shop: AppContext, context: Context, respond: Page['respond']): Promise<Response> {
   const { req } = context

@@ -3,7 +3,10 @@
 import { listHashes } from './inspect.ts'
 import type { Snippet } from './schemas.ts'
 
-/** The length limit of the policy. By default, nginx refuses a response whose headers exceed 4 kB. */
+/**
+ * The length limit of the Content-Security-Policy header. By default, nginx refuses a response whose headers
+ * exceed 4 kB.
+ */
 export const policyLengthMax = 3_000
 
 /** Returns the content security policy that allows the origins and inline scripts of `snippets`. */

@@ -119,7 +119,10 @@ async function linkView(visit: Visit, kind: keyof typeof linkPaths): Promise<Vie
 
 const linkOptions = { cost: costs.remote, hasLinkToken: true }
 
-/** The pages that subscribe and unsubscribe. The links also work while the list is off. */
+/**
+ * The pages that subscribe and unsubscribe. Confirmation and unsubscribe links still work while the mailing
+ * list is turned off.
+ */
 export const subscriberPages = [
   visitors.post(path, { cost: costs.remote }, (visit) => requestForm.submit(visit)),
   visitors.get(linkPaths.confirm, linkOptions, (visit) => linkView(visit, 'confirm')),
@@ -130,9 +133,10 @@ export const subscriberPages = [
     return isConfirmed ? resultView(shop, 'confirmed') : resultView(shop, 'expired', 410)
   }),
   visitors.get(linkPaths.unsubscribe, linkOptions, (visit) => linkView(visit, 'unsubscribe')),
-  // Besides the page's own form, this handles one-click unsubscribing (RFC 8058), where the mail provider
-  // posts to the link with the token in its query. A provider does so for many users from one IP address, so
-  // the route has an ordinary rate limit cost.
+  // This route handles the unsubscribe page's form, and also one-click unsubscribing (RFC 8058), where the
+  // mail provider posts to the link with the token in its query. A provider does that for many users from one
+  // IP address. So the route counts toward the rate limit like an ordinary request, and not like an account
+  // change.
   visitors.post(linkPaths.unsubscribe, { cost: costs.remote }, async ({ shop, context }) => {
     const token = context.req.query('token') ?? (await readForm(context))['token'] ?? ''
     const found = await shop.node.servicesOf(subscribersModule).subscribers.findByToken(token, 'unsubscribe')

@@ -74,12 +74,13 @@ function listNotes(reader: Reader, email: string, account: AccountRecord | undef
 type CustomerOrder = OrderRecord & { readonly contact: Contact; readonly owner: string }
 
 /**
- * Returns the ids of the users (accounts or guests) who are taken to really own an e-mail address. Anybody
+ * Returns the ids of the users (accounts or guests) who are assumed to really own an e-mail address. Anybody
  * can type any address at the checkout, so only these users' names and postal addresses are shown as the
- * customer's. The first rule that applies decides:
+ * customer's. The first rule that finds a user decides:
  *
  * 1. The account, if it has verified the address.
- * 2. The users with an order that was paid, shipped or created by staff, and the account if it is trusted.
+ * 2. The users with an order that was paid, shipped or created by staff, plus the account if `isTrusted`
+ *    accepts it.
  * 3. The user who used the address first.
  *
  * `orders` must be sorted newest first.
@@ -115,8 +116,8 @@ function readCustomer(reader: Reader, email: string, isDetailed: boolean): Custo
   const ownUsers = new Set(findOwnUsers(orders, account))
   const ownAccount = account !== undefined && ownUsers.has(account.id) ? account : undefined
   // Choose the id that represents the customer: the oldest paid or shipped order, or else the account, or
-  // else the oldest order. Notes about the customer are attached to this id, so it should last, and an
-  // unpaid, unshipped order may be deleted as spam.
+  // else the oldest order. Staff's notes about the customer are attached to this id. An unpaid, unshipped
+  // order is the last choice because it may be deleted as spam, and its notes with it.
   const id = (orders.findLast(isPaidOrShipped) ?? ownAccount ?? orders.at(-1))?.id
   const last = orders[0]
   if (id === undefined) return null

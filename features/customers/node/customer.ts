@@ -41,7 +41,10 @@ export type Note = z.infer<typeof noteSchema>
 
 /** A customer. Amounts are in minor units. */
 const customerSchema = z.object({
-  /** The id of the oldest order that is paid or shipped, or else of the account or the oldest order. */
+  /**
+   * The id of the customer's oldest paid or shipped order. Without such an order, it is the account's id, or
+   * else the oldest order's id.
+   */
   id: subjectSchema,
   email: text(),
   name: text().nullable(),

@@ -125,8 +125,9 @@ export class CustomerService {
   }
 
   /**
-   * Marks an account's address as verified.
-   * @throws `forbidden` if its sessions were revoked after `since`
+   * Marks an account's e-mail address as verified. `since` is the account's `sessionsSince` from the
+   * verification link.
+   * @throws `forbidden` if the account's sessions were revoked after the link was issued
    */
   async verifyEmail(user: UserId, since: LogIndex): Promise<void> {
     await this.#log.submit(verifyEmail, { user, since })

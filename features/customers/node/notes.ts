@@ -8,7 +8,7 @@ import type { OrderId, UserId } from '#util/ids.ts'
 import { withValues } from '#util/message.ts'
 import { noteSchema, type Note } from './customer.ts'
 
-/** The most notes of one order or account. */
+/** The maximum number of notes that one order or account can have. */
 const notesMax = 100
 
 /** The tables that notes need. */

@@ -40,7 +40,7 @@ function redirectTable({ diff = [] }: ImportReport): Html[] {
   return titledTable(t('Changes'), 'list breakable', [t('Redirect from'), t('Redirect to')], rows)
 }
 
-/** The most products that the page names for a warning. The API returns more. */
+/** The maximum number of affected products that the page lists below each warning. The API returns more. */
 const productsShownMax = 20
 
 function warningHtml({ message, count, products }: ImportWarning, isDryRun: boolean): Html {

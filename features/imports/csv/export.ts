@@ -18,7 +18,7 @@ import { getCustomTitle } from './patch.ts'
 type Cells = { [field in ShopifyField]?: string }
 
 const fields = Object.keys(shopifyTitles) as ShopifyField[]
-/** The position of the option columns. */
+/** The index in `fields` at which the option columns are inserted: just before the SKU. */
 const optionsAt = fields.indexOf('sku')
 
 /**

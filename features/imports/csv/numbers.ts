@@ -13,7 +13,7 @@ type Numeral = {
   readonly sign: string
   readonly whole: string
   readonly fraction: string
-  /** The decimal mark that the notation implies. */
+  /** The decimal mark that this number's notation implies, or null if it has neither a point nor a comma. */
   readonly mark: Mark | null
   /** True for 1,299 and 1.299, in which `mark` may also separate thousands. */
   readonly isAmbiguous: boolean
@@ -86,15 +86,19 @@ export class NumberReader {
     if (numeral?.mark && !numeral.isAmbiguous) this.#seenMarks.add(numeral.mark)
   }
 
-  /** Returns the decimal mark by which to read an ambiguous price, or null if the file does not tell. */
+  /**
+   * Returns the decimal mark to assume for an ambiguous price such as `1.299`, or null if the file gives no
+   * clear evidence.
+   */
   #decideMark({ mark }: Numeral): Mark | null {
     const [seen, other] = this.#seenMarks
     if (seen !== undefined) return other === undefined ? seen : null
     const { digits } = this.currency
     if (digits === 0) return mark === '.' ? ',' : '.'
-    // No other price shows the file's notation, so use the decimal mark that goes with the delimiter, but
-    // only if the currency agrees. In a comma-separated file, `1,299` is 1299 dollars, and `1.299` is
-    // accepted only in a currency with three decimal places.
+    // No other price shows the file's notation. Assume the decimal mark that usually goes with the file's
+    // delimiter, but only if the resulting price is plausible in the currency. For example, in a
+    // comma-separated file, `1,299` is 1299 dollars, while `1.299` is rejected unless the currency has three
+    // decimal places.
     return (mark === this.#usualMark) === digits >= 3 ? this.#usualMark : null
   }
 

@@ -178,8 +178,10 @@ function keepFocalPoints(images: ProductFields['images'] | undefined, stored: Pr
 
 /**
  * Returns the product's new image list: the images in `kept`, followed by the file's other images. Returns
- * undefined if the file adds none. The caller passes the existing images as `kept` only if the file has just
- * some of the product's rows. Otherwise the file's images replace them.
+ * undefined if the file adds no image.
+ *
+ * If the file has only some of the product's rows, the caller passes the existing images as `kept`. Otherwise
+ * `kept` is empty, so the file's images replace the existing ones.
  */
 function chooseImages(product: FileProduct, kept: ProductFields['images'], warn: Warn) {
   const known = new Set(kept.map(({ src }) => src))

@@ -37,7 +37,10 @@ export type CsvOptions = FormatContext & { readonly currency: Currency; readonly
 
 /** The most characters that a CSV import buffers for products whose rows have not all been read yet. */
 const bufferedLengthMax = 64 * 1024 * 1024
-/** How many references to parents are resolved between yields to the event loop. */
+/**
+ * How many references from variation rows to their parent products are resolved between yields to the event
+ * loop.
+ */
 const referencesPerTick = 10_000
 
 class CsvImport {
@@ -193,8 +196,8 @@ export async function openCsv(source: ByteSource): Promise<CsvFile> {
 }
 
 /**
- * Adds warnings about the file as a whole: that its encoding was guessed, or that its columns had to be
- * restored. The warning quotes an example from the file only if `mayQuote` is set.
+ * Adds warnings about the file as a whole: that its encoding was guessed, or that a spreadsheet program had
+ * merged its columns into one. The encoding warning quotes text from the file only if `mayQuote` is set.
  */
 export function warnOfDialect(
   { guess, wasWrapped }: CsvFile,

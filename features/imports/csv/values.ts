@@ -28,7 +28,10 @@ export function findGramsPerUnit(unit: string): number | undefined {
  */
 export class ValueReader {
   readonly warn: Warn
-  /** Counts a value that is not imported, although other values of its column are. */
+  /**
+   * Counts one cell of `column` as not imported, for the import's report. It is meant for columns whose other
+   * cells are imported.
+   */
   readonly ignore: (column: Column) => void
   readonly #header: Header
   readonly #numbers: NumberReader

@@ -21,7 +21,7 @@ export type FileVariant = {
   readonly stock: ImportedStock | null
 }
 
-/** A product as a file describes it. What the file does not say is undefined. */
+/** A product as an import file describes it. Fields that the file omits are undefined. */
 export type FileProduct = {
   readonly fields: Omit<ProductPatch, 'variants' | 'options' | 'images'>
   readonly images: ProductFields['images']
@@ -34,7 +34,10 @@ export type FileProduct = {
   readonly oldPaths?: readonly string[]
   /** The row that describes the product itself. The default is its first. */
   readonly mainRow?: Row
-  /** True if the file lacks the product's first row. */
+  /**
+   * True if the file lacks the row with the product's own fields, such as its title, and so only adds to an
+   * existing product.
+   */
   readonly isContinuation?: boolean
 }
 
@@ -61,7 +64,7 @@ export type FormatReader = {
   readonly read: (rows: Rows, values: ValueReader, before: ProductFields | null) => FileProduct
 }
 
-/** What a reader may know about the shop. */
+/** The information about the shop and the import request that a format's reader can use. */
 export type FormatContext = {
   readonly current: ProductLookup
   /**

@@ -24,7 +24,10 @@ const slugWord = /(?:^|[^a-z])(?:slug|titelform|ярлык)(?![a-z])/i
  */
 const otherSubject = /\d|[ck]at[eé]g|tags?\b|brand|parent|imag|bild|attribu|author|tax/i
 
-/** Returns the fields of the old URL and the old slug, with the titles that they may have in a file. */
+/**
+ * Returns the two import fields for a product's URL and slug in the previous shop. Each has a label and the
+ * column titles by which it is recognized.
+ */
 export function listOldUrlFields(header?: Header, kind?: FileKind) {
   const match = (word: RegExp): string[] =>
     (header?.titles ?? []).filter((title) => word.test(title) && !otherSubject.test(title))

@@ -59,7 +59,7 @@ export const shopifyTitles = {
   status: ['Status'],
 } as const
 
-/** A column that the export writes and the import reads. */
+/** The name of a field that Souk's export writes and its import reads. */
 export type ShopifyField = keyof typeof shopifyTitles
 
 /** Returns the titles of an option's name and value columns. `index` is 0-based. */
@@ -75,7 +75,10 @@ const optionLabels = [
   { name: msg('Name of option 3'), value: msg('Value of option 3') },
 ]
 
-/** Returns the fields of the first three options. `index` is 0-based. */
+/**
+ * Returns the import fields for the names and values of the first three options, so that staff can choose
+ * their columns. `listTitles` returns the column titles for the option with a 0-based `index`.
+ */
 export function listOptionFields(
   listTitles: (index: number, part: 'name' | 'value') => string[],
 ): ColumnFields {

@@ -79,8 +79,8 @@ function createIdentifier(columns: ShopifyColumns): (row: Row) => Handle {
     if (!usesTitles || text !== '') return (last = readHandle(row, text))
     const title = row.text(columns.title)?.slice(0, 500)
     if (!title) return last ?? readHandle(row, '')
-    // If a title occurs again, the row is another variant of the earlier product if it has an option value.
-    // Otherwise it is a separate product with the same title.
+    // If a title occurs again in a row with an option value, the row is another variant of the earlier
+    // product. Without an option value, the row is a separate product that has the same title.
     const value = row.text(columns.options[0]?.value)
     const earlier = value && value !== singleVariantTitle ? byTitle.get(title) : undefined
     last = earlier ?? handles.claim(deriveHandle(title))
@@ -141,8 +141,8 @@ function readFields(reading: Reading, head: Row): FileProduct['fields'] {
 }
 
 /**
- * Product-level fields are read only from the row `head`. This counts their values in another row as ignored,
- * unless they merely repeat those of `head`.
+ * Counts the product-level values in `row`, such as a vendor, as ignored, because those fields are read only
+ * from the product's main row, `head`. Values that merely repeat `head` are not counted.
  */
 function ignoreProductFields({ columns, values }: Reading, row: Row, head: Row | undefined): void {
   for (const field of productColumns) {
@@ -348,9 +348,9 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
 }
 
 /**
- * Returns whether a file is a price or stock list that identifies variants by SKU. Many unrelated formats
- * also have `SKU` and `Price` columns. So a plain `SKU` column counts only if all other columns belong to
- * such a list, or if staff chose the columns.
+ * Returns whether a file is a price or stock list that identifies variants by SKU. A `Variant SKU` column
+ * always counts. Many unrelated formats have a plain `SKU` column, so that title counts only if all other
+ * columns are typical of such a list (price, barcode, quantity and so on), or if staff chose the columns.
  */
 function namesVariantsBySku(header: Header, isChosen: boolean): boolean {
   const { sku, price, compareAtPrice, barcode, tracker, quantity, policy } = shopifyTitles

@@ -12,7 +12,10 @@ type Reading = { readonly columns: WooColumns; readonly values: ValueReader }
 const statuses = { instock: true, outofstock: false, backorder: true, onbackorder: true }
 const soldOut = { quantity: 0, allowsOversell: false }
 
-/** Reads `In stock?`, which is all that WooCommerce knows about a product whose stock it does not manage. */
+/**
+ * Reads the `In stock?` column. For a product whose quantity WooCommerce does not track, this column is the
+ * only stock information.
+ */
 function readStatus({ columns, values }: Reading, row: Row): ImportedStock | null {
   const isInStock = values.boolean(row, columns.inStock, statuses)
   if (isInStock === undefined) return null
@@ -54,7 +57,10 @@ export function readStock(reading: Reading, row: Row, isShared = false): Importe
 /** A variant, with the WooCommerce variation row that it came from. One row can produce several variants. */
 export type Variation = { readonly row: Row; readonly patch: VariantPatch }
 
-/** Returns the variants with their stock. */
+/**
+ * Returns a product's variants with their stock. A variation without a quantity of its own uses the quantity
+ * in the `parent` row, if that row has one.
+ */
 export function withStock(reading: Reading, parent: Row, variants: readonly Variation[]): FileVariant[] {
   const { columns, values } = reading
   const isManaged = parent.isFilled(columns.stock)

@@ -65,9 +65,9 @@ class Parents {
     if (!name) throw new LineError(row.line, 'the name is empty')
     const id = /^\d{1,20}$/.exec(row.text(columns.id) ?? '')?.[0]
     const plain = deriveHandle(decodeName(name))
-    // If an earlier product in the file has the same name, append the WooCommerce ID to the handle, as in
-    // `mug-42`. Also do so if the catalog already has this product under that handle, so that a later file
-    // without the first "Mug" still updates the right product.
+    // If an earlier product in the file has the same name, append the WooCommerce ID to the handle: the
+    // second "Mug" becomes `mug-42`. Also use `mug-42` if the catalog already has a "Mug" under that handle.
+    // A later file may contain only the second mug, and must not overwrite the first.
     const withId = `${plain}-${id}` as Handle
     const needsId =
       id !== undefined &&
@@ -219,9 +219,9 @@ function readVariants(
 }
 
 /**
- * Guesses a product's URL paths in the previous shop: `/?p=ID`, and the slugs that WordPress would derive
- * from the name where they differ from Souk's handle. Guessing is needed because the export has no slugs,
- * unless a plugin adds them.
+ * Guesses a product's URL paths in the previous shop, because the export has no slugs unless a plugin adds
+ * them. The guesses are `/?p=ID` and the slugs that WordPress would derive from the product's name. Slugs
+ * that match Souk's handle need no redirect and are left out.
  */
 function listOldPaths(columns: WooColumns, row: Row): string[] {
   const [id = '', name] = [row.text(columns.id), decodeName(row.text(columns.name) ?? '')]

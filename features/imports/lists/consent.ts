@@ -50,7 +50,10 @@ const unconfirmedWord = /^((never|not|non)subscribed|unconfirmed|pending)$/
 /** Matches a date in this century. Databases write 0000-00-00 or 1970-01-01 for "never". */
 const datePattern = /^(2\d{3}[-/]\d\d?[-/]\d\d?|\d\d?[-./]\d\d?[-./](2\d{3}|[0-5]\d))(?!\d)/
 
-/** Reads a cell of a column that says whether, when or why somebody has left. */
+/**
+ * Reads a cell of a column that says whether, when or why a person has unsubscribed. Any date or reason
+ * counts as unsubscribed (`left`).
+ */
 function readLeft(title: string, text: string): Status {
   if (text === '' || text === '[]') return 'none'
   const hasLeft = parseBoolean(text)
@@ -93,7 +96,10 @@ export function openStatus(header: Header): (row: Row) => Status {
   }
 }
 
-/** Returns whether a cell may say that somebody has left. The test is loose, so use it only to warn. */
+/**
+ * Returns whether a cell suggests that the person has unsubscribed. The check may give false positives, so
+ * use it only for warnings.
+ */
 export function hintsAtLeaving(title: string, text: string): boolean {
   const titlePattern = /unsub|opt(ed)?.?out|suppress|bl[ao]ck|bounce|complain|do.?not|ab(ge)?meld/i
   return leavingWord.test(text) || (titlePattern.test(title) && readLeft(title, text) === 'left')

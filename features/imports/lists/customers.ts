@@ -28,7 +28,10 @@ import { withValues } from '#util/message.ts'
 import { addressSchema, type Address } from '#util/postal-address.ts'
 import type { ListReader, RowNotes } from './list.ts'
 
-/** Each list has Shopify's current title, its older one, and those of WooCommerce and its export plugins. */
+/**
+ * The column titles by which each field is recognized: Shopify's current title, its older title, and the
+ * titles that WooCommerce and its export plugins use.
+ */
 const titles = {
   email: ['Email', 'user_email', 'billing_email'],
   firstName: ['First Name', 'billing_first_name'],

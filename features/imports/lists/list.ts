@@ -23,7 +23,7 @@ export type ItemOutcome = 'created' | 'updated' | 'unchanged' | { readonly reaso
 /** The callbacks through which a reader reports warnings, and values that it does not import. */
 export type RowNotes = { readonly warn: Warn; readonly ignore: (column: Column) => void }
 
-/** Commits or previews batches. */
+/** Commits batches of imported items, or only previews them in a dry run. */
 export type ListWriter<Item> = {
   readonly batchLength: number
   readonly write: (batch: readonly Numbered<Item>[], id: CommandId) => Promise<readonly ItemOutcome[]>
@@ -106,8 +106,9 @@ async function spoolItems<Item>(
 }
 
 /**
- * Writes spooled items, each `[line, item]` as JSON, one batch at a time. `isFirst` means that nothing has
- * changed yet.
+ * Reads the spooled items, each `[line, item]` as JSON, and passes them to the writer one batch at a time.
+ * `isFirst` means that the import has not changed the shop yet, so a failure of the first batch is rethrown
+ * instead of retried.
  */
 export async function writeItems<Item>(
   items: Spool,

@@ -117,8 +117,9 @@ export function nameRedirectColumns(header: Header): Header {
   if (!lacksHeader(header)) return header
   const { titles: cells, line } = header
   const code = cells.findIndex(isCode)
-  // Assume the column order of the WordPress plugin "Redirection", whose lines may omit the last two columns.
-  // If the status code is in one of the first three columns, assume only source, target and code.
+  // If the status code is in one of the first three columns, the other two are the source and the target.
+  // Otherwise assume the column order of the WordPress plugin "Redirection", whose lines may omit the last
+  // two columns.
   const names = ['source', 'target', 'regex', 'code']
   return new Header(
     cells,
@@ -134,8 +135,8 @@ export function isOfRedirects(header: Header): boolean {
 }
 
 /**
- * Wraps a writer to check that each redirect's target exists. A missing target causes a warning, and does not
- * overwrite an existing redirect whose target works.
+ * Wraps a writer to check that each redirect's target page exists. A missing target causes a warning. The
+ * redirect is still imported, unless its path already has a redirect that works.
  */
 function checkTargets(
   shop: AppContext,

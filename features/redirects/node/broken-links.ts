@@ -11,7 +11,7 @@ import { brokenLinkSchema, brokenPathLengthMax, type BrokenLink } from './redire
  * several.
  */
 const pathsMax = 1_000
-/** The most paths that one visitor adds to a node in an hour. */
+/** The maximum number of new 404 paths that a node starts counting for one visitor per hour. */
 export const pathsPerVisitorMax = 30
 const visitorsMax = 10_000
 /**

@@ -94,7 +94,7 @@ export const importRedirects = command('redirects.import', {
   body: z.object({
     items: z.array(redirectFieldsSchema).min(1).max(redirectsPerCommandMax),
     keepsExisting: z.boolean(),
-    /** Who has started the import, for the audit log. */
+    /** The name of the staff member who started the import, for the audit log. */
     by: text().max(100),
   }),
   result: z.object({ outcomes: z.array(outcomeSchema), revision: z.int() }),

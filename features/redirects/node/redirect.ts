@@ -17,7 +17,10 @@ export const redirectsMax = 100_000
 export const fullMessage = withValues('a shop can have at most {count} redirects', { count: redirectsMax })
 /** The length limit of a path or a target that staff enter, as at Shopify. */
 export const urlLengthMax = 1_024
-/** The maximum number of redirects in one command, and also of the handles that one command changes. */
+/**
+ * The maximum number of redirects in one import command. No other command renames more handles than this,
+ * each of which adds a redirect.
+ */
 export const redirectsPerCommandMax = 100
 /** The longest chain of redirects (A to B, B to C, …) that staff can create. */
 const chainLengthMax = 10

@@ -22,8 +22,8 @@ const parametersMax = 32
 const lookupsMax = 256
 
 /**
- * Replicates the redirects to non-voters. A page must fit all rows of one log entry, and each renamed handle
- * changes up to two rows.
+ * Replicates the redirects to non-voters in pages. A page must fit all rows that one log entry changes.
+ * Renaming a handle changes up to two rows, which explains the factor 2.
  */
 export const redirectChanges = tableChanges({
   kind: 'redirects',
@@ -77,8 +77,9 @@ export class RedirectService {
     const [, path = '', query = ''] = /^([^?]*)\??(.*)/s.exec(url)!
     const parameters = query.split('&', parametersMax).filter(Boolean)
     const sources = new Set([url, path])
-    // Build the subsets of the URL's parameters to look up. Stored parameters are sorted like the URL's, so a
-    // prefix is extended only if some stored redirect begins with it. That avoids trying every subset.
+    // Collect the subsets of the URL's parameters that might have a redirect. Parameters are sorted, both in
+    // the URL and in stored redirects. So if no stored redirect begins with `/page?a=1&`, all longer subsets
+    // that begin with `a=1` can be skipped.
     const extend = (start: string, first: number): void => {
       if (first === parameters.length || !redirects.page(start, 1)[0]?.path.startsWith(start)) return
       for (let at = first; at < parameters.length && sources.size < lookupsMax; at += 1) {

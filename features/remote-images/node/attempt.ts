@@ -21,8 +21,8 @@ const detailLengthMax = 200
 export type RemoteImageContext = Core<RemoteImageRows> & RemoteImagePorts & { readonly images: ImageService }
 
 /**
- * The outcome of an attempt. A `temporary` or `permanent` failure is the fault of the image or its host.
- * `paused` means that the cluster can't store any image now.
+ * The outcome of an attempt to copy one remote image into the shop. A `temporary` or `permanent` failure is
+ * the fault of the image or its host. `paused` means that the cluster can't store any image now.
  */
 export type Attempt =
   | { readonly kind: 'stored'; readonly copy: string }
@@ -99,8 +99,9 @@ async function store(
 ): Promise<Attempt> {
   const sizes = await resizeImage(bytes)
   const { name, acks } = await images.add(sizes)
-  // Pause unless enough nodes have stored the image. An ordinary upload may succeed with a single replica,
-  // but this copy replaces a product's working link, so losing it would break the product.
+  // Pause copying unless enough nodes have stored the image. An ordinary upload may succeed with a single
+  // replica. But a downloaded image replaces the product's working link to the remote host, so losing its
+  // only replica would break a product that was fine before.
   if (acks < Math.min(replicasMin, members.list().length)) return noReplica
   const { width, height } = sizes.at(-1) as ImageSize
   return { kind: 'stored', copy: formatImageUrl({ name, width, height }) }

@@ -58,8 +58,8 @@ function findUrls(json: string | null): Set<string> {
 }
 
 /**
- * Resets a failed image for an immediate retry. It is queued behind the images that were never tried (`dueMs`
- * 0), so that many broken images can't delay those.
+ * Resets a failed image for an immediate retry. `dueMs` 1 sorts it after the images that were never tried,
+ * which have `dueMs` 0. So retrying many broken images can't delay new ones.
  */
 function retry({ remoteImages }: RemoteImageRows, image: RemoteImage): void {
   remoteImages.update(image, {
@@ -71,7 +71,8 @@ function retry({ remoteImages }: RemoteImageRows, image: RemoteImage): void {
 }
 
 /**
- * Records the remote images of as many of the products as one command may handle, and returns those products.
+ * Records the remote image URLs of the products in `handles`, in order, until it reaches the work limit of
+ * one command. Returns the handles that it scanned.
  */
 function scanProducts(rows: RemoteImageRows, handles: readonly Handle[]): Handle[] {
   const scanned: Handle[] = []
@@ -105,7 +106,10 @@ export function hasRequests({ copyRequests, remoteImages }: RemoteImageRows): bo
   return scanAfter !== null || isRetrying || copyRequests.oldest() !== null
 }
 
-/** Turns the next part of the requested work into pending images. */
+/**
+ * Does one bounded step of the requested work: scans a batch of products for remote image URLs and queues
+ * them for download, or requeues a batch of failed images.
+ */
 export const scanRequests = command('remote-images.scan', {
   level: 1,
   body: z.object({}),
@@ -167,9 +171,9 @@ export const abandonHost = command('remote-images.abandon', {
 })
 
 /**
- * Cleans up after a product was rewritten. It deletes the product's links to images whose URL it no longer
- * contains. If it still contains the URL of a stored image, the rewrite failed because the product would be
- * too large, so the image is marked as failed.
+ * Updates the tracking rows after a product's image URLs were rewritten. An image whose remote URL is gone
+ * from the product is no longer tracked for it. If the product still has the remote URL of a downloaded
+ * image, the rewrite was rejected because the product would be too large, so the image is marked as failed.
  */
 function pruneUses({ products, remoteImages }: RemoteImageRows, handle: Handle): void {
   const urls = findUrls(products.text(handle))

@@ -16,9 +16,15 @@ import type { RemoteImage } from './table.ts'
 
 /** How often the primary looks for work, and commits its results. */
 const tickIntervalMs = 1_000
-/** Maximum images that are being downloaded, resized or replicated. Each holds up to 20 MB. */
+/**
+ * The maximum number of images that are being downloaded, resized or replicated at once. Each takes up to 20
+ * MB of memory.
+ */
 export const downloadsMax = 4
-/** Attempts per image. With `imageBackoff`, they take about an hour. */
+/**
+ * The maximum number of attempts per image. With the delays of `imageBackoff`, all attempts take about an
+ * hour.
+ */
 export const attemptsMax = 12
 const imageBackoff = { minMs: 2_000, maxMs: 3_600_000 }
 /**
@@ -26,7 +32,10 @@ const imageBackoff = { minMs: 2_000, maxMs: 3_600_000 }
  * images.
  */
 const rewriteIntervalMs = 5_000
-/** Copying waits until no import has committed a batch for `quietMs`, but no longer than `waitMsMax`. */
+/**
+ * Copying yields to a running import: it starts once no import has committed a batch for `quietMs`. It starts
+ * regardless once the oldest copy request has waited for `waitMsMax`.
+ */
 const importWait = { quietMs: 2_000, waitMsMax: 300_000 }
 /** The pause between repeated commands, which leaves most of the voters' time to orders. */
 const commandPauseMs = 50
@@ -61,8 +70,8 @@ export class ImageCopier {
   start(): void {
     const tick = (): Promise<void> =>
       this.#tick().catch((error: unknown) => {
-        // Only log an expected error, such as having no primary or no disk space. The next tick retries the
-        // command.
+        // If the error is an expected one, such as having no primary or no disk space, just log it. The next
+        // tick retries the command.
         if (!isSoukError(error)) throw error
         this.#context.logger.debug({ reason: error.message }, 'failed to commit the progress of image copies')
       })

@@ -13,7 +13,7 @@ export type DownloadResult =
 /** Downloads a URL, following redirects. Never rejects, and takes bounded time and memory. */
 export type Download = (url: string) => Promise<DownloadResult>
 
-/** What the process injects into the remote images module. */
+/** The functions that the remote images module needs from outside: downloading and resizing. */
 export type RemoteImagePorts = {
   readonly download: Download
   /**

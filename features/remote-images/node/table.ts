@@ -7,8 +7,9 @@ import type { Handle } from '#util/ids.ts'
 import type { Message } from '#util/message.ts'
 
 /**
- * A remote image. `key` is the hash of its URL. Its state is `pending` until it is downloaded, and then
- * `stored`, with the local URL in `copy`. The row is deleted once all its products refer to `copy`.
+ * A product image on another host that is to be copied into the shop. `key` is the hash of its URL. Its state
+ * is `pending` until it is downloaded, and then `stored`, with the local URL in `copy`. The row is deleted
+ * once all products that used the remote URL have been rewritten to use `copy`.
  */
 export type RemoteImage = {
   readonly id: number
@@ -18,7 +19,10 @@ export type RemoteImage = {
   readonly state: 'pending' | 'stored' | 'failed'
   /** Failed attempts. */
   readonly attempts: number
-  /** The cluster time of the next attempt, or 0 before the first. */
+  /**
+   * The cluster time in milliseconds from which the next attempt is due. It is 0 for an image that was never
+   * tried.
+   */
   readonly dueMs: number
   readonly copy: string | null
   /** The reason of the last failure. */

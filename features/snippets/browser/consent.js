@@ -7,8 +7,9 @@ const consentLifetimeMs = 180 * 24 * 60 * 60 * 1000
 const hasGpc = navigator.globalPrivacyControl === true
 
 /**
- * Returns whether the visitor has consented to a purpose, such as analytics. Returns undefined if they must
- * be asked, because they have no current answer that covers all of the purpose's origins.
+ * Returns true if the visitor has consented to a purpose, such as analytics, and false if they have declined.
+ * Returns undefined if they must be asked, because no unexpired answer covers all the origins that now
+ * receive data for this purpose.
  * @param {Snippets.Choice | null} choice
  * @param {Snippets.Purpose} purpose
  */

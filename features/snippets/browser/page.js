@@ -61,9 +61,10 @@ function startConfirmation(first) {
   const send = () => {
     if (!isReady || data.order === undefined) return
     const { purposes, order, event } = data
-    // Send the `purchase` event only once per order and consent purpose, so that a reload isn't counted
-    // twice. Sent purchases are remembered in local storage. Without consent nothing is stored, and the event
-    // is sent only on the first view of the page.
+    // Send the `purchase` event only once per order and consent purpose, so that a reload isn't counted as a
+    // second purchase. `marks` identifies these pairs, and local storage remembers those already sent. If the
+    // visitor has granted no purpose, nothing may be stored, so the event is sent only on the first view of
+    // the page.
     const marks = (purposes.length === 0 ? ['necessary'] : granted).map((name) => `${order.number} ${name}`)
     const known = /** @type {string[] | null} */ (readStored(purchasesKey)) ?? []
     const isNew = marks.length === 0 ? isFirstView : marks.some((mark) => !known.includes(mark))

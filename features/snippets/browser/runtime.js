@@ -12,7 +12,7 @@
    */
   let findParent
   const inserted = new Set()
-  /** How long a snippet waits for a script before the next one runs. */
+  /** How long to wait for a snippet's external script to load before running the next script anyway. */
   const scriptTimeoutMs = 10_000
 
   /**
@@ -189,9 +189,12 @@
   })
   /** @type {Snippets.Runtime} */
   const runtime = {
-    /** Runs the snippets that are necessary or have one of these purposes, each once and in their order. */
+    /**
+     * Runs the snippets that need no consent, and those whose purpose is in `names`. They run in order, and
+     * each only once.
+     */
     run: (names) => (queue = queue.then(() => insertGranted(names))),
-    /** Delivers an event, now or when its snippets run. */
+    /** Delivers an event to the snippets. Snippets that have not started yet receive it when they start. */
     emit({ name, params }) {
       const event = new CustomEvent(`souk:${name}`, { detail: params, bubbles: true })
       document.dispatchEvent(event)

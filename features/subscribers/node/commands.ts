@@ -69,8 +69,8 @@ export const requestSubscription = command('subscriber.request', {
         event,
       )
     // If there are too many requests, drop the oldest instead of rejecting the new one. Otherwise a few
-    // clients could fill the table and block sign-ups for days. The dropped address is purged from the
-    // database files later, when `expireRequests` expires other requests.
+    // clients could fill the table and block sign-ups for days. Traces of the dropped e-mail address stay in
+    // the log and database files until `expireRequests` next starts a purge.
     if (subscribers.countRequests() > requestsMax) dropRequest(subscribers, subscribers.getOldestRequest()!)
     return succeeded(null)
   },
@@ -98,7 +98,10 @@ export const confirmSubscription = command('subscriber.confirm', {
   },
 })
 
-/** Ends a subscription and any open request. Returns whether the status has changed. */
+/**
+ * Unsubscribes an address, and cancels any unconfirmed request to subscribe it. Returns whether its status
+ * changed.
+ */
 function leave(subscribers: SubscriberTable, before: Subscriber, at: string): boolean {
   const isChanged = before.status !== 'unsubscribed'
   const ended = { unsubscribedAt: before.unsubscribedAt ?? at, confirmSecret: null, request: null }
@@ -109,7 +112,9 @@ function leave(subscribers: SubscriberTable, before: Subscriber, at: string): bo
   return isChanged
 }
 
-/** Takes an address off the list, and remembers that it has left. Idempotent. */
+/**
+ * Unsubscribes an address. Its row is retained, so that a later import can't subscribe it again. Idempotent.
+ */
 export const unsubscribe = command('subscriber.unsubscribe', {
   level: 1,
   body: z.object({ id: subscriberIdSchema }),
@@ -170,8 +175,9 @@ export const importSubscribers = command('subscribers.import', {
 })
 
 /**
- * Deletes expired requests to subscribe. It also records an erasure, which starts the purge that removes the
- * deleted addresses from the log and all other files.
+ * Deletes expired requests to subscribe. It also appends an empty entry to the `erasures` table. Any new
+ * entry there starts the purge that removes deleted personal data, such as these addresses, from the log and
+ * all other files.
  */
 export const expireRequests = command('subscriber-requests.expire', {
   level: 1,

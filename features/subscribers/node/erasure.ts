@@ -9,8 +9,8 @@ import type { SubscriberRows } from './subscribers-table.ts'
 import { findQuery } from './subscribers.ts'
 
 /**
- * Erases a subscriber. The subscriber's id is recorded in the erasure's list of order ids, so that the
- * erasure is repeated if an older backup is restored.
+ * Erases a subscriber's personal data. The erasure is recorded so that it is repeated if an older backup is
+ * restored. That record has no field for subscribers, so the subscriber's id goes into its `orders` list.
  */
 export const eraseSubscriber = command('subscriber.erase', {
   level: 1,
@@ -23,7 +23,10 @@ export const eraseSubscriber = command('subscriber.erase', {
   audit: () => named('customer.erased', 'subscribers'),
 })
 
-/** The module's hook for erasures. An address has at most one subscriber, so there is one page with one id. */
+/**
+ * The hook through which erasing a person's data finds and deletes their mailing list entry. An address has
+ * at most one entry, so `findIds` returns at most one id.
+ */
 export const personalData: PersonalData<Pick<SubscriberRows, 'subscribers'>, OrderId> = {
   isErasedWithAccount: true,
   async findIds(log, emailKey, afterId) {

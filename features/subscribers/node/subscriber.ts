@@ -3,11 +3,13 @@ import { dayMs } from '#util/durations.ts'
 import { orderIdSchema, text } from '#util/id-schemas.ts'
 
 /**
- * How long the link that confirms a subscription is valid. An e-mail that is delayed by a rate limit is
- * retained for the same time.
+ * How long the link that confirms a subscription is valid. If a rate limit delays the confirmation e-mail,
+ * the mail queue retains it for the same time.
  */
 export const requestLifetimeMs = 3 * dayMs
-/** The most unconfirmed requests. */
+/**
+ * The maximum number of unconfirmed requests to subscribe. Beyond it, each new request replaces the oldest.
+ */
 export const requestsMax = 10_000
 /** The most subscribers in a page, or in one command of an import. */
 export const subscribersPerPageMax = 200
@@ -20,14 +22,14 @@ export const wordingLengthMax = 1_000
  */
 export const subscriberStatuses = ['subscribed', 'unsubscribed', 'pending'] as const
 /**
- * A subscriber's id. It has the same format as an order id, so that it fits into the list of erased ids that
- * is replayed after a restore.
+ * A subscriber's id. It has the format of an order id, because an erasure records it in its list of erased
+ * order ids. That list is used to repeat the erasure after a backup is restored.
  */
 export const subscriberIdSchema = orderIdSchema
 /** The random secret in a confirmation or unsubscribe link. */
 export const secretSchema = text().max(40)
 
-/** What somebody has agreed to, where and when. */
+/** A person's consent to the mailing list: where they gave it, its text, and when. */
 export const consentSchema = z.object({
   source: z.enum(['checkout', 'footer', 'api', 'import']),
   /**
@@ -53,10 +55,13 @@ export const subscriberSchema = consentSchema.extend({
    * link again still succeeds.
    */
   confirmSecret: secretSchema.nullable(),
-  /** The unconfirmed request. `client` is a keyed hash of its IP address, for the limits on e-mail. */
+  /**
+   * The pending request to subscribe, or null. `client` is a keyed hash of the requester's IP address, used
+   * to rate-limit confirmation e-mails.
+   */
   request: consentSchema.extend({ client: text().max(100), atMs: z.number() }).nullable(),
 })
-/** An address that is on the mailing list, has left it, or has asked to join it. */
+/** An e-mail address that is subscribed to the mailing list, has unsubscribed, or has asked to subscribe. */
 export type Subscriber = z.infer<typeof subscriberSchema>
 
 /** The query for a page of subscribers, newest first. */
@@ -68,7 +73,7 @@ export const subscriberQuerySchema = z.object({
 /** A page of subscribers. `next` is the cursor of the following one. */
 export type SubscriberPage = { items: Subscriber[]; next: number | null }
 
-/** Returns whether a request can still be confirmed at `nowMs`. */
+/** Returns whether a request to subscribe exists and has not expired at `nowMs`. */
 export function isOpen(
   request: Subscriber['request'],
   nowMs: number,
@@ -76,7 +81,7 @@ export function isOpen(
   return request !== null && nowMs < request.atMs + requestLifetimeMs
 }
 
-/** An address of an import. `email` comes from `toStoredEmail`. */
+/** An address from a subscriber import. `email` must be normalized with `toStoredEmail`. */
 export type ImportedAddress = Pick<Subscriber, 'email' | 'confirmedAt'> & { readonly isSubscribed: boolean }
 /** What a link does. */
 export type LinkKind = 'confirm' | 'unsubscribe'

@@ -33,8 +33,9 @@ import {
 import type { SubscriberRows } from './subscribers-table.ts'
 
 /**
- * How long a request to subscribe is retried. It is shorter than `repeatAfterMs`, so a retry of a request
- * that did commit sends no second e-mail.
+ * How long this node retries a request to subscribe that failed. A failed attempt may in fact have committed.
+ * Retrying it sends no second e-mail, because repeated requests are ignored for an hour (`repeatAfterMs`),
+ * which is longer than this.
  */
 const retryTimeMs = 30 * minuteMs
 const retryDelays = { minMs: 1_000, maxMs: 30_000 }
@@ -83,7 +84,10 @@ export class SubscriberService {
     )
   }
 
-  /** Returns the subscriber with any spelling of an address, or null. */
+  /**
+   * Returns the subscriber with this e-mail address, or null. Addresses are compared in normalized form, so
+   * case doesn't matter.
+   */
   async find(email: string): Promise<Subscriber | null> {
     return await this.#context.log.query(findQuery, { emailKey: toComparableEmail(email) })
   }
@@ -92,7 +96,10 @@ export class SubscriberService {
     return await this.#context.log.query(pageQuery, { query: wanted })
   }
 
-  /** Returns the subscriber of a link's token, or null if it is wrong or has expired. It changes nothing. */
+  /**
+   * Returns the subscriber that the token of a confirmation or unsubscribe link belongs to, or null if the
+   * token is wrong or has expired. It changes nothing.
+   */
   async findByToken(token: string, kind: LinkKind): Promise<Subscriber | null> {
     const { log, clusterTime } = this.#context
     const id = subscriberIdSchema.safeParse(token.split('.')[0]).data
@@ -138,7 +145,10 @@ export class SubscriberService {
     }
   }
 
-  /** Confirms the request of a token. Returns false if it is wrong or has expired. */
+  /**
+   * Confirms a subscription with the token from the confirmation link. Returns false if the token is wrong or
+   * has expired.
+   */
   async confirm(token: string): Promise<boolean> {
     const found = await this.findByToken(token, 'confirm')
     if (found === null) return false
@@ -187,8 +197,9 @@ export class SubscriberService {
   }
 
   /**
-   * Deletes the expired requests to subscribe, once the oldest has been expired for a day. Each deletion
-   * starts a purge of erased data from all files, so the delay limits those to one a day.
+   * Deletes all expired requests to subscribe, but only once the oldest has been expired for a day. Each such
+   * deletion starts a purge, which removes deleted personal data from the log and all files. The delay limits
+   * these purges to one a day.
    */
   async #expire(): Promise<void> {
     const { log, shop, clusterTime, logger } = this.#context

@@ -30,8 +30,8 @@ export async function commitProductChange(
 }
 
 /**
- * Returns the handle fields of a change to the product `current`. If `wanted` differs, the change renames the
- * product, and has the old handle as `previousHandle`.
+ * Returns the `handle` and `previousHandle` fields for a change to the product whose handle is `current`. If
+ * `wanted` is a different handle, the change renames the product.
  */
 export function toHandles(current: Handle, wanted = current): { handle: Handle; previousHandle?: Handle } {
   return wanted === current ? { handle: current } : { handle: wanted, previousHandle: current }

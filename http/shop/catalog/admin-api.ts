@@ -33,9 +33,10 @@ function parseEtag(tag: string): number | null {
 }
 
 /**
- * Parses If-Match and If-None-Match (RFC 9110, 13.1.1 and 13.1.2). A change can require only one version. So
- * if If-Match lists several ETags, this picks the ETag that matches this node's copy of the product, or else
- * the first. A weak or malformed ETag becomes version 0, which never matches.
+ * Converts If-Match and If-None-Match (RFC 9110, 13.1.1 and 13.1.2) to a change's precondition. A change can
+ * require only one version. So if If-Match lists several ETags, this picks the one that matches the product's
+ * current version on this node, or else the first. A weak or unrecognized ETag becomes version 0, which never
+ * matches.
  */
 function parsePrecondition({ shop, context }: AdminRequest, handle: Handle): Pick<ProductChange, 'ifMatch'> {
   const ifMatch = context.req.header('if-match')?.trim()
@@ -137,8 +138,8 @@ export const productRoutes = [
         ...given,
       } as const
       return await write(request, change).catch((error: unknown) => {
-        // If the client sent no precondition, the default `ifMatch: '*'` failed, so the product does not
-        // exist.
+        // Respond with 404 if the precondition that failed was our own default, `ifMatch: '*'`, and not the
+        // client's. That default fails only if the product does not exist.
         const isMissing = given.ifMatch === undefined && hasErrorCode(error, 'precondition-failed')
         throw isMissing ? productNotFound(error) : error
       })

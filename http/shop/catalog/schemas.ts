@@ -111,8 +111,8 @@ export const historyQuery = pageQuery.extend({
     .openapi({ type: 'string', maxLength: 255, description: 'Only changes of this product' }),
 })
 /**
- * A trimmed name. The CSV import also trims names, so a stored name survives an export and reimport
- * unchanged.
+ * A name with surrounding whitespace removed. The CSV import trims names too, so an untrimmed name would
+ * change when it is exported and imported again.
  */
 const trimmed = z.string().trim().max(nameLengthMax)
 const name = trimmed.min(1)
@@ -125,7 +125,7 @@ export const saleTimeField = z.iso
   .datetime({ offset: true, error: 'must be an RFC 3339 time, such as 2027-01-31T00:00:00+01:00' })
   .startsWith('2', 'must be in the years 2000 to 2999')
   .transform((time) => new Date(time).toISOString())
-/** The end of a sale. Null is never. */
+/** The end of a sale, or null if it has none. */
 export const saleEndField = saleTimeField.nullable()
 const metadataField = metadataPatchSchema
   .optional()
@@ -229,7 +229,7 @@ export function pathHandle(context: Context): Handle {
   return pathId(context, 'handle', parseHandle, 'product')
 }
 
-/** The problems of a conditional write to a product or its stock. */
+/** The error codes with which a conditional write to a product or its stock can fail. */
 export const catalogWriteProblems = [
   'not-found',
   'precondition-failed',

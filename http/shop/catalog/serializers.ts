@@ -28,7 +28,10 @@ const pricePattern = /"(?:price|compareAtPrice|priorPrice)":\{"amount":\d+,"curr
 const variantPattern =
   /\{"id":("(?:[^"\\]|\\.)*"),"sku":(?:null|"(?:[^"\\]|\\.)*"),"title":"(?:[^"\\]|\\.)*"(?=,"options":\{)/g
 
-/** Matches a variant's own price and captures its amount, or else matches a measurement and captures it. */
+/**
+ * Matches either a price in product JSON, capturing its amount, or a `unitPriceMeasurement`, capturing its
+ * object.
+ */
 const measuredPattern = /"price":\{"amount":(\d+)|"unitPriceMeasurement":(\{[^}]*\})/g
 
 /** Adds `pricePerUnit` after each measurement. A variant's price precedes its measurement. */
@@ -63,8 +66,9 @@ function addAvailability(json: string, stock: Availability | null): string {
 
 /**
  * Adds `digits` (the currency's decimal places) to each price in product JSON, and `available` and
- * `pricePerUnit` to each variant. Storing them would change the catalog's digest. A regex is used, because
- * parsing the JSON would dominate the cost of a product list.
+ * `pricePerUnit` to each variant. These fields are not stored, because they would change the hash by which
+ * nodes compare their catalogs. Regular expressions are used, because parsing the JSON would dominate the
+ * cost of a product list.
  */
 function addDerivedFields(json: string, currency: Currency, stock: Availability | null): string {
   const marked = addAvailability(json, stock)
@@ -77,8 +81,8 @@ export function toApiJson({ catalog, stock }: SharedContext['node'], json: strin
 }
 
 /**
- * Matches the metadata of a product or a variant. An option or a key with that name has a string, not an
- * object.
+ * Matches the `metadata` object of a product or a variant. It can't match an option or a metadata key that is
+ * also named "metadata", because their values are strings.
  */
 const metadataPattern = /,"metadata":\{(?:"(?:[^"\\]|\\.)*"[:,]?)*\}/g
 
@@ -90,8 +94,8 @@ function omitPrivateFields(whole: string): string {
 }
 
 /**
- * Returns a product's JSON for shoppers. It omits the metadata and scheduled sales, and applies
- * `limitToPriorPrices`. The JSON is parsed only if that limit can apply.
+ * Returns a product's JSON for shoppers. It omits the metadata and scheduled sales, and caps compare-at
+ * prices as EU law requires (`limitToPriorPrices`). For speed, the JSON is parsed only if that cap can apply.
  */
 function toPublicJson(node: SharedContext['node'], whole: string): string {
   const json = omitPrivateFields(whole)

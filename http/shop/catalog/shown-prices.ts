@@ -23,9 +23,9 @@ export function needsPriorPrice(node: Node): boolean {
 }
 
 /**
- * Applies the EU's prior price rule: it lowers each compare-at price to the variant's lowest price of the 30
- * days before the reduction, or clears it if that is no reduction. Returns `product` itself if nothing
- * changes.
+ * Applies the EU's prior price rule: it caps each compare-at price at the variant's lowest price of the 30
+ * days before the reduction. If that lowest price is not above the current price, the compare-at price is
+ * removed. Returns `product` itself if nothing changes.
  */
 export function limitToPriorPrices(node: Node, product: Product): Product {
   if (!product.variants.some(exceedsPriorPrice) || !needsPriorPrice(node)) return product
@@ -107,12 +107,16 @@ export function toShownItems(node: AppContext['node'], cart: CartView): readonly
 }
 
 /**
- * The search index has only the prices that staff entered. Price filters are converted to and from shown
- * prices at the standard tax rate, whatever a product's tax class.
+ * The tax attributes that are assumed when a price filter is converted between shown prices (with tax) and
+ * entered prices (without). The search index has only entered prices, so one conversion, at the standard
+ * rate, must serve all tax classes.
  */
 const standardGoods = { taxable: true, taxClass: null }
 
-/** Converts the bounds of a shopper's price filter to entered prices. */
+/**
+ * Converts the bounds of a shopper's price filter from shown prices, which may have tax added, to the prices
+ * that staff entered.
+ */
 export function toEnteredBounds(
   node: Node,
   { minPrice, maxPrice }: { readonly [bound in 'minPrice' | 'maxPrice']?: number | undefined },

@@ -97,8 +97,9 @@ export async function writeBrand(visit: AdminVisit, brand: Brand, revision: numb
   const { staff } = visit
   const { themes } = visit.shop.node
   const current = themes.readBrand()
-  // Reject the write if this node's copy of the brand is not the revision that it replaces. The permission
-  // checks below compare with this node's copy, so they could otherwise miss a restricted change.
+  // The permission checks below compare the new brand with the one stored on this node. If that is not the
+  // `revision` being replaced, such as when this node lags behind, they could miss a restricted change. So
+  // reject the write, unless it changes nothing here or is by an owner, who may change everything.
   if (
     current.revision !== revision &&
     !hasPermission(staff, 'system') &&

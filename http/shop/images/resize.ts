@@ -60,8 +60,8 @@ function toDecodeError(cause: unknown): SoukError {
 }
 
 /**
- * Decodes to raw sRGB pixels, rotated by the EXIF orientation and scaled down to the largest size needed.
- * `edit` starts a pipeline.
+ * Decodes an image to raw sRGB pixels, rotated by its EXIF orientation and scaled down to the largest size
+ * needed. Returns its width, and an `edit` function that starts a new sharp pipeline on those pixels.
  */
 async function decode(bytes: Uint8Array) {
   const sharp = await getSharp()

@@ -88,7 +88,7 @@ export const getUploader = defineService(({ node }) => new ImageUploader(node.im
 /** The limits of an admin form that may have images attached. */
 export const imageFormLimits = {
   ...largeForm,
-  // The form is held in memory, so its size is limited. It contains several images only without JavaScript,
-  // which otherwise uploads them one by one.
+  // The form is held in memory, so its size is limited. The limit allows for several images, because a
+  // browser without JavaScript sends all chosen images with the form.
   uploadSizeBytesMax: 64 * 1024 * 1024,
 }

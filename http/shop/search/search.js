@@ -153,7 +153,10 @@
   const form = document.querySelector('.site-header form.search')
   if (form !== null) new Suggestions(/** @type {FormWith<'q'>} */ (form))
 
-  /** Close facets and submenus on a click outside them, or on Escape. */
+  /**
+   * Finds the open filter menus and submenus. The listeners below close them on a click outside, or on
+   * Escape.
+   */
   const openMenus = () =>
     /** @type {NodeListOf<HTMLDetailsElement>} */ (
       document.querySelectorAll(

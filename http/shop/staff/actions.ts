@@ -28,7 +28,7 @@ export function parseNewName(raw: string | undefined): string {
 
 /**
  * Returns whether an API key is still valid although the person who created it was removed or is no longer an
- * owner. That person may still know its secret.
+ * owner. That person may still know the key's secret.
  */
 export function isOrphaned({ people, apiKeys }: AppContext, key: ApiKey): boolean {
   return key.byPerson !== undefined && people.find(key.byPerson)?.role !== 'owner' && !apiKeys.isExpired(key)
@@ -73,8 +73,9 @@ export async function verifyPassword(
   message: string,
 ): Promise<Person> {
   const { node, people, attempts, clientIps, auth } = shop
-  // Count failed attempts under the key `staff EMAIL`. Without the prefix, logging in to a shopper's account
-  // with the same address would reset the count.
+  // Count failed attempts under the key `staff EMAIL`. The prefix separates this count from that of a
+  // shopper's account with the same address. Otherwise an attacker could register such an account, and reset
+  // the count by logging in to it.
   return await attempts.withPassword(`staff ${email}`, clientIps.of(context), 'unauthorized', async () => {
     const person = people.findByEmail(email)
     // Hash the password even for an unknown address, so that the response time doesn't reveal which addresses

@@ -129,7 +129,7 @@ const editor = new Editor({
           lengthMax: 60,
           hint: t('Shown in the change history.'),
         }),
-    // Don't offer the role `owner` unless the key already has it, because `operator` has the same
+    // Offer the role `owner` only if the key already has it. New keys use `operator`, which has the same
     // permissions.
     role: input.radios(
       t('Role'),

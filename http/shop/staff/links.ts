@@ -105,9 +105,9 @@ export async function deliverInvitation(
   sendEmail: boolean,
 ): Promise<InvitationLink> {
   const expiresAt = person.invitation?.expiresAt ?? shop.people.now()
-  // Unless the admin's URL is configured, build the link from the origin of the page that sent this request.
-  // The admin may be served at a separate address (`--admin-http`), whose public form only the owner's
-  // browser knows.
+  // If no admin URL is configured, build the link from the origin of the admin page that sent this request.
+  // The admin may be served on its own port (`--admin-http`), and this node doesn't know under which public
+  // address. Only the inviter's browser does.
   const isFromPage = context.req.header('sec-fetch-site') === 'same-origin'
   const origin = isFromPage ? URL.parse(context.req.header('origin') ?? '')?.origin : undefined
   const url = createUrl(shop, shop.hosts.adminUrl ?? origin ?? shop.shopUrl, person, expiresAt)
@@ -129,8 +129,9 @@ export async function sendResetLink(shop: AppContext, email: string): Promise<vo
   const person = people.findByEmail(email)
   const counter = getResetCounter(shop)
   if (person === null || person.passwordHash === null) return
-  // Count e-mails per person and `version`. The version changes when a link is used or invalidated, so links
-  // that no longer work don't count toward the limit.
+  // Count reset e-mails per person and per `version` of that person's record. The version changes when a link
+  // is used or invalidated, which resets the count. So links that were used or invalidated don't count toward
+  // the limit.
   const key = `${person.id} ${person.version}`
   if (counter.count(key) >= resetMailsPerHourMax) return
   counter.increment(key)

@@ -60,15 +60,16 @@ export async function enter(
   // Ignore a failure to end the previous session, such as from a full disk, so that operators can still log
   // in to fix the problem.
   await shop.auth.staffSessions.end(shop.auth.readStaffToken(context)).catch(ignoreExpected)
-  // Record a first use of the new session. That adds it to the list of sessions, so an owner can end it even
-  // if it never opens a page.
+  // Mark the new session as used right away. A session appears in the list of sessions only once it is used,
+  // and an owner must be able to end it even if it never opens a page.
   shop.auth.staffSessions.use(context, token)
   return seeOther(shop, location, shop.auth.createAdminCookie(context, adminCookie, token))
 }
 
 /**
  * Starts the session of a person who has passed every login factor.
- * @throws `forbidden` for anybody but an owner after a restore, until an owner has confirmed the staff list
+ * @throws `forbidden` if the shop was restored from a backup and no owner has confirmed the staff list yet.
+ * Owners can always log in.
  */
 async function admit(request: AppRequest, person: Person, next: string | undefined): Promise<Response> {
   const { people, auth } = request.shop
@@ -171,7 +172,10 @@ function tokenView({ shop }: AppRequest, typed: FormValues, message: Content): V
   return narrowView(t('Log in to admin'), body)
 }
 
-/** Renders the login page below `message`. It asks for the admin token as long as the shop has no people. */
+/**
+ * Renders the login page, with `message` above the form. While no staff accounts exist, it asks for the admin
+ * token instead of an e-mail address and password.
+ */
 export function loginView(request: AppRequest, typed: FormValues, message: Content): View {
   const isForToken = typed['with'] === 'token' || request.shop.people.list().length === 0
   return isForToken ? tokenView(request, typed, message) : passwordForm.show(request, typed, message)

@@ -6,8 +6,8 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { isOrphaned } from './actions.ts'
 
 /**
- * Renders what an owner should do about staff: create the first owner, review a restored list, or replace
- * keys.
+ * Renders warnings about staff matters that need an owner's action: creating the first owner account,
+ * confirming the staff list after a restore, or replacing a former owner's API keys.
  */
 export function staffNotices({ shop, staff }: AdminVisit): Html[] {
   if (!hasPermission(staff, 'system')) return []

@@ -26,11 +26,11 @@ export const challengePath = '/admin/login/challenge'
 const challengeLifetimeMs = 5 * minuteMs
 const passkeysMax = 5
 /**
- * Enough for an RSA key of 4,096 bits, and for the credential ids of common authenticators. In base64url
- * characters.
+ * The length limit of a passkey's public key and of its credential id, in base64url characters. It is enough
+ * for an RSA key of 4,096 bits, and for the ids of common authenticators.
  */
 const keyLengthMax = 800
-/** EdDSA, ES256 and RS256, as COSE numbers them. */
+/** The accepted signature algorithms, by their COSE identifiers: EdDSA, ES256 and RS256. */
 const algorithms = [-8, -7, -257]
 
 const challengeSchema = z.object({ atMs: z.number() })
@@ -67,8 +67,8 @@ function readChallenge({ staffTokens, node }: AppContext, clientData: string): n
 }
 
 /**
- * Returns the origins at which passkeys work: the admin's URL, unless it is an IP address or insecure, and
- * localhost.
+ * Returns the origins at which passkeys work. These are the admin's URL if it uses HTTPS and a domain name,
+ * and localhost if the admin's URL or this request uses it.
  */
 function listOrigins({ shop, context }: AppRequest): URL[] {
   const configured = new URL(shop.adminUrl)
@@ -199,8 +199,9 @@ export async function verifyPasskey(
   })
   return await shop.people.changeOwn(person, ({ passkeys, challengeAtMs }) => {
     if (atMs <= challengeAtMs) throw notAccepted()
-    // Add a random `loginId`, so that every login writes a different value. A write of a setting's current
-    // value always succeeds, so two nodes could otherwise both accept the same passkey response.
+    // Add a random `loginId`, so that no two logins write the same value. A write that leaves a setting
+    // unchanged skips the conflict check. Without the id, two nodes could both accept the same passkey
+    // response, since the second write would change nothing.
     const used = { challengeAtMs: atMs, loginId: randomUUID() }
     return { ...used, passkeys: passkeys.map((one) => (one.id === id ? { ...one, counter } : one)) }
   })

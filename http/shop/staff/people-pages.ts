@@ -82,8 +82,8 @@ function subpageView(title: string, body: Content): View {
 }
 
 /**
- * Renders a new invitation's link, and e-mails it if requested. No other page shows the link, so only the
- * inviter has seen it, and the invitation is canceled if the inviter loses access.
+ * Renders a new invitation's link, and e-mails it if requested. No other page shows the link, so among staff
+ * only the inviter has seen it. That is why the invitation is canceled if the inviter loses access.
  */
 async function linkView(visit: AdminVisit, person: Person, sendEmail: boolean): Promise<View> {
   const { url, emailed } = await deliverInvitation(visit, person, sendEmail)

@@ -35,7 +35,10 @@ import { endSessions, sessionsTable } from './sessions.ts'
 
 type OwnVisit = AdminVisit & { readonly person: Person; readonly loggedInAtMs: number }
 
-/** Returns the request with its person, or null for the admin token and API keys. */
+/**
+ * Adds the logged-in person to the request. Returns null if the session was started with the admin token or
+ * an API key, which belong to no person.
+ */
 function toOwnVisit(visit: AdminVisit): OwnVisit | null {
   const session = findSession(visit)
   return session?.person ? { ...visit, ...session, person: session.person } : null
@@ -163,8 +166,8 @@ export const profilePages = [
         <p>${text}</p>`,
     )
   }),
-  // Only an owner may change their own name. Change histories show only the name, so anybody who could choose
-  // theirs could pose as somebody else.
+  // Only an owner may change their own name. The change histories of orders and products identify staff only
+  // by name, so a staff member who could rename themselves could pose as a colleague.
   action(
     'name',
     ['name'],
@@ -175,7 +178,8 @@ export const profilePages = [
     { isSensitive: true },
   ),
   action('password', ['current', 'password'], async ({ current, password }, visit) => {
-    // Entering the current password counts as the recent login that a sensitive change requires.
+    // This action is not declared `isSensitive`, which would ask for a recent login first. It verifies the
+    // current password itself instead, and then marks the change as sensitive.
     await verifyPassword(visit, { email: visit.person.email, password: current }, t('the password is wrong'))
     markSensitive(visit)
     const passwordHash = await hashNewPassword(visit.shop, password, visit.person)

@@ -23,7 +23,8 @@ export const sessionsPath = '/admin/staff/sessions'
 export function sessionsTable(visit: AdminVisit, sessions: readonly ListedSession[], action: string): Html {
   const { shop } = visit
   const current = findSession(visit)?.id
-  // Sessions are timed by cluster time, which stops while the cluster is down. Add this offset to show dates.
+  // Session times are in cluster time, a clock that stops while the cluster is down and so can lag behind the
+  // calendar. This offset converts them to calendar time for display.
   const offsetMs = shop.node.clusterTime.calendarMs() - shop.node.clusterTime.nowMs()
   const time = (atMs: number) => relativeTime(shop, new Date(atMs + offsetMs).toISOString())
   const rows = sessions.map(({ id, staff, address, browser, loggedInAtMs, usedAtMs }) => [

@@ -139,7 +139,8 @@ export async function importTheme(
     throw new SoukError('forbidden', 'only an owner may import snippets')
   if (withSnippets && !dryRun) requireFreshLogin(visit)
   const files = await unzip(bytes)
-  // Only a browser can turn an SVG logo into the PNG that the shop needs. Import the rest of the theme.
+  // Skip SVG logos with a warning, and import the rest of the theme. The shop needs a PNG, and only the
+  // browser script on the logo upload page can convert an SVG.
   const svgLogos = ['logo.svg', 'logo-dark.svg'].filter((path) => files.delete(path))
   const { brand, fields } = parseThemeFiles(files)
   const [snippets] = archivedSnippets.list(shop)

@@ -34,7 +34,10 @@ function toEditor(staff: Staff) {
   }
 }
 
-/** Returns the unpublished changes, the theme with them, and the revision to publish or discard. */
+/**
+ * Returns the theme's unpublished `changes`, the `theme` with those changes applied, and the draft's
+ * `revision`, which publishing and discarding can check.
+ */
 export function readDraft(shop: AppContext) {
   return shop.node.themes.readDraft()
 }

@@ -44,8 +44,8 @@ async function historyTable(shop: AppContext, items: readonly CatalogHistoryEntr
 }
 
 /**
- * Renders the button that restores the product to this entry's version. `current` is null for a deleted
- * product.
+ * Renders the button that restores the product to this entry's version. `current` is the product's current
+ * catalog version, or null if it was deleted.
  */
 function restoreForm(shop: AppContext, entry: CatalogHistoryEntry, current: number | null): Html | '' {
   const { handle, version } = entry
@@ -64,8 +64,8 @@ function historySection(content: Html): Html {
 }
 
 /**
- * Renders a product's recent history. Only voters store it, so without a reachable voter this shows a notice
- * instead of failing the page.
+ * Renders a product's recent change history. Only voters store the history, so if no voter is reachable, this
+ * shows a message instead of failing the whole page.
  */
 export async function productHistory(shop: AppContext, handle: Handle, current: number | null) {
   try {

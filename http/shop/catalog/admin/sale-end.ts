@@ -25,7 +25,7 @@ export function readSaleEnd(
     : { error: t('The last day of the sale has passed.') }
 }
 
-/** Returns when a sale starts whose first day, in the shop's time zone, is `firstDay`. */
+/** Returns the instant at which a sale starts: the beginning of `firstDay` in the shop's time zone. */
 export function readSaleStart(
   { i18n }: AppContext,
   firstDay: string,

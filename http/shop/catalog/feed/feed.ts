@@ -51,8 +51,8 @@ function respond(shop: AppContext, context: Context): Response {
 }
 
 /**
- * The route of the product feed. Its rate limit counts downloads instead of measuring their time, because the
- * feed is streamed after the handler has returned.
+ * The route of the product feed. It is rate-limited by the number of downloads. The usual limit on handler
+ * time would not work, because the feed is streamed after the handler has returned.
  */
 export const productFeed = publicFile(
   feedPath,

@@ -21,7 +21,10 @@ export type Chunk = {
 }
 
 const options = { level: 3, finishFlush: constants.Z_SYNC_FLUSH }
-/** The magic number and the method deflate. There are no flags, no time and no operating system. */
+/**
+ * The gzip header: the magic number and the compression method (deflate), with no flags, no timestamp and an
+ * unknown operating system.
+ */
 const header = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff)
 const emptyFinalBlock = Uint8Array.of(3, 0)
 /**

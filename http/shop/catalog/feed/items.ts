@@ -107,7 +107,8 @@ function renderOffer({ node }: SharedContext, variant: Variant): string {
 
 /**
  * Renders the period of a sale that has an end. Google fetches the feed only daily, so it must know the end
- * in advance. The product's last change serves as the start, because the sale had begun by then.
+ * in advance. Google also requires a start, which isn't stored. The time of the product's last change is
+ * used, because the sale was already running then.
  */
 function renderSalePeriod({ updatedAt }: Product, variant: Variant): string {
   if (variant.saleEndsAt === null || findFormerPrice(variant) === null) return ''

@@ -27,7 +27,7 @@ const readLength = { product: 500, variant: 100 }
  * so adding a product doesn't shift the boundaries of all later segments.
  */
 const productsPerBoundary = 128
-/** The reader may decompress this many chunks in one step. */
+/** A download yields to the event loop after this many chunks, because it may have to decompress each. */
 const chunksPerStep = 8
 /**
  * The estimated memory of a segment's read set (the record of the data that it was rendered from): a fixed
@@ -61,7 +61,10 @@ function readProducts({ node: { catalog } }: AppContext, after: string) {
   return { active: products.filter(({ status }) => status === 'active'), last }
 }
 
-/** Joins the next items, up to the length of a step. Returns an empty text after the last. */
+/**
+ * Takes items from the iterator and joins them, until the text reaches `stepLengthMax`. Returns an empty
+ * string when no items are left.
+ */
 function takeStep(items: Iterator<string>): string {
   let text = ''
   while (text.length < stepLengthMax) {

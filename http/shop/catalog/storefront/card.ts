@@ -38,8 +38,8 @@ function colors(i18n: I18n, { options, variants }: Product): Html | '' {
 }
 
 /**
- * Returns the URL of the photo that catalog.js shows when the mouse hovers over a card. It is the product's
- * next photo, or null if that photo belongs to a different variant.
+ * Returns the URL of the photo that catalog.js shows when the mouse hovers over a card: the product's next
+ * photo after the card's own. Returns null if there is none, or if that photo belongs to a different variant.
  */
 function findSecondPhoto({ product, otherVariants = [], image: shown }: ListedProduct): string | null {
   const { images, variants } = product

@@ -29,8 +29,8 @@ const hues = toColorsByWord({
   '#dccbad': 'beige beis',
 })
 /**
- * Specific shades, which take precedence over a basic color in the same name: "navy blue" is navy. Phrases
- * are written as one word.
+ * Specific shades, which take precedence over a basic color in the same name: "navy blue" is navy. A name of
+ * several words is listed without spaces, such as `royalblue`.
  */
 const shades = toColorsByWord({
   '#1c2748': 'navy marine marino marina midnight nachtblau bleunuit blunotte',
@@ -108,8 +108,8 @@ function findPartColors(part: string): string[] {
 }
 
 /**
- * Returns the one or two colors that a name such as `Navy Blue` or `Black/White` stands for. None if a part
- * is unknown.
+ * Returns the one or two hex colors that a name such as `Navy Blue` or `Black/White` stands for. Returns an
+ * empty list if any part of the name is unknown.
  */
 export function findColors(name: string): string[] {
   const parts = fold(normalize(name)).split(separators).map(findPartColors)

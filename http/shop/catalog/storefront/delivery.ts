@@ -57,7 +57,10 @@ export function stockNote(shop: SharedContext, variant: Variant): Html | '' {
     : ''
 }
 
-/** Renders the delivery time and free shipping of a stored variant, unless it is sold out. */
+/**
+ * Renders the notes about a variant's delivery time and free shipping, unless it is sold out. Pass the
+ * variant as it is stored, without tax added to its price.
+ */
 export function deliveryNotes(shop: SharedContext, variant: Variant): Html | '' {
   if (shop.node.stock.isSoldOut(variant.id)) return ''
   const texts = describeDelivery(shop, variant, findBackorderDate(shop, variant) !== null)

@@ -69,8 +69,8 @@ function filterLink({ path, filter }: FacetPanel, change: FormValues, label: str
   const isCurrent = Object.entries(change).every(([name, value]) => (filter[name] ?? '') === value)
   const none = Object.fromEntries(Object.keys(change).map((name) => [name, '']))
   const href = path + toQueryString({ ...filter, ...(isCurrent ? none : change) })
-  // Mark all filter links as `nofollow`, except links to the whole catalog or a whole category, which search
-  // engines should index.
+  // Mark the link as `nofollow`, unless it leads to the whole catalog or a whole category. Those are the only
+  // filtered lists that search engines should index.
   const isIndexed = /^\/products(\?category=[^&]*)?$/.test(href)
   return html`<a
     href="${href}"

@@ -86,8 +86,9 @@ function openZoom(index) {
   const frames = findPhotos().map((link) => {
     const { alt, dataset, src } = /** @type {HTMLImageElement} */ (link.querySelector('img'))
     const image = Object.assign(new Image(), { loading: 'lazy', alt })
-    // Use the photo's full-size URL, unless the page's image failed to load. A failed image has lost its
-    // `data-placeholder` attribute and has the placeholder as its `src`, so show that.
+    // Show the full-size photo, unless the page's smaller version failed to load. In that case its
+    // `data-placeholder` attribute is gone and its `src` is already the placeholder image, which is then
+    // shown here too.
     image.src = dataset.placeholder === undefined ? src : link.href
     const frame = document.createElement('div')
     frame.append(image)
@@ -120,8 +121,8 @@ dialog.addEventListener('close', () => {
 /** @param {KeyboardEvent | MouseEvent} event */
 const hasModifier = (event) => event.ctrlKey || event.metaKey || event.shiftKey || event.altKey
 
-// Handle clicks on gallery links in the capture phase, so that they are prevented before choices.js treats
-// them as a navigation.
+// Handle clicks on gallery links in the capture phase. `preventDefault` then runs before the click listener
+// in choices.js, which would otherwise treat the click as a page navigation.
 addEventListener(
   'click',
   (event) => {

@@ -45,9 +45,9 @@ function hasUniqueOptions({ options, variants }: Product): boolean {
 }
 
 /**
- * Selects a variant by filtering on one option after another. An option value counts as available if some
- * variant combines it with the values chosen for the earlier options, and as sold out if all of those
- * variants are.
+ * Selects a variant by filtering on one option after another, such as color and then size. Once Blue is
+ * chosen, the size M is available if there is a Blue/M variant. It is sold out if all Blue/M variants are
+ * sold out.
  */
 function choose(
   { options, variants }: Product,

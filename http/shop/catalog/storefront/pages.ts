@@ -38,8 +38,8 @@ import { listShippingLink } from './price-notes.ts'
 import { productPage } from './product-page.ts'
 
 /**
- * How many cards at the top of a list load their photos first. It is one row on a phone, which every screen
- * shows without scrolling.
+ * How many cards at the top of a list load their photos with high priority. Two cards are one row on a phone,
+ * and are visible without scrolling on any screen.
  */
 const topCardsCount = 2
 

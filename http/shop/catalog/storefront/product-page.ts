@@ -39,7 +39,10 @@ import { toStructuredData } from './structured-data.ts'
  */
 const buttonsMax = 16
 
-/** Returns why a choice can't be bought, or null. */
+/**
+ * Returns the label that says why an option value can't be bought (unavailable or sold out), or null if it
+ * can.
+ */
 function describeObstacle(i18n: I18n, { isAvailable, isSoldOut }: OptionValue): string | null {
   if (!isAvailable) return i18n.t('product.missing')
   return isSoldOut ? i18n.t('product.soldOut') : null
@@ -110,8 +113,10 @@ function variantChoice(
 
 /**
  * Renders the add-to-cart form. With JavaScript, changing an option updates the price and image at once.
- * Without it, a button does, and the server resolves the variant on submit. The form has no idempotency key,
- * because all visitors get the same page: `cart.js` adds one, or else the server derives it from a cookie.
+ * Without JavaScript, the shopper presses a button to update them.
+ *
+ * The form has no idempotency key, because all visitors get the same cached page. `cart.js` adds a key, or
+ * else the server derives one from a cookie.
  */
 function buyForm(
   shop: SharedContext,
@@ -264,8 +269,9 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
 }
 
 /**
- * Resolves the options of an add-to-cart form to a variant. If none matches or it is sold out, returns
- * instead the URL of the product page, which says so.
+ * Resolves the options chosen in an add-to-cart form, and returns the form's `fields` with the variant's id
+ * added. If no variant matches, or the variant is sold out, it returns the URL of the product `page` instead,
+ * which explains the problem.
  * @throws `not-found`
  */
 export function resolveVariant(

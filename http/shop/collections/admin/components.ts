@@ -1,4 +1,4 @@
-/** What the pages for collections share. */
+/** Paths and page parts that the admin's collection pages share. */
 
 import { html } from 'hono/html'
 import { collectionPath } from '#http/core/paths.ts'

@@ -57,7 +57,10 @@ function readValues(typed: FormValues, name: string): string[] {
   return [...new Set(values.filter((value) => value !== ''))]
 }
 
-/** Returns the input of a condition, with a control for each value and at least one empty control. */
+/**
+ * Returns the form input for one condition of a collection's filter, such as its categories. It has a text
+ * box for each value, and at least one empty box for another value.
+ */
 function conditionInput(label: string, known: readonly FacetCount[]): Input<string[]> {
   const suggestions = known.map(({ name }) => name)
   return new Input<string[]>({
@@ -131,8 +134,8 @@ function listTypes(): Choice[] {
 }
 
 /**
- * The admin pages that add, edit and delete a collection. A new one takes the filters of the product list
- * from the query.
+ * The admin pages that add, edit and delete a collection. The form for a new collection is prefilled from the
+ * URL's query, so that staff can save the product list's current filters as a collection.
  */
 export const collectionFormPages = editPages({
   route: {

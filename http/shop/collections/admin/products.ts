@@ -42,8 +42,8 @@ const pageLength = 50
 const foundPageLength = 20
 
 /**
- * The page's state in the URL: the search text, the cursor of the search results, and the page number of the
- * chosen products, starting at 1.
+ * The page's state in the URL: the search text, the cursor of the search results, and the page number (from
+ * 1) of the products already in the collection.
  */
 type Place = ReturnType<typeof readPlace>
 

@@ -35,16 +35,19 @@ export function toTile(collection: Collection, products: ProductPage): Tile {
 }
 
 /**
- * Caches each collection's tile. The catalog's own cache of product lists is too small to hold the lists of a
- * whole page of large collections.
+ * Caches each collection's tile (its link and image on `/collections`). Finding the image takes a product
+ * search. The general cache of search results is too small to hold those of a whole page of large
+ * collections.
  */
 const knownTiles = new WeakMap<Collection, Tile & { readonly changeCount: number }>()
 
 /**
- * Reads a tile's image, and records the read, so that a cached page is invalidated when the image changes.
- * The read has no version, so every request for the cached page runs `prepareTiles` and then compares the
- * images. It looks the collection up by handle, because a node may parse an unchanged record into a new
- * object.
+ * Returns a collection's tile image, and registers it as a dependency of the page being rendered. A cached
+ * page is then rendered again when the image changes.
+ *
+ * The image has no version number to compare. So on every request for the cached page, `prepareTiles`
+ * refreshes the tiles, and the images themselves are compared. The collection is looked up by handle, because
+ * an unchanged collection may have been parsed into a new object.
  */
 const readTileImage = trackReads({
   version: () => null,
@@ -65,8 +68,8 @@ function loadTile({ catalog, search }: SharedContext['node'], collection: Collec
 }
 
 /**
- * Returns a collection's most recently loaded tile. During an import, the tile may lag behind the catalog,
- * but it is no older than the request.
+ * Returns a collection's tile, as `prepareTiles` refreshed it at the start of this request. The catalog may
+ * have changed again since, such as during an import, but the tile is not reloaded for that.
  */
 function getTile(node: SharedContext['node'], collection: Collection): Tile {
   if (collection.image !== null) return { collection, image: collection.image }

@@ -162,8 +162,8 @@ const hints = {
 function brandInputs(input: InputTypes, visit: AdminVisit) {
   const text = (label: string, options: InputOptions) =>
     input.text(label, { ...options, marker: '' }).default('')
-  // Hide an input from a role that may not change it, but still parse it. A submitted change then reaches
-  // `writeBrand`, which rejects it, instead of being ignored silently.
+  // Hide an input from a role that may not change it, but still parse it. If such a user submits a changed
+  // value anyway, `writeBrand` rejects it with an error, which is better than ignoring it silently.
   const restrict = <Value>(one: Input<Value>) =>
     isLimited(visit.staff) ? new Input<Value>({ ...one.definition, render: () => '' }) : one
   const footer = input.group({

@@ -56,7 +56,7 @@ const groupTitles: { readonly [group in TextGroup]: string } = {
 
 type Text = { readonly key: string; readonly builtIn: string; readonly own: string | undefined }
 
-/** Returns the texts that a staff member may change. */
+/** Returns the storefront texts, such as button labels, that this staff member's role may override. */
 function listTexts({ shop, staff }: AdminVisit): Text[] {
   const own: { readonly [key: string]: string | undefined } = shop.node.themes.readBrand().value.texts ?? {}
   return Object.entries(getBuiltInMessages(shop.branding.brand.locale))

@@ -60,7 +60,10 @@ export function describeUploaded(count: number): string {
   return count === 1 ? getScriptTexts().uploadedOne : getScriptTexts(count).uploadedMany
 }
 
-/** Returns the texts of the script, which fills in their placeholders. */
+/**
+ * Returns the translated messages that images.js shows. Their placeholders, such as `{count}`, are left for
+ * the script to fill in, unless `count` is given.
+ */
 function getScriptTexts(count: number | string = '{count}') {
   return {
     offline: t('Could not connect to the server.'),

@@ -21,7 +21,8 @@
     const fresh = /** @type {FormWith<'revision'>} */ (page.querySelector('form#theme-form'))
     form.elements.revision?.remove()
     form.prepend(fresh.elements.revision)
-    // Take over the form's new URL, because a newly added section gets its own URL when it is first saved.
+    // Adopt the form action from the saved page, and show it in the address bar. It changes when a new
+    // section is saved for the first time, from the "add" URL to the section's own.
     form.setAttribute('action', fresh.getAttribute('action') ?? '')
     history.replaceState(null, '', new URL(form.action).pathname)
     publish?.setAttribute('value', page.querySelector('button[name=publish]')?.value ?? '')

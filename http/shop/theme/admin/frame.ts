@@ -24,7 +24,7 @@ export const editorScript = defineAsset(
   new URL('./autosave.js', import.meta.url),
 )
 
-/** The page that edits the folding rows of product pages. */
+/** The admin page that edits the collapsible rows below a product's description, such as a size guide. */
 export const productRowsPath = '/admin/theme/product'
 const formId = 'theme-form'
 
@@ -172,7 +172,10 @@ export function editorView(visit: AdminVisit, tab: Tab, content: Content, path =
   }
 }
 
-/** Returns the layout of a form in a tab. `intro` stands between its message and the form. */
+/**
+ * Returns the page layout for a form in one of the theme editor's tabs. `intro` is shown above the form,
+ * below any success or error message.
+ */
 export function editorForm(
   visit: AdminVisit,
   tab: Tab,
@@ -189,9 +192,11 @@ export function editorForm(
 }
 
 /**
- * Saves a form to the draft by calling `save`, which returns the path of the form's page. If staff pressed
- * "Publish", it then publishes the draft, unless somebody else has changed the draft since the page was
- * loaded. Returns the URL to redirect to, or a page with the error.
+ * Saves a form to the theme's unpublished draft by calling `save`, which returns the path of the form's page.
+ * Returns the URL to redirect to, or a page with the error.
+ *
+ * If staff pressed "Publish", it also publishes the draft. That fails if somebody else has changed the draft
+ * since the page was loaded, so that staff never publish changes that they haven't seen.
  */
 export async function saveDraft(
   submit: AdminVisit & { readonly typed: FormValues },

@@ -14,7 +14,7 @@ import { themeLimits } from '#node/shop/theme/schema/theme.ts'
 import { lengthsMax } from '#util/content-fields.ts'
 
 const targetsId = 'link-targets'
-/** The empty rows of a list. A script adds more. */
+/** How many empty rows a list of links offers for new entries. With JavaScript, staff can add more. */
 const blankRows = 2
 
 /** A page that a link can lead to. Its input shows `name` instead of `href`. */
@@ -180,7 +180,8 @@ function renderTree({ typed, errors = {} }: FormState, name: string, { itemsMax,
 }
 
 /**
- * Returns the input of a menu with two levels. A row with a checked box belongs to the last row without one.
+ * Returns the form input for a menu with two levels, edited as a flat list of rows. A row whose checkbox is
+ * checked is a child of the nearest unchecked row above it.
  */
 export function treeInput(shop: SharedContext, tree: Tree): Input<Item[]> {
   const names = createLinkNames(shop)

@@ -19,9 +19,9 @@ const path = '/admin/menus'
 const menuFields = ['announcement', 'menu', 'footerColumns', 'socialLinks'] as const
 
 /**
- * Returns an input for a list of rows with an "automatic" checkbox. Its value is null while the box is
- * checked. The hidden rows are prefilled with the `automatic` items, so staff who uncheck the box start from
- * what the shop shows.
+ * Wraps the input for a list of rows with an "automatic" checkbox. While the box is checked, the rows are
+ * hidden and the value is null. The hidden rows are prefilled with the `automatic` items, so that staff who
+ * uncheck the box start from what the shop currently shows.
  */
 function orAutomatic<Item>(
   input: InputTypes,

@@ -1,4 +1,7 @@
-/** The form for the folding rows of product pages. */
+/**
+ * The form for the collapsible rows below a product's description. Each row shows a content page, such as a
+ * size guide.
+ */
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
@@ -42,7 +45,7 @@ async function findExamplePath({ node }: AppContext): Promise<string> {
   return json === undefined ? '/products' : productPath((JSON.parse(json) as Product).handle)
 }
 
-/** The admin page that edits the folding rows. */
+/** The admin page that edits the collapsible rows of product pages. */
 export const productRowPages = editPages({
   route: { path, read: 'catalog:read', write: 'catalog:write' },
   noun: msg('folding rows'),

@@ -130,8 +130,8 @@ function moveSection(visit: AdminVisit): Promise<View | Response> {
 }
 
 /**
- * Returns a new, empty section. Its type comes from the query. If somebody deleted the section being edited,
- * the type comes from the start of that section's id.
+ * Returns a new, empty section of the type given in the query. If somebody deleted the section that staff
+ * were editing, the URL has only its id, such as `banner-2`. The type is then taken from that id.
  */
 function createEmpty({ context }: AdminVisit): Section {
   const named = context.req.query('type') ?? context.req.param('id')?.replace(/-\d+$/, '') ?? ''

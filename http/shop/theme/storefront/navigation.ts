@@ -41,8 +41,8 @@ function listCollectionLinks({ node }: SharedContext): Link[] {
 }
 
 /**
- * Returns the menu of a theme that has none of its own. Many collections go into a submenu, so that the
- * header keeps to one row.
+ * Returns the header's default menu, for a theme that defines none. If there are many collections, it shows
+ * the first three and a submenu, so that the header fits in one row.
  */
 export function createMenu(shop: SharedContext): (Link & { links: Link[] })[] {
   const { i18n } = shop
@@ -59,7 +59,10 @@ export function createMenu(shop: SharedContext): (Link & { links: Link[] })[] {
   }))
 }
 
-/** Returns the footer's columns of a theme that has none of its own. The legal pages stay in the last row. */
+/**
+ * Returns the footer's default columns, for a theme that defines none. They omit the legal pages, which are
+ * linked in the footer's last row.
+ */
 export function createFooterColumns(shop: SharedContext): { label: string; links: Link[] }[] {
   const { node, i18n, branding } = shop
   const legal = new Set(legalPageKinds.map((kind) => node.content.findLegalPage(kind)?.name))

@@ -19,7 +19,9 @@ import { defaultTheme, type Theme } from '#node/shop/theme/schema/theme.ts'
 import { SoukError } from '#util/errors.ts'
 import { heroSection, isList, renderSections } from './sections.ts'
 
-/** The query parameters that make `/` the product list. */
+/**
+ * If a request for `/` has any of these query parameters, it gets the product list instead of the home page.
+ */
 const listParameters = [...Object.keys(productsQuery.shape), 'from', 'to']
 
 /** Returns the sections of the content page `name`, or of the home page for null. */
@@ -92,8 +94,8 @@ function contentPage({ shop, params }: SharedVisit): View {
 }
 
 /**
- * Waits for the product lists to be built, but only if the page has a product or collection section. So a
- * legal text is served immediately after a node starts.
+ * Waits until the search index can list products, but only if the page has a product or collection section.
+ * Other pages, such as legal texts, can then be served immediately after a node starts.
  */
 function prepareLists({ shop, params: { name = '' } }: SharedVisit): Promise<void> | null {
   return getSections(shop.branding.theme, name).some(isList) ? shop.node.search.preparingLists('') : null

@@ -34,7 +34,8 @@ const blankTexts = {
 export type ProductTexts = Readonly<typeof blankTexts>
 
 /**
- * The inputs of a new variant. `name` is empty unless the variant has a title other than its option values.
+ * The initial input values of a new variant. `name` is a custom title, and is empty if the variant's title is
+ * derived from its option values.
  */
 const blankVariantTexts = {
   name: '',

@@ -24,15 +24,15 @@ import { toPatch, type PatchResult } from './patch.ts'
 import { applySteps, type StepResult } from './steps.ts'
 import { readSubmission } from './submission.ts'
 
-/** The stored product that a form was loaded from. */
+/** The stored product that a product form was loaded from, against which staff's edits are detected. */
 export type Source = {
   /** The stored fields that the form's edits are relative to. Null for an empty form. */
   readonly base: ProductFields | null
-  /** The unedited form of `base`. */
+  /** `base` converted to the form's state, before any edits. */
   readonly stored: Draft
-  /** The catalog version of `base`, unless the form creates a product. */
+  /** The catalog version of `base`, or null if the form creates a new product. */
   readonly version: number | null
-  /** The product that a new one is a duplicate of. */
+  /** If the form duplicates a product, the handle of the original. */
   readonly copyOf: Handle | null
 }
 
@@ -132,8 +132,9 @@ const retriesMax = 3
 const entriesMax = 200
 
 /**
- * Returns the product's latest version that differs from `version` only by changes of the background job that
- * copies remote images. Returns `version` itself if the next change was any other edit.
+ * Returns the newest version of the product that has no edits since `version`, apart from image URLs
+ * rewritten by the job that copies remote images into the shop. For example, if versions 6 and 7 are by that
+ * job and 8 is by staff, it returns 7 for version 5.
  */
 async function skipImageCopies(shop: AppContext, handle: Handle, version: number): Promise<number> {
   const { items } = await shop.node.catalog.history({ handle, limit: entriesMax })
@@ -148,8 +149,9 @@ async function skipImageCopies(shop: AppContext, handle: Handle, version: number
  * Commits a form's change. The command id is derived from the form and its idempotency key, so submitting the
  * form twice applies it once.
  *
- * If the product was changed only by the job that copies remote images, the save is retried against the newer
- * version. That is safe, because the catalog replaces the URLs of copied images in every later change.
+ * A background job copies remote images into the shop and rewrites their URLs in products. If only that job
+ * changed the product while staff were editing, the save is retried against the newer version. The form's old
+ * image URLs can't undo the job's work, because the catalog replaces them in every later change.
  */
 export async function save(
   { shop, staff }: AdminVisit,

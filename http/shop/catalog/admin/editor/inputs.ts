@@ -30,8 +30,8 @@ export type FormContent = {
 export type Section = Required<FormContent> & VariantPage & { shop: AppContext; action: string }
 
 /**
- * Renders a field of the draft. The browser requires none by default, because the server validates the whole
- * draft.
+ * Renders a labeled input of the product form, with its error. By default the input is not marked as
+ * required, because the server validates the whole form.
  */
 export function draftField(
   errors: Errors,

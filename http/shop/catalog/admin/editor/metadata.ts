@@ -12,8 +12,8 @@ import {
 } from '#util/metadata.ts'
 
 /**
- * Quotes a key or value as a JSON string if it would otherwise be misread, such as when it has a line break
- * or surrounding spaces.
+ * Returns a key or value as it is, or as a JSON string if it would be misread without quotes, such as when it
+ * has a line break or surrounding spaces.
  */
 function quote(text: string, isKey: boolean): string {
   return /^["\s]|\s$|\p{Cc}/u.test(text) || (isKey && text.includes(':')) ? JSON.stringify(text) : text

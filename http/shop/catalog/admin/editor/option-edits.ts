@@ -198,8 +198,8 @@ export function applyOptionEdits(draft: Draft, locale: string): Edited | { reado
 }
 
 /**
- * Returns the combinations of option values that have no variant, or none if the product could not hold them
- * all.
+ * Returns the combinations of option values that have no variant. Returns an empty list if adding them all
+ * would exceed the limit of variants per product.
  */
 export function findMissingCombinations({ options, variants }: Draft): string[][] {
   const count = options.reduce((product, { values }) => product * values.length, 1)

@@ -167,8 +167,9 @@ function toFailedState({ source, draft }: Editing, error: SoukError): FormState 
 }
 
 /**
- * Returns the form to show after a concurrent edit, with a table of the differences. The form is now based on
- * the `saved` product, so saving again overwrites the other person's changes.
+ * Returns the form to show after somebody else saved the product in the meantime, with a table of the
+ * differences. The returned form is based on their version (`saved`), so saving it again overwrites their
+ * changes.
  */
 function toConflictState(shop: AppContext, draft: Draft, saved: Product, own: ProductFields): FormState {
   const rows = describeChanges(shop.i18n, diffProducts(saved, own))
@@ -294,9 +295,9 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
     throw new SoukError('not-found', t('this version of the product is no longer available'))
   const { handle: _handle, catalogVersion: _version, updatedAt: _updatedAt, ...fields } = earlier
   const ifMatch = form['version'] === undefined ? 'none' : parseVersion(form['version'])
-  // Restore a variant's scheduled sale only if it has not started yet, and otherwise set it to null
-  // explicitly. Omitting the field would retain the product's current scheduled sale, and restoring a past
-  // start date would start that sale again.
+  // Restore a variant's scheduled sale only if its start is still in the future, because a past start date
+  // would start the sale again. In every other case, set the field to null. Omitting it would leave the
+  // product's current scheduled sale in place.
   const variants = (fields satisfies ProductFields).variants.map(({ scheduledSale: sale, ...variant }) => {
     const isAhead = sale !== undefined && Date.parse(sale.startsAt) > shop.node.clusterTime.calendarMs()
     return { ...variant, scheduledSale: isAhead ? sale : null }

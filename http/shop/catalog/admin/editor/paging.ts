@@ -6,7 +6,10 @@ import type { Draft, VariantDraft } from './draft.ts'
 /** The most variants on one page of the form. */
 export const pageLength = 50
 
-/** A variant and its index in the draft, which its input names carry. */
+/**
+ * A variant with its index in `draft.variants`. The names of the variant's inputs end in that index, as in
+ * `sku.3`.
+ */
 export type Row = readonly [index: number, variant: VariantDraft]
 
 function splitWords(text: string): string[] {

@@ -138,7 +138,7 @@ function convertAttributes({ currency, errors, storedById }: Conversion, [index,
 
 /**
  * Returns the `saleEndsAt` part of a variant's patch, if staff edited the sale's last day. If they edited
- * only the price, the patch repeats the existing end, so that the sale keeps it.
+ * only the price, the patch repeats the existing end date, so that the price change doesn't clear it.
  */
 function convertSaleEnd(conversion: Conversion, [index, variant]: Row, patch: VariantPatch): VariantPatch {
   const { shop, errors, storedById, baseById } = conversion

@@ -93,8 +93,8 @@ export function applySteps(submitted: Draft, form: FormValues, currency: AmountF
   const changed = editMatching(submitted, form)
   const edited = applyOptionEdits(applyOptionButton(changed ?? submitted, step), currency.locale)
   if ('errors' in edited) {
-    // Compute the errors again without the button's move. The form is shown again as it was submitted, so the
-    // errors must refer to the inputs at their original positions.
+    // The pressed button may have moved an option or a value. Validate again without that move, because the
+    // form is shown again as it was submitted, and each error must appear at its input's original position.
     const unmoved = applyOptionEdits(submitted, currency.locale)
     return failed('errors' in unmoved ? unmoved.errors : edited.errors)
   }

@@ -1,7 +1,7 @@
 /**
- * Rebuilds a draft from a submitted form. The hidden input `state` lists the options and all variants as they
- * were rendered, each variant as its id and its differences from the stored one. The visible inputs are
- * applied on top of that.
+ * Rebuilds the product form's state (the draft) from a submitted form. The form shows only one page of
+ * variants, so the hidden input `state` carries the options and all variants. It stores each variant as its
+ * id and its unsaved edits. The visible inputs are applied on top of that state.
  */
 
 import { z } from 'zod'
@@ -26,9 +26,9 @@ import {
   type VariantTexts,
 } from './draft.ts'
 
-/** The longest filter. */
+/** The length limit of the text by which staff filter the variants. */
 export const filterLengthMax = 100
-/** The choice of an image input that leaves the image as it is. */
+/** The value of a variant's image dropdown that leaves the image unchanged. */
 export const keepImage = 'keep'
 
 const checkboxes = new Set<keyof VariantTexts>(['taxable', 'requiresShipping', 'remove'])
@@ -46,7 +46,10 @@ const stateSchema = z.object({
   page: z.int(),
 })
 
-/** Returns the value of the input `state`. `stored` is the unedited draft. */
+/**
+ * Serializes the draft's options, variants, filter and page for the form's hidden `state` input. Variants are
+ * encoded as their differences from `stored`, the unedited draft.
+ */
 export function encodeState(draft: Draft, stored: Draft): string {
   const byId = indexBy(stored.variants, 'id')
   const variants = draft.variants.map((variant) => {
@@ -109,8 +112,8 @@ function readVariant(form: FormValues, index: number, rendered: VariantDraft, dr
     return value === (before ?? '') ? before : value || null
   })
   const variant = { ...rendered, values }
-  // Find out whether this variant was on the submitted page by checking its `position` input. A missing
-  // checkbox can't tell, because browsers also omit unchecked boxes.
+  // Browsers omit unchecked boxes from a form, so a missing checkbox means "unchecked" only if this variant
+  // was on the submitted page. Its `position` input is always sent in that case.
   const wasShown = form[`position.${index}`] !== undefined
   for (const name of variantInputs) {
     const typed = form[`${name}.${index}`]

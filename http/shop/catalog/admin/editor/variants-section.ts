@@ -75,9 +75,9 @@ function checkbox([index, variant]: Row, name: keyof VariantTexts, label: string
 }
 
 /**
- * Returns a hint that explains why shoppers see a lower compare-at price than the saved one, or none at all
- * (the EU's 30-day rule). Returns an empty string if they see it unchanged, or if staff have edited the
- * prices.
+ * Returns a hint that explains why the EU's 30-day rule makes shoppers see a lower compare-at price than the
+ * saved one, or none at all. Returns an empty string if shoppers see the saved compare-at price, or if the
+ * form has unsaved edits to this variant's prices.
  */
 function explainPriorPrice({ shop, source }: List, { id, price, compareAtPrice }: VariantDraft): string {
   const index = source.stored.variants.findIndex((stored) => stored.id === id)

@@ -23,8 +23,9 @@ import { countDocuments, getCurrentMonth } from './summary.ts'
  */
 export const archivedDocumentsMax = 200_000
 /**
- * The maximum number of concurrent archive downloads. Each download puts one PDF at a time into the rendering
- * queue for staff, so a request for a single PDF waits behind at most this many.
+ * The maximum number of concurrent archive downloads. Downloads share a PDF rendering queue with staff who
+ * open a single PDF. Each download queues one PDF at a time, so those staff wait behind at most this many
+ * archive PDFs.
  */
 const downloadsMax = 2
 const retryDelayMs = 1_000

@@ -38,7 +38,7 @@ export function resolveQuery(shop: AppContext, { month, year, asOf: chosen }: Mo
   const to = toStartOfDay(`${addMonths(last, 1)}-01`, timeZone)
   const day = chosen ?? toLastDay(to, timeZone)
   const today = getToday(shop)
-  // Today's balances have no cutoff time. They then also include changes that carry a future date, because a
+  // For today, set no cutoff time. The balances then include changes that are dated in the future because a
   // server's clock ran ahead.
   const [asOf, before] = day < today ? [day, toStartOfDay(day, timeZone, 1)] : [today, endOfTime]
   return { period, from, to, asOf, before }

@@ -39,8 +39,8 @@ export type ReadForm = {
   readonly rows: readonly number[]
   readonly errors: Errors
   /**
-   * The errors in the customer's details always count. The errors in the address count only if the order is
-   * delivered.
+   * Errors in the customer's details always prevent saving. Errors in the address prevent saving only if the
+   * order needs delivery.
    */
   readonly customerErrors: Errors
   readonly addressErrors: Errors
@@ -112,9 +112,9 @@ export function createValues(shop: AppContext, { kind, order }: Task, contact: C
 }
 
 /**
- * When staff add a variant to an exchange, returns the form value that marks one unit of the same product as
- * returned. Returns no value if such a unit is already marked. For example, adding the shirt in size L
- * selects the ordered shirt in size M for return.
+ * Preselects the item to return when staff add a variant to an exchange. For example, adding the shirt in
+ * size L selects the ordered shirt in size M for return. Returns the form value to set, or `{}` if the order
+ * has no such product to exchange, or a unit of it is already selected.
  */
 function prefillExchange({ node }: AppContext, order: OrderRecord, typed: FormValues, variant: VariantId) {
   const toHandle = (id: VariantId) => node.catalog.variant(id)?.handle

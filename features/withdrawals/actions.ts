@@ -35,8 +35,8 @@ export function findOrderNumber(typed: string): string | null {
 }
 
 /**
- * Records a withdrawal. Submitting the same statement with the same idempotency `key` again returns the same
- * withdrawal.
+ * Records a withdrawal: a consumer's notice that they withdraw from a purchase. Submitting the same statement
+ * with the same idempotency `key` again returns the same withdrawal.
  * @throws `too-many-requests`, and the errors of `WithdrawalService.receive`
  */
 export async function submitWithdrawal(

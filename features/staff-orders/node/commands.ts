@@ -104,8 +104,9 @@ function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: 
     order.id,
     discounts.get(code.code)!.isOncePerCustomer ? toCustomer(tables, order) : null,
   )
-  // Count the use against the customer's e-mail address at once. For a shopper's order, that waits for
-  // payment or shipment, because the address is unverified. Here, staff have entered the address.
+  // Confirm the use at once, so that it counts against the customer's e-mail address. A shopper's own order
+  // is confirmed only when it is paid or shipped, because shoppers can enter any address. Here, staff have
+  // entered the address.
   discounts.confirm(order.id)
 }
 

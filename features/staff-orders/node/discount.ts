@@ -53,7 +53,7 @@ export function findInheritedCode(tables: OrderRows, subject: Subject): AppliedD
 
 /**
  * Returns `code` with `excluded` set to the draft's variants that the code does not cover. If the order
- * already has the code, a line that keeps its price stays covered or excluded as it was when ordered. Only
+ * already has the code, the decision made at checkout still holds for each line that keeps its price. The
  * other lines are checked against the current catalog.
  */
 export function limitCode(
@@ -68,8 +68,8 @@ export function limitCode(
   for (const { variant, origin, taken } of held === null ? [] : parts)
     if (taken > 0 && keepsPrice(tables, variant, base!.lines[origin]!))
       agreed.getOrInsert(variant, covered.has(origin))
-  // If the shop's own tax was deducted from the order's prices, as for an export, don't pass those prices on.
-  // They are below the catalog's, so `listExcluded` would mistake the items for reduced ones.
+  // An export order may have had the shop's home tax deducted from its prices. Don't pass such prices to
+  // `listExcluded`. They are below the catalog's prices, so it would mistake the items for sale items.
   const isComparable = base?.quote?.isHomeTaxDeducted !== true
   const added = parts.flatMap(({ variant, unitPrice }) =>
     agreed.has(variant) ? [] : { variant, unitPrice: isComparable ? unitPrice : undefined },
@@ -126,10 +126,12 @@ export function divideDiscount(
   const value = computeCodeValue(read, holder ?? undefined, code.value, before, [...own, ...beside])
   const rest = Math.max(0, value - sumGiven(beside))
   const precedents = pricesIncludeTax || base === null ? null : [before, listAgreed(read, base)]
-  // In two cases, leave the shares of the other lines as they are, and give the draft the rest. With a
-  // percentage code, dividing again would only move rounding cents, which is not worth reissuing another
-  // order's invoice. And release 1.0.0-rc.2 could give more than a code's fixed amount, which is not taken
-  // back.
+  // Normally, the code's value is divided anew among all lines. With `isFixed`, the lines outside the draft
+  // keep their shares, and the draft gets the rest. There are two such cases:
+  // - The code is a percentage. Dividing anew would only move rounding cents, which is not worth reissuing
+  //   another order's invoice.
+  // - The orders already got more than the code's amount, as release 1.0.0-rc.2 allowed. The excess is not
+  //   taken back.
   const isFixed = code.value.type === 'percent' || sumGiven(before) > code.value.amount
   const shares =
     isFixed && beside.length > 0

@@ -39,8 +39,9 @@ export const draftSchema = z.object({
         /** Defaults to the metadata of the continued `line`. Null removes the metadata. */
         metadata: metadataSchema.nullable().optional(),
         /**
-         * The index of the order's edited or returned line that this line continues, possibly with another
-         * variant. Defaults to a line with the same variant, or else with the same product.
+         * The index of the existing order's line that this line continues, that is, whose units it takes
+         * over, possibly with another variant. Defaults to a line with the same variant, or else with the
+         * same product.
          */
         line: z.int().min(0).optional(),
       }),
@@ -85,8 +86,8 @@ export const previewSchema = z.object({
   /** For each line, the index of the existing order's line that it continues, or -1 for a new line. */
   origins: z.array(z.int()),
   /**
-   * `quote` has everything that the order would ever have been charged. `current` is what remains of that
-   * after the order's credits.
+   * `quote` has all charges of the order, including those for items that were credited later. `current` has
+   * the amounts that remain after the credits.
    */
   quote: quoteSchema,
   current: quoteSchema,

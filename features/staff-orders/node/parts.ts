@@ -51,7 +51,7 @@ const sumUnits = (claims: readonly Claim[]): number => sumBy(claims, ({ units })
 
 const unclaimed = { origin: -1, taken: 0, staying: 0, given: 0, reduction: 0 }
 
-/** Returns whether a variant is a size or color of a line's product. */
+/** Returns whether `variant` belongs to the same product as an order line. */
 function isSameProduct({ variants }: Catalog, variant: VariantId, line: Line): boolean {
   const wanted = variants.get(variant)
   const old = variants.get(line.variant)
@@ -242,8 +242,8 @@ function claimDropped(tables: OrderRows, draft: Draft, order: OrderRecord, claim
   const after = { ...getOrderAtRevision(order, last + 1), lineMetadata }
   const old = getCurrent(before)
   const lines = draft.lines.map((one, row) => ({ ...one, quantity: one.quantity - sumUnits(claims[row]!) }))
-  // Restore at most the reductions that the previous edit actually removed. A reduction that only moved to
-  // another line is still in the order, and must not be given twice.
+  // Restore at most the price reductions by staff that the previous edit removed. A reduction that only moved
+  // to another line is still in the order, and must not be given twice.
   let lost = Math.max(0, sumReductions(before) - sumReductions(after))
   return claimUnits(tables, { lines }, before, countDropped(tables, before, after)).map((own) =>
     own.map(({ origin, units }) => {

@@ -345,8 +345,8 @@ export function priceDraft(
 
 /**
  * Returns an exchange's quote, reduced by the amount that earlier refunds have cut from the `credit` for the
- * returned items. For example, after a $5 goodwill refund, returning a $30 shirt credits only $25. The $30
- * replacement then gets $5 off, so that an even exchange still costs nothing.
+ * returned items. For example, an order has only a $30 shirt, and got a $5 goodwill refund. Returning the
+ * shirt then credits only $25. The $30 replacement gets $5 off, so that an even exchange still costs nothing.
  */
 export function deductShortfall(totals: Quote, credit: Credit): Quote {
   const goods = restate(totals, { lines: totals.lines, shipping: [] })

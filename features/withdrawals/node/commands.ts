@@ -11,7 +11,10 @@ import type { LogIndex, OrderId } from '#util/ids.ts'
 import { statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
 import type { WithdrawalRow, WithdrawalRows } from './withdrawals-table.ts'
 
-/** The most receipts of each kind that one address gets in a day. */
+/**
+ * The maximum number of receipts (confirmation e-mails) of each kind that one e-mail address gets in 24
+ * hours.
+ */
 const dailyReceiptsMax = { full: 5, short: 2 } as const
 /**
  * The maximum number of short receipts per hour, across all addresses. A short receipt goes to an address
@@ -145,9 +148,11 @@ export const updateWithdrawal = command('withdrawal.update', {
     if (isResolved !== undefined && isResolved !== (before.resolvedAtMs !== null))
       after = { ...after, resolvedAtMs: isResolved ? Math.floor(atMs) : null }
     if (after !== before) rows.withdrawals.update(after)
-    // Update the hold on both the old and the new order. Both changes get the same log index, so a node that
-    // pages through changed orders by log index may skip one. That is harmless, because nodes read those
-    // pages only to update carts, and a hold affects no cart.
+    // Update the hold on both the old and the new order.
+    //
+    // Both orders then change at the same log index. Other nodes fetch changed orders in pages by log index,
+    // so they may miss one of the two. That is harmless: they use those pages only to update carts, and a
+    // hold affects no cart.
     for (const linked of new Set([before.order, after.order])) holdWithdrawn(rows, linked, index)
     return succeeded(null)
   },

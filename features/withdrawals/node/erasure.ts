@@ -16,8 +16,8 @@ export const withdrawalsOfPerson = query('withdrawals-of-person', {
 })
 
 /**
- * Erases the statements of withdrawals. Their ids are added to the record of erased orders, so that the
- * statements are erased again after a restore from an older backup.
+ * Erases the statements (the text that consumers typed) of withdrawals. It also adds their ids to the list of
+ * erased orders, which is used to erase them again after a restore from an older backup.
  */
 export const eraseWithdrawals = command('withdrawals.erase', {
   level: 1,

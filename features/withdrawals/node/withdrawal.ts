@@ -5,8 +5,8 @@ import { orderIdSchema, text } from '#util/id-schemas.ts'
 export const statementLengthsMax = { name: 200, email: 254, order: 200, items: 2_000 } as const
 
 /**
- * A withdrawal's id. It has the same format as an order id, so that the record of erasures can hold both in
- * one list.
+ * A withdrawal's id. It has the same format as an order id, so that erased withdrawals can be stored in the
+ * list of erased orders.
  */
 export const withdrawalIdSchema = text().regex(/^o[0-9a-f]{32}$/)
 

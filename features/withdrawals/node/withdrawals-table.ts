@@ -128,8 +128,8 @@ export class WithdrawalTable {
   }
 
   /**
-   * Returns a sorted page of the ids of the withdrawals with this e-mail address. They are typed as
-   * `OrderId`, because the record of erasures stores them with order ids.
+   * Returns a sorted page of the ids of the withdrawals with this e-mail address. The ids are typed as
+   * `OrderId`, because an erasure adds them to the list of erased orders.
    */
   listIdsByEmail(emailKey: string, afterId: string, limit: number): OrderId[] {
     const sql = 'SELECT id FROM withdrawals WHERE email_key = ? AND id > ? ORDER BY id LIMIT ?'
@@ -159,8 +159,8 @@ export class WithdrawalTable {
   }
 
   /**
-   * Erases a withdrawal's statement, and ignores an unknown id. If the linked order's erasure is pending, the
-   * statement stays until that erasure deletes both.
+   * Erases a withdrawal's statement, and ignores an unknown id. If the linked order is waiting to be erased
+   * once it closes, the statement stays, and is erased together with that order.
    */
   erase(id: string): void {
     const sql = `${erase} WHERE id = ? AND NOT EXISTS (SELECT 1

@@ -104,7 +104,8 @@ export class WithdrawalService {
   }
 
   /**
-   * Returns a page of withdrawals. A stale read needs no quorum, and may lack the newest.
+   * Returns a page of withdrawals. With `stale`, the read needs no quorum, and may miss the newest
+   * withdrawals.
    * @throws `no-primary`, or `invalid-request` for an unknown cursor
    */
   async list(wanted: WithdrawalQuery, { stale = false } = {}): Promise<WithdrawalPage> {

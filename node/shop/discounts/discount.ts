@@ -106,7 +106,10 @@ export function findDiscountErrors(fields: DiscountFields): FieldError[] {
 }
 
 export const discountSchema = discountFieldsSchema.extend({
-  /** The log index of its creation. It tells the discount apart from a deleted one with the same code. */
+  /**
+   * The log index at which the discount was created. It tells the discount apart from a deleted discount with
+   * the same code.
+   */
   id: z.int(),
   /** The log index of the last change by staff. */
   revision: z.int(),
@@ -123,7 +126,7 @@ export type Discount = z.infer<typeof discountSchema>
 export const appliedDiscountSchema = discountSchema
   .pick({ id: true, code: true, value: true, collections: true, excludesReduced: true, isAutomatic: true })
   .extend({
-    /** The variants of the order that it does not cover. */
+    /** The variants of the order that the discount does not cover. */
     excluded: z.array(variantIdSchema).optional(),
   })
 /** A discount whose conditions an order meets. */

@@ -26,8 +26,8 @@ export type DiscountRows = AccountRows & { readonly discounts: DiscountTable }
 export type Customer = { readonly user: UserId; readonly email?: string | undefined }
 
 /**
- * The name of the `settings` row that tells every node whether the shop has any discount code. The generic
- * command `records.write` accepts no name with a dot, so it can't overwrite this row.
+ * The name of the `settings` row that tells every node whether the shop has any code that shoppers can enter.
+ * The generic command `records.write` accepts no name with a dot, so it can't overwrite this row.
  */
 const hasAnySetting = 'discounts.exist'
 
@@ -169,9 +169,11 @@ export class DiscountTable {
 
   /**
    * Returns whether a paid or shipped order has used a once-per-customer discount with the customer's e-mail
-   * address. It checks the address entered, the address of the customer's account, and the account that has
-   * the address entered. Unpaid orders don't count, because anybody could otherwise use up a stranger's
-   * discount by entering their address.
+   * address. Three things are looked up: the address in `email`, the address of the account `user`, and the
+   * account that is registered with `email`.
+   *
+   * Unpaid orders don't count, because anybody could otherwise use up a stranger's discount by entering the
+   * stranger's address.
    */
   hasEmailUsed({ id }: Key, { user, email }: Customer): boolean {
     const own = this.#connection.one<{ email: string }>(

@@ -63,7 +63,8 @@ export class DiscountService {
   }
 
   /**
-   * Returns whether the shop has a code. It reads the local replica, which normally lags by under a second.
+   * Returns whether the shop has any code that shoppers can enter. It reads the local replica, which normally
+   * lags by under a second.
    */
   hasAny(): boolean {
     return this.#context.shop.discounts.hasAny()
@@ -90,8 +91,10 @@ export class DiscountService {
 
   /**
    * Returns the discount if the user can use it now, and otherwise the reason. The read may be stale, because
-   * the state machine checks the code again when it places the order. Uses by e-mail address are checked only
-   * then, because this query would let anybody find out whether an address has ordered.
+   * the state machine checks the code again when it places the order.
+   *
+   * Earlier uses with the same e-mail address are checked only when the order is placed. Checking them here
+   * would let anybody find out whether an address has ordered.
    * @throws `no-primary` if no voter responds
    */
   async check(code: string, subtotal: number, user: UserId): Promise<AppliedDiscount | DiscountRefusal> {

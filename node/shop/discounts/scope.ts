@@ -52,8 +52,8 @@ function isInAny({ records }: ScopeRows, product: Product, collections: readonly
 }
 
 /**
- * Returns the variants of the lines that a discount does not cover. A line is reduced if it costs less than
- * its variant's regular price.
+ * Returns the variants of the lines that a discount does not cover. With `excludesReduced`, that includes
+ * each line that costs less than its variant's regular price.
  */
 export function listExcluded(
   rows: ScopeRows,

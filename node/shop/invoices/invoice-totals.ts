@@ -39,8 +39,8 @@ function getShipping(document: Document, deducted: readonly Document[], rate: st
 
 /**
  * For a reversal (the credit note that withdraws a whole invoice), returns the invoice's earlier credit
- * notes. The reversal prints the invoice's full shipping, so any shipping that they already credited must be
- * deducted.
+ * notes. The reversal prints the invoice's full shipping, so the shipping in those credit notes must be
+ * deducted from it.
  */
 function listDeducted(connection: Connection, { isReversal, order, corrects }: Document): Document[] {
   if (isReversal === undefined) return []

@@ -32,7 +32,10 @@ export const invoiceSchema = z.object({
    * replace it.
    */
   isReversal: z.literal(true).optional(),
-  /** Set on a credit note that repeats, for a replacement invoice, a credit note of the withdrawn invoice. */
+  /**
+   * Set on a credit note that was issued again because its invoice was replaced. It has the same content as a
+   * credit note of the withdrawn invoice, but corrects the new invoice.
+   */
   isRepeat: z.literal(true).optional(),
   /** For a replacement invoice: the number of the withdrawn invoice. */
   replaces: text().optional(),
@@ -118,8 +121,9 @@ export const invoiceSchema = z.object({
   /**
    * The amount that belongs to no line and is not shipping.
    *
-   * In a credit note, it is the amount credited beyond the lines and shipping. For example, after a $5
-   * goodwill credit, the credit note for a returned $30 shirt has a $30 line and an adjustment of −$5.
+   * In a credit note, it is the amount credited beyond the lines and shipping. For example, an order has only
+   * a $30 shirt, and got a $5 goodwill credit. The credit note for returning the shirt then has a $30 line
+   * and an adjustment of −$5.
    *
    * In an invoice, it is the restocking fees minus the credits that were not for specific items.
    */

@@ -28,8 +28,9 @@ export const invoiceEventTypes = ['invoice.issued'] as const
  */
 const numberingName = 'invoices.numbering'
 /**
- * How many hex digits of the timeline's id go into the name of a series after a restore. With eight, the
- * chance that two restores of one backup get the same series is one in four billion.
+ * How many hex digits of the timeline's id go into the name of a number series, as in `INV-3FA85F64`. Each
+ * restore begins a timeline with a random id. With eight digits, the chance that two restores of one backup
+ * get the same series is one in four billion.
  */
 const seriesDigits = 8
 /** A page ends at this size. It leaves space in one RPC response for the document that crosses the limit. */

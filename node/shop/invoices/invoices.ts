@@ -119,8 +119,8 @@ export class InvoiceService {
   }
 
   /**
-   * Returns an order's invoice and credit notes, in the order of issue. A stale read needs no quorum, and may
-   * lack the newest.
+   * Returns an order's invoice and credit notes, in the order of issue. With `stale`, the read needs no
+   * quorum, and may miss the newest documents.
    * @throws `no-primary`
    */
   async listOfOrder(order: OrderId, { stale = false } = {}): Promise<InvoiceHead[]> {

@@ -39,7 +39,10 @@ function findStart(month: string, timeZone: string): string {
   return start.toInstant().toString({ fractionalSecondDigits: 3 })
 }
 
-/** Returns, as JSON, the pairs of a period and a time zone whose documents are dated in a month or a year. */
+/**
+ * Returns, as JSON, the `[period, time zone]` keys of the rows in `invoice_totals` whose documents are dated
+ * in a month or a year.
+ */
 function findPeriods(reader: Reader, monthOrYear: string): string {
   const [first, last] = toMonths(monthOrYear)
   const { from } = getWidestRange(first)

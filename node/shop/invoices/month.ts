@@ -31,8 +31,8 @@ const rateShape = {
 
 const amountsSchema = z.object({
   /**
-   * Net amounts. `sales` sums invoices, and `refunds` credit notes. `reissues` instead sums the documents
-   * that withdraw an invoice or replace it.
+   * Net amounts. `reissues` sums the documents that withdraw an invoice or replace it. `sales` sums all other
+   * invoices, and `refunds` all other credit notes.
    */
   sales: z.int(),
   refunds: z.int(),

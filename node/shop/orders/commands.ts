@@ -43,8 +43,9 @@ export const placeOrder = command('order.place', {
   result: placeResult,
   apply(rows: OrderRows, { intent }, position) {
     const outcome = applyOrderPlace(rows, intent, position)
-    // Complete a free order that needs no parcel at once. The exception is an order that takes tracked stock
-    // or a limited code: it stays open, so that it still counts toward its shopper's limits on unpaid orders.
+    // Mark a free order that needs no parcel as `shipped` at once. The exception is an order that takes
+    // tracked stock, or uses a discount code with limited uses. That order stays open, so that it still
+    // counts toward its shopper's limits on unpaid orders.
     if (
       outcome.result.ok &&
       outcome.result.value.requiresShipping === false &&
@@ -57,10 +58,11 @@ export const placeOrder = command('order.place', {
 })
 
 /**
- * Refuses an order without putting the whole cart into the log. The intent has only the item that is already
- * sold, repriced or unavailable. If the state machine finds nothing wrong with that item, it stores nothing,
- * and the result is null. With `hasFailed`, placing the order threw an exception, and it is refused without
- * any item.
+ * Refuses an order without putting the whole cart into the log. `intent` (the order request) has only the
+ * item that is already sold, repriced or unavailable. If the state machine finds nothing wrong with that
+ * item, it stores nothing, and the result is null.
+ *
+ * `hasFailed` means that placing the order threw an exception. The order is then refused without any item.
  */
 export const refuseOrder = command('order.refuse', {
   level: 1,
@@ -82,8 +84,8 @@ export const markLateRefusal = command('order.refused-late', {
 })
 
 /**
- * Keeps a command's deduplication record small: stores only the order id and its revision, and rebuilds the
- * result from those on a retry.
+ * Keeps the result that is stored for retries of a command small. Only the order's id and revision are
+ * stored, and a retry rebuilds the order from them.
  */
 export const resultByReference = {
   result: orderRecordSchema,
@@ -158,8 +160,8 @@ export const expireOrder = command('order.expire', {
 })
 
 /**
- * Issues an order's invoice on request. That is needed before the order is paid or shipped, or if the shop
- * has no seller details, because no invoice is then issued automatically.
+ * Issues an order's invoice on request. Invoices are issued automatically only when an order is paid or
+ * shipped, and only if the shop has seller details. This command covers the other cases.
  */
 export const invoiceOrder = command('order.invoice', {
   level: 1,
@@ -179,7 +181,7 @@ export const reissueOrderInvoice = command('order.reissue-invoice', {
   audit: (rows, { order }) => watchOrder(rows, order, 'invoiced'),
 })
 
-/** Ends the review of an order from before a restore or recovery. */
+/** Releases one order from the review that follows a restore or recovery, after staff have checked it. */
 export const releaseOrder = command('order.release', {
   level: 1,
   body: releaseBody,

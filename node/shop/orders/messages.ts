@@ -29,7 +29,9 @@ const orderRequestSchema = z.object({
   /** Set if the voters have just confirmed that no variant is sold out. */
   isStockConfirmed: z.literal(true).optional(),
 })
-/** A checkout request as its home server gets it. */
+/**
+ * A checkout request as it is sent to the user's home server, which is the node that serves the user's cart.
+ */
 export type RoutedOrderRequest = z.infer<typeof orderRequestSchema>
 
 /** Places an order at the user's home server. */

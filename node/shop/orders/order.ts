@@ -119,7 +119,7 @@ export const openOrdersSchema = z.enum([
   'shipped-unpaid',
   'unresolved',
 ])
-/** A filter on open orders by whether they await payment. */
+/** A filter for orders that need attention. */
 export type OpenOrders = z.infer<typeof openOrdersSchema>
 
 /**
@@ -512,7 +512,7 @@ export const orderUpdateSchema = z.object({
   reason: text().nullable(),
   tags: z.array(tagSchema),
 })
-/** An order's latest status. Members pull these to update their carts. */
+/** An order's latest status. Every node fetches these from the voters, to update its carts. */
 export type OrderUpdate = z.infer<typeof orderUpdateSchema>
 
 /**

@@ -57,8 +57,8 @@ import { startIndexing } from './search/indexing.ts'
 import { needsConsentToCancel } from './shipments/fulfillment.ts'
 
 /**
- * How many orders are remembered with the last revision that listeners were notified of. That cache prevents
- * duplicate notifications.
+ * The size of the cache that holds, for each order, the last revision that listeners were notified of. The
+ * cache prevents duplicate notifications.
  */
 const notifiedOrdersMax = 10_000
 
@@ -165,9 +165,13 @@ export class OrderService {
     else this.#context.logger.warn({ order: intent.id }, 'skipping an invalid order intent in a cart')
   }
 
-  /** Returns the user's pending intents from the outbox and the cart, one per order. */
+  /**
+   * Returns the user's order requests (intents) that are not committed yet, one per order. They come from
+   * this node's outbox and from the user's cart.
+   */
   #pendingIntents(user: UserId): OrderIntent[] {
-    // After a login the cart also holds the guest's intents, which now belong to the account.
+    // Set `user` on each order request (intent) in the cart. After a login, the cart also has the requests
+    // that the shopper made as a guest, which now belong to the account.
     const inCart = (this.#carts.peek(user)?.pendingIntents() ?? [])
       .flatMap((intent) => validateIntent(intent) ?? [])
       .map((intent) => ({ ...intent, user }))
@@ -202,8 +206,8 @@ export class OrderService {
   async #placeAtHome(user: UserId, request: RoutedOrderRequest): Promise<PlaceOrderResult> {
     const found = await this.#checkout.checkOut(user, request)
     if (!isSameRequest(found.bodyHash, request)) throw keyReused()
-    // Flush the sale to disk, or a crash could bring the sold entries back. A full disk does not fail the
-    // order.
+    // Flush the list of sold cart entries to disk. Otherwise the purchased items could reappear in the cart
+    // after a crash. A full disk does not fail the order.
     await this.#carts.sold.flush().catch((error: unknown) => {
       if (!isDiskFull(error)) rethrowAfterSideEffect('the order was sent to the log', error)
     })
@@ -223,7 +227,8 @@ export class OrderService {
   }
 
   /**
-   * Returns an order. With `user`, it also finds a pending order in that user's server set.
+   * Returns an order. With `user`, it also finds an order that is not committed yet, by asking the nodes that
+   * store that user's cart.
    * @throws `not-found`
    */
   async get(id: OrderId, user?: UserId): Promise<OrderReadResult> {
@@ -263,12 +268,14 @@ export class OrderService {
   async cancel(user: UserId, id: OrderId): Promise<OrderRecord> {
     const { order: before } = await this.get(id, user)
     if (before.user !== user) throw new SoukError('not-found', 'there is no such order')
-    // Refuse here, without proposing the command. The log would store the refusal under the fixed command id
-    // below, and repeat it even after staff have released the order from review.
+    // After a restore, a shopper can't cancel an order until staff have reviewed it. Refuse that here,
+    // without proposing the command. The log would store the refusal under the fixed command id below, and
+    // repeat it even after the review.
     if (isInReview(before) && isOpenStatus(before.status))
       throw new SoukError('conflict', inReviewProblem, { status: before.status })
     // Derive the command id from the order, so that the log deduplicates retries. Include the number of
-    // reopenings, so that a reopened order can be canceled again.
+    // reopenings and canceled shipments, because after either the shopper may cancel again, and must not get
+    // the earlier result.
     const reopenings = before.history.filter(
       ({ status }) => status === 'reopened' || status === 'shipment-cancelled',
     ).length

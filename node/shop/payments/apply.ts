@@ -55,7 +55,7 @@ export type RefundRequest = Omit<
 
 const disputedProblem =
   'the payment is disputed, and the bank may return it; send no money until the dispute is decided'
-/** The most expired and failed sessions that an order keeps. */
+/** The maximum number of expired and failed payment sessions that are stored per order. */
 const endedSessionsMax = 5
 
 /** Creates the history entry for a payment, refund or chargeback that the provider has reported. */
@@ -84,9 +84,9 @@ export function store(
 }
 
 /**
- * Returns whether staff may already have recorded by hand the refund or chargeback that a provider now
- * reports. If they did not use the provider's id, only they can tell. A chargeback by staff matches whatever
- * its amount, because they may have included the fee.
+ * Returns whether a refund or chargeback that a provider reports may duplicate one that staff recorded by
+ * hand. Unless staff used the provider's id, only they can tell for sure. A refund by staff matches if it has
+ * the same amount. A chargeback by staff matches whatever its amount, because they may have included the fee.
  */
 function mayBeDuplicate(order: OrderRecord, entry: HistoryEntry): boolean {
   if (entry.wasPending || (entry.status !== 'refunded' && entry.status !== 'refund-requested')) return false
@@ -102,9 +102,9 @@ function mayBeDuplicate(order: OrderRecord, entry: HistoryEntry): boolean {
 /**
  * Appends an entry that the provider has reported to an order's history.
  *
- * After a restore, and until the shop has read all the provider's events again, the entry may be one that was
- * already handled in the lost data. An order from before the restore then goes back into review, even if
- * staff have released it, so that no e-mail or document is sent twice.
+ * After a restore, the shop reads the provider's events again, and may find some that were already handled in
+ * the lost data. During that time, a reported entry puts an order from before the restore back into review,
+ * even if staff have released it. That way no e-mail or document is sent twice.
  */
 export function appendReport(
   tables: PaymentRows,
@@ -123,8 +123,9 @@ export function appendReport(
 }
 
 /**
- * Returns whether an order still wants a payment session: the order can be paid online, and the session has
- * its current amount due and address. An unwanted session must be ended.
+ * Returns whether a payment session is still valid for its order: the order can be paid online, and the
+ * session has the order's current amount due and address. Any other session is called unwanted, and must be
+ * ended.
  */
 export function isWanted(
   session: Pick<Session, 'amount' | 'isAbandoned' | 'addressIndex'>,
@@ -139,8 +140,8 @@ export function isWanted(
 type Progress = Pick<Session | Refund, 'status' | 'turn' | 'reason'>
 
 /**
- * Returns whether a report updates a known session or refund: its status has advanced, or it is still
- * waiting, but for another party or reason.
+ * Returns whether a provider's report is newer than the stored state of a session or refund. It is if the
+ * status has advanced, or if the session or refund now waits for another party or for another reason.
  */
 function supersedes(report: Progress, known: Progress): boolean {
   if (report.status !== known.status) return isLater(report.status, known.status)
@@ -262,9 +263,9 @@ function planEntry(order: OrderRecord, refund: Refund, atMs: number): HistoryEnt
     status === 'succeeded' && request !== null ? order.history[request.entry]?.restock : undefined
   if (recorded === 'pending') return { ...entry, wasPending: true, ...omitUndefined({ restock }) }
   const { paid, refunded, refunding } = getLedger(order)
-  // Postpone booking a refund that was made at the provider if it overlaps with a pending refund of the shop.
-  // For example, $30 were paid, the shop has requested $20, and $15 are refunded in the provider's dashboard.
-  // How much of the $15 is goodwill depends on whether the $20 succeed.
+  // Don't book a refund from the provider's dashboard yet, if it and the shop's pending refunds together
+  // exceed what was paid. For example, $30 were paid, the shop has requested a $20 refund, and $15 are
+  // refunded in the dashboard. How much of the $15 is goodwill depends on whether the $20 refund succeeds.
   const isAhead = refunding > 0 && amount > paid - refunded - refunding
   return status === 'failed' || isAhead ? null : { ...entry, ...planReportedRefund(amount, order) }
 }
@@ -285,8 +286,8 @@ export function applyRefunds(
     appendReport(tables, order, entry, findSession(record, refund.payment), position)
     return { ...refund, recorded: refund.status }
   }
-  // Book failed refunds first. That makes their money due again, so a refund from the provider's dashboard
-  // then counts as paying it, and not as further goodwill.
+  // Book failed refunds first, so that the shop owes their money again. A refund that staff made in the
+  // provider's dashboard instead then settles that debt, and is not credited as additional goodwill.
   const refunds = record.refunds
     .map((refund) => (refund.status === 'failed' ? settle(refund) : refund))
     .map(settle)
@@ -348,8 +349,9 @@ export function applyRefundWithdrawal(
 }
 
 /**
- * Derives the prefix of a refund's token, which identifies the request at the provider, from its reference.
- * The entry's index in the history would not do, because a restore can make the same index occur twice.
+ * Derives the prefix of a refund's token from the refund's reference. The token identifies the request at the
+ * provider. The index of the history entry would not work as a prefix, because after a restore, the same
+ * index can be used for another refund.
  */
 function toTokenPrefix(reference: string): string {
   return `${hash('sha256', reference).slice(0, 16)}-`

@@ -18,8 +18,8 @@ import type { PaymentRows } from './payments-table.ts'
 
 type Matter = Pick<Session, 'payment' | 'amount' | 'turn' | 'reason'>
 /**
- * Returns the payment, amount and reason to show for an order in one list of the backlog, or undefined if the
- * order does not belong in that list.
+ * Returns the payment, amount and reason to show for an order in one of the lists that staff see, such as
+ * open disputes. Returns undefined if the order does not belong in that list.
  */
 type Finder = (record: PaymentRecord, order: OrderRecord) => Matter | undefined
 

@@ -29,7 +29,7 @@ const logIntervalMs = 60_000
  * glitch.
  */
 const failedTrialsMin = 2
-/** How soon a check follows a failure. */
+/** How long after a failed call the gateway is checked again. */
 const verifyAgainMs = 30_000
 /**
  * How often the primary checks the secrets of a gateway that has no event list to poll. A node also repeats a
@@ -37,8 +37,8 @@ const verifyAgainMs = 30_000
  */
 const verifyIdleMs = 5 * 60_000
 /**
- * How long a failure that affects all requests (`generalFailures`) is reported. If it persisted, the primary
- * would have hit it again by then. Other failures are reported for a day.
+ * How long a failure that affects all requests (`generalFailures`) stays reported. If the failure persists,
+ * the primary runs into it again within that time. Other failures stay reported for a day.
  */
 const generalFailureMs = 10 * 60_000
 
@@ -46,8 +46,9 @@ const generalFailureMs = 10 * 60_000
 const backoffMs = { min: 10_000, max: 10 * 60_000 }
 
 /**
- * The operations that change existing payments. They need a permit from the fence, because a cluster that a
- * restore has replaced must not touch the payments of its successor.
+ * The operations that change existing payments. Each must first ask `fence.permit` whether this cluster may
+ * still act for the shop. After a restore, the old cluster may still be running, and must not touch the new
+ * cluster's payments.
  */
 const changesOldPayments: ReadonlySet<Operation> = new Set(['create-refund', 'expire-session', 'capture'])
 
@@ -165,8 +166,8 @@ export class GatewayClient {
    */
   mayPoll(): boolean {
     const { fence, log } = this.#context
-    // Check on every call whether this cluster is a copy of the shop, which must not call providers. A new
-    // member learns that only after it has started.
+    // A copy of the shop, such as a test restore beside the live shop, must not call providers. Check
+    // that on every call, because a new member learns only after its start that it belongs to a copy.
     return !fence.isCopy() && log.mayRunUrgentJobs() && !this.#isBackingOff()
   }
 
@@ -185,8 +186,9 @@ export class GatewayClient {
   }
 
   /**
-   * Checks the secrets and the currency if they are new or in doubt, and opens a trial session after a
-   * shopper's has failed. Each check is repeated until it passes.
+   * Runs the checks that are due. It verifies the secrets and the currency if they are new, or if a call has
+   * failed. It opens a trial session if a shopper's payment session has failed. Each check is repeated until
+   * it passes.
    */
   async checkIfDue(): Promise<void> {
     const { fence, hold } = this.#context
@@ -237,9 +239,9 @@ export class GatewayClient {
   }
 
   /**
-   * Opens a trial session if one is due, to test whether the checkout works. A shopper's session may have
-   * failed because of their own input, which a trial session doesn't have. A trial also detects recovery
-   * without waiting for the next shopper.
+   * Opens a trial session if one is due, to test whether the checkout works. A failed session of a shopper
+   * proves nothing, because the shopper's input may have caused it. A trial also detects recovery without
+   * waiting for the next shopper.
    */
   async #trySessionIfDue(instance: Instance): Promise<void> {
     const { clock, random } = this.#context
@@ -319,7 +321,7 @@ export class GatewayClient {
   }
 
   /**
-   * Reads a webhook, and passes each of its notices to `handle`.
+   * Reads a webhook, and calls `handle` for each change (`Notice`) that it announces.
    * @throws `invalid-request`, `overloaded`, and what `handle` throws
    */
   async receive(webhook: Webhook, handle: (notice: Notice) => Promise<void>): Promise<void> {

@@ -103,7 +103,10 @@ export const sendRefund = command('payment.refund-send', {
   apply: applyRefundSending,
 })
 
-/** Withdraws an order's queued refunds, and all unfinished ones at the gateways that were `removed`. */
+/**
+ * Withdraws an order's refunds that were not sent to the provider yet. `removed` lists gateways that are no
+ * longer configured. Their unfinished refunds are withdrawn even if they were sent.
+ */
 export const withdrawRefunds = command('payment.refund-withdraw', {
   level: 1,
   body: z.object({

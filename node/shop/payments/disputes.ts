@@ -55,16 +55,17 @@ export type NamedDispute = Pick<Dispute, 'id' | 'payment' | 'amount'> & Partial<
  */
 const unexplainedPrefix = 'unclear-'
 /**
- * The sequence in which notices may advance a dispute's status. Notices can arrive out of order, so they
- * never move it back. `won` is last, because an appeal can turn a loss into a win.
+ * The sequence in which webhooks and provider events may advance a dispute's status. They can arrive out of
+ * order, so they never move the status back. `won` is last, because an appeal can turn a loss into a win.
  */
 const noticeStatuses: readonly Dispute['status'][] = ['open', 'lost', 'won']
 const disputedFailure = 'not sent, because a dispute may have returned this money'
 
 /**
- * Completes a provider's list of disputes with those that the shop knows of but the list lacks, for example
- * because the API key may not read disputes. Unless a notice supplies their state, they become `unclear`,
- * which holds the order and blocks refunds until staff have looked them up.
+ * Adds the disputes that the shop knows of, but that are missing from the provider's list, for example
+ * because the API key may not read disputes. Such a dispute becomes `unclear`, unless a webhook or event
+ * (`named`) supplies its state. An `unclear` dispute puts the order on hold and blocks refunds, until staff
+ * have looked it up.
  * @param listed The provider's list, or null if it can't be read.
  */
 export function addUnshown(listed: Dispute[] | null, recorded: Dispute[], named?: NamedDispute): Dispute[] {
@@ -94,9 +95,9 @@ function serialize(disputes: readonly Dispute[]): string {
 
 function mergeDispute(known: Dispute | undefined, report: Dispute): Dispute {
   if (known !== undefined && (report.updatedMs ?? Infinity) < (known.updatedMs ?? 0)) return known
-  // Keep the reversal ids that were reported earlier. A provider may stop listing a reversal with its
-  // dispute, and that money must not then be booked again as a refund. Only the status `refunded` clears
-  // these ids.
+  // Keep the ids of the dispute's reversals (the transfers back to the payer) that were reported earlier. A
+  // provider may stop listing a reversal with its dispute, and that money must not then be booked again as a
+  // refund. Only the status `refunded` clears these ids.
   const earlier = report.status === 'refunded' ? [] : (known?.reversals ?? [])
   const reversals = [...new Set([...earlier, ...(report.reversals ?? [])])].slice(0, reversalsMax)
   const before = known === undefined ? 0 : getChargedBack(known)
@@ -116,8 +117,8 @@ export function mergeDisputes(record: PaymentRecord, body: DisputesBody): Paymen
   const disputes = all.filter((dispute) => {
     const isGone = dispute.payment === body.payment && body.disputes.every(({ id }) => id !== dispute.id)
     const isExplained = isGone && dispute.status === 'unclear' && getChargedBack(dispute) === 0
-    // Drop an `unclear` dispute that is no longer reported. Also drop a reversal that was recorded as a
-    // dispute of its own, once another dispute lists it among its `reversals`.
+    // Drop an `unclear` dispute that is no longer reported, and has taken no money. Also drop a dispute whose
+    // id another dispute now lists among its `reversals`, because both describe the same money.
     return !isExplained && !isReversal({ disputes: all.filter((one) => one !== dispute) }, dispute.id)
   })
   return serialize(disputes) === serialize(record.disputes) ? null : { ...record, disputes }
@@ -153,8 +154,8 @@ function describeHold({ disputes }: PaymentRecord): string {
 
 /**
  * Returns a failure report for each unsent refund of a payment, if a dispute has since taken the payment's
- * money or may take it. Staff requested the refund without knowing that, and a provider may pay a partial
- * refund on top of a partial chargeback.
+ * money or may take it. Staff requested the refund without knowing of the dispute. Sending it could pay the
+ * customer twice, because a provider may accept a partial refund on top of a partial chargeback.
  */
 function stopRefunds(known: PaymentRecord, { disputes, refunds }: PaymentRecord, payment: string) {
   const isAtRisk = disputes.some((dispute) => {
@@ -170,8 +171,10 @@ function stopRefunds(known: PaymentRecord, { disputes, refunds }: PaymentRecord,
 
 /**
  * Records the states of disputes and books their chargebacks. The order is on hold unless all its disputes
- * are won or refunded. Returns whether anything changed. The report is ignored if the record has changed
- * since `revision`, because that other change may be newer.
+ * are won or refunded. Returns whether anything changed.
+ *
+ * The report is ignored if the order's payment record has changed since `revision`, because the record may
+ * then be newer than the report.
  */
 export function applyDisputes(
   tables: PaymentRows,

@@ -60,8 +60,9 @@ export class FailureStreaks {
   }
 
   /**
-   * Ends an operation's streak of failures. If `verify` was failing too, the provider was down, so all
-   * streaks of general failures end as well. This node may never repeat those other calls.
+   * Ends an operation's streak of failures. If `verify` was failing too, the provider was down and is now
+   * back. The streaks of general failures then end for all operations, because this node may never call some
+   * of them again.
    */
   recordSuccess(operation: Operation): void {
     const wasDown = this.#streaks.has('verify')

@@ -18,18 +18,18 @@ import { getFailure } from './port.ts'
 import { isNews, type Reconciler } from './reconciler.ts'
 
 const tickMs = 1_000
-/** The most notices that one tick asks about. */
+/** The maximum number of list items (notices) that the provider is asked about in one tick. */
 const noticesMax = 5
 const intervalMinMs = minuteMs
 const retryMinMs = 10_000
 /**
- * A provider may add a notice to its list late, so each pass starts this long before the newest known notice.
- * PayPal usually lists a dispute after four minutes, and sometimes much later.
+ * Each pass through a list starts this long before the newest item that it has seen, because a provider may
+ * add items late. PayPal usually lists a dispute after four minutes, and sometimes much later.
  */
 const overlapsMs = { events: 5 * minuteMs, changes: 3 * dayMs }
 /**
- * A notice may arrive before the provider's API shows the change, so each notice is handled a second time
- * after this delay.
+ * A provider may list an event before its API shows the change. So an event about a refund or a dispute is
+ * handled a second time after this delay.
  */
 const secondLookMs = 4 * minuteMs
 const rememberedMax = 20_000
@@ -50,8 +50,8 @@ type Position = {
   failingSinceMs: number | null
   pass: Pass | null
   /**
-   * When each notice about a payment is to be handled again. Passes overlap, so they return the same notices
-   * repeatedly.
+   * For each event (notice) about a payment that was already handled, the time of its second check, or
+   * Infinity after that check. Passes overlap, so they return the same events repeatedly.
    */
   readonly looksMs: LruMap<string, number>
 }
@@ -149,8 +149,9 @@ class Feed {
   }
 
   /**
-   * Returns a notice for each payment whose order the shop doesn't have, so that it is checked again. A
-   * restored cart or a retry may have placed the order since, or a removed gateway may be back.
+   * Returns a made-up event (notice) for each payment whose order the shop doesn't have, so that the payment
+   * is checked again. A restored cart or a retry may have placed the order since, or a removed gateway may be
+   * back.
    */
   #listUnmatched(): Notice[] {
     const { shopId: shop } = this.#reconciler
@@ -174,8 +175,9 @@ class Feed {
         if ('version' in notice || 'status' in notice)
           looksMs.set(key, dueMs === undefined ? nowMs + secondLookMs : Infinity)
       } catch (error) {
-        // Go on after a notice fails, so that it does not block the notices behind it. Mark the pass as
-        // failed, so that the next pass retries the notice, unless the provider no longer has its object.
+        // If one event (notice) fails, go on, so that it does not block the events behind it. Mark the pass
+        // as failed, so that the next pass retries the event. Don't retry if the provider no longer has the
+        // session or payment.
         if (!isSoukError(error)) throw error
         if (getFailure(error) !== 'missing') pass.hasFailed = true
       }
@@ -193,8 +195,10 @@ class Feed {
     if (notice.shop !== this.#reconciler.shopId || order === undefined) return false
     if ((orders.getHead(order)?.number ?? null) === null) return !unmatched.hasSession(notice.id)
     const session = payments.get(order).sessions.find(({ id }) => id === notice.id)
-    // Skip a session that is paid, or that is active and so is polled anyway. But while catching up after a
-    // restore, handle an active session now, because the poller might reach it only after the catch-up has
+    // Skip a session that is already paid. Also skip an active session, which the poller checks anyway.
+    //
+    // The exception is the catch-up after a restore, when the shop reads the provider's events again. An
+    // active session must then be handled now, because the poller might reach it only after the catch-up has
     // ended.
     return session?.status !== 'paid' && (session === undefined || !isActive(session) || this.#isCatchingUp())
   }

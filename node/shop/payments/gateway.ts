@@ -217,9 +217,11 @@ export type GatewayNotice =
   | DisputeNotice
 
 /**
- * A notice of a dispute. It puts the order on hold even if the dispute can't be read, so it must not come
- * from an unverified webhook. Its state is used only if `listDisputes` lacks the dispute, and the status then
- * only advances: `open`, `lost`, `won`.
+ * A hint that a dispute has changed. It puts the order on hold even if the dispute can't be read, so never
+ * create it from an unverified webhook.
+ *
+ * Souk uses the state in this hint only if `listDisputes` lacks the dispute. The status can then only
+ * advance, from `open` to `lost` to `won`.
  */
 type DisputeNotice = Partial<Pick<GatewayDispute, 'amount' | 'status' | 'reason' | 'reversals'>> & {
   readonly kind: 'dispute'
@@ -247,7 +249,10 @@ export type Webhook = { readonly headers: { readonly [name: string]: string }; r
 export interface PaymentGateway {
   /** False in the provider's test mode or sandbox. */
   readonly isLive: boolean
-  /** Whether `listNotices` has every refund and dispute. Otherwise Souk also asks about recent payments. */
+  /**
+   * Whether `listNotices` reports every refund and dispute. If not, Souk also polls recent payments one by
+   * one.
+   */
   readonly listsAllChanges?: boolean
   /**
    * Checks the secrets and the currency. After `unauthorized` or `currency`, no shopper is offered the
@@ -282,15 +287,16 @@ export interface PaymentGateway {
    */
   listNotices?(sinceMs: number, cursor: string | null): Promise<NoticePage>
   /**
-   * Returns notices of all disputes of the account that have changed since a Unix time, and of refunds if the
-   * provider can list those. For 0, that is as far back as it goes. Define it if `listNotices` may lack some.
+   * Returns a page of notices about the account's disputes that have changed since a Unix time. Include
+   * refunds if the provider can list those. For the time 0, go back as far as the provider allows. Define
+   * this method if `listNotices` may miss some of these changes.
    */
   listChanges?(sinceMs: number, cursor: string | null): Promise<NoticePage>
   /** False while the secrets lack what `readWebhook` needs. */
   readonly acceptsWebhooks?: boolean
   /**
-   * Whether `readWebhook` rejects a forged webhook without a request. Otherwise a node takes one webhook a
-   * second, after a burst of 100, so that nobody can use up the provider's rate limit.
+   * Whether `readWebhook` can reject a forged webhook without calling the provider. If not, a node accepts
+   * only one webhook a second, after a burst of 100, so that nobody can use up the provider's rate limit.
    */
   readonly verifiesWebhooksLocally?: boolean
   /**

@@ -93,8 +93,8 @@ export class PaymentMethodService {
 
   /**
    * Returns the ways to pay for an order, its own method first. An order by bank transfer can also be paid
-   * online. An online order can't be paid by transfer, which would miss its short deadline, unless no gateway
-   * accepts the amount due.
+   * online. An online order normally can't be paid by transfer, because the money would arrive after its
+   * short deadline. Transfer is offered instead only if no gateway accepts the amount due.
    */
   listWays(order: OrderRecord): WayToPay[] {
     const { isPaymentProcessing, isShopperActionNeeded } = order

@@ -63,8 +63,9 @@ const sessionSchema = sessionReportSchema.extend({
   /** In cluster time. */
   createdMs: z.int(),
   /**
-   * Whether the payment's refunds were listed at least once after it was recorded. That is needed, because an
-   * event about an earlier refund found no order and was dropped.
+   * Whether the payment's refunds were fetched from the provider at least once since the payment was
+   * recorded. They must be, because the shop drops events about a payment that it doesn't know yet, and so
+   * may have missed a refund.
    */
   hasListedRefunds: z.boolean(),
   /**
@@ -72,7 +73,7 @@ const sessionSchema = sessionReportSchema.extend({
    * and the order may open another session.
    */
   isAbandoned: z.literal(true).optional(),
-  /** When the log last permitted its capture, in cluster time. */
+  /** When the command `payment.capture` last permitted taking this session's money, in cluster time. */
   captureMs: z.int().optional(),
 })
 /** A recorded session. */
@@ -110,7 +111,10 @@ const refundSchema = refundReportSchema.extend({
    * payments. Null if the history has no such request.
    */
   request: z.object({ entry: z.int(), total: z.int() }).nullable(),
-  /** Set before the primary first asks the provider to create it. From then on the provider may have it. */
+  /**
+   * Set just before the primary first asks the provider to create the refund. From then on, the refund may
+   * exist at the provider.
+   */
   isSent: z.literal(true).optional(),
 })
 /** A refund of one payment. */
@@ -139,7 +143,9 @@ export type Dispute = z.infer<typeof disputeSchema>
 /** An order's sessions, refunds and disputes, oldest first. */
 export const paymentRecordSchema = z.object({
   order: orderIdSchema,
-  /** Also counts the unpaid sessions that were pruned. */
+  /**
+   * How many sessions the order has had, including the old unpaid sessions that were removed from `sessions`.
+   */
   sessionCount: z.int(),
   sessions: z.array(sessionSchema),
   refunds: z.array(refundSchema),
@@ -149,7 +155,7 @@ export const paymentRecordSchema = z.object({
   /** In cluster time. */
   changedMs: z.int(),
 })
-/** An order's sessions and refunds. */
+/** An order's payment sessions, refunds and disputes. */
 export type PaymentRecord = z.infer<typeof paymentRecordSchema>
 
 const ranks = {
@@ -239,8 +245,10 @@ export function isPending({ status }: Refund): boolean {
 
 /**
  * Returns whether staff may withdraw a refund: it was never sent to the provider, or its gateway was removed.
- * While the order is in review after a restore, a refund marked as sent may be withdrawn too. Only the shop
- * before the restore can have sent it, and the provider then reports it anyway.
+ *
+ * While the order is in review after a restore, a refund that is marked as sent, but has no response, may be
+ * withdrawn too. No refunds are sent during the review. If this one reached the provider before the restore,
+ * the provider reports it anyway.
  */
 export function canWithdraw(refund: Refund, order: OrderRecord, isGatewayRemoved: boolean): boolean {
   if (isGatewayRemoved) return isPending(refund)
@@ -324,7 +332,7 @@ export type NodeGateways = z.infer<typeof nodeGatewaysSchema>
  */
 export const unmatchedPaymentSchema = z.object({
   ...gatewayFields,
-  /** The session's id, if the shop knows of no payment. */
+  /** The payment's id, or the session's id if the shop knows of no payment. */
   payment: providerIdSchema,
   session: providerIdSchema,
   order: orderIdSchema,
@@ -363,7 +371,7 @@ export const backlogSchema = z.object({
   /** The oldest unmatched payments that staff have not settled. */
   unmatchedPayments: z.array(unmatchedPaymentSchema),
 })
-/** The open sessions and the refunds that are not done. */
+/** The payments, refunds and disputes that are pending or need attention. */
 export type Backlog = z.infer<typeof backlogSchema>
 
 /** The gateways of each node that responded, and the backlog unless no voter did. */

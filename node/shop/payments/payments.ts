@@ -31,7 +31,10 @@ import { Scanner } from './scanner.ts'
  * to a concurrent request.
  */
 const roundsMax = 4
-/** The minimum time between two calls to the provider that views of one order's page cause, per node. */
+/**
+ * Viewing an order's page makes a node ask the provider about the order's payment. This is the minimum time
+ * between two such calls for one order.
+ */
 const refreshIntervalMs = 3_000
 /**
  * The minimum time between such calls for any orders, so that visitors can't use up a provider's rate limit.
@@ -43,9 +46,12 @@ const statusTimeoutMs = 300
 const verifyIntervalMs = 1_000
 
 /**
- * Returns whether an existing session can be reused for this visitor. It must be at the chosen gateway, and
- * must have the shipping address exactly if the visitor may see it (`recipient` is set). Otherwise the
- * provider's page could reveal the address to a stranger, or the customer's payment would lack the address.
+ * Returns whether an existing payment session can be reused for this visitor. The session must be at the
+ * chosen gateway.
+ *
+ * If the visitor may see the shipping address (`recipient` is set), the session must have been created with
+ * it, or the payment would lack the address. If not, the session must be without it, or the provider's page
+ * could reveal the address to a stranger.
  */
 function isReusable(session: Session, { recipient }: CheckoutPage, gateway: string): boolean {
   const hasAddress = session.addressIndex !== undefined || session.isAddressRefused === true
@@ -126,7 +132,7 @@ export class GatewayService {
     watchRemovedGateways(this.#context, (gateway) => this.#find(gateway) !== undefined)
   }
 
-  /** Returns this node's gateways. A copy of the shop has none. */
+  /** Returns this node's gateways. A copy of the shop, such as a test restore, has none. */
   list(): GatewayDefinition[] {
     return this.#clients.map(({ definition }) => definition)
   }
@@ -185,8 +191,9 @@ export class GatewayService {
       if (current !== undefined && current.id === checked?.id && current.turn === checked.turn) return null
       checked = current
       const owner = current?.turn === 'shopper' ? this.#find(current.gateway) : undefined
-      // Show a pending voucher only to the customer, and not to anybody who has a payment link. It can
-      // contain the name, the address and the tax number that the payer typed.
+      // Show a pending voucher (instructions to pay, for example in a store) only to the customer, and not to
+      // anybody who has a payment link. It can contain the name, the address and the tax number that the
+      // payer typed.
       if (owner !== undefined && page.isPublic === true)
         throw new SoukError('forbidden', 'only the customer may see the payment instructions')
       if (current !== undefined && owner === undefined && !isReusable(current, page, gateway)) {
@@ -218,7 +225,10 @@ export class GatewayService {
     await this.#context.log.submit(abandonSession, toSessionKey(state.record, session))
   }
 
-  /** Asks about an order's session in the background, as when the shopper has just returned. */
+  /**
+   * Asks the provider about an order's payment session in the background, for example when the shopper has
+   * just returned from the provider's page.
+   */
   refresh(id: OrderId): void {
     const { clock, logger } = this.#context
     const nowMs = clock.monotonicMs()

@@ -10,7 +10,10 @@ import type { PaymentContext } from './payments-table.ts'
 import type { Reconciler } from './reconciler.ts'
 
 const tickMs = 1_000
-/** The most orders in progress, and the most that a tick starts. It stays well below rate limits. */
+/**
+ * The maximum number of orders that are checked at once, and of checks that one tick starts. That stays well
+ * below providers' rate limits.
+ */
 const ordersMax = 5
 /** The open orders that one tick looks at. */
 const pageSize = 200

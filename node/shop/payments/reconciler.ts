@@ -234,8 +234,9 @@ export class Reconciler {
     if (isKept && remote.status === 'approved') remote = await this.#capture(state, session, remote)
     else if (isUndecided(remote) && (!isKept || isLeft)) remote = await this.#end(state, session, remote)
     await this.#record(state, remote)
-    // Return a voucher's URL only if the recorded session already showed the voucher. The caller uses that
-    // record to decide whether this visitor may see it.
+    // Return the URL of a voucher (instructions to pay, for example in a store) only if the stored `session`
+    // was already waiting for the shopper. The caller has used the stored session to decide whether this
+    // visitor may see a voucher.
     if (remote.status === 'processing' && remote.turn === 'shopper')
       return session.turn === 'shopper' ? remote.url : null
     return isKept && !isLeft && remote.status === 'open' ? remote.url : null
@@ -285,8 +286,8 @@ export class Reconciler {
     if (!isUndecided(remote) || isCapturing(session, clusterTime.nowMs())) return remote
     if (session.isAbandoned !== true) {
       if (!(await log.submit(abandonSession, toSessionKey(state.record, session)))) return remote
-      // Read the session again, now that the log permits no further capture. Only this later read proves that
-      // no capture happened first.
+      // Read the session from the provider again. It is now marked as abandoned, so no node may start to
+      // capture it. Only a read after that mark proves that the money was not taken.
       if (needsCapture) remote = await this.#look(state, session)
     }
     return needsCapture && isUndecided(remote) ? toExpired(session) : remote
@@ -379,8 +380,8 @@ export class Reconciler {
       const { order, revision = 0 } = record
       const payment = toGatewayPayment(record, session, named?.id)
       const recorded = record.disputes.filter((one) => one.payment === payment.id)
-      // If the gateway can't list disputes, its notices are the only source. So keep the recorded disputes,
-      // except the one that this notice updates.
+      // If the gateway can't list disputes, the shop learns of them only from webhooks and events. So keep
+      // the recorded disputes, except the one that the current event updates (`named`).
       const shown = this.client.gateway.traits.listsDisputes
         ? await this.#listDisputes(session, payment)
         : recorded.filter(({ id }) => id !== named?.id)

@@ -14,7 +14,7 @@ import type { Session } from './payment.ts'
 import type { PaymentContext } from './payments-table.ts'
 import type { GatewayService } from './payments.ts'
 
-/** How often, and how long each time, `awaitResponses` waits. */
+/** How many times `awaitResponses` checks the refunds, and how long it waits after each check. */
 const responseWait = { count: 10, ms: 200 }
 
 /** Refunds orders, however they were paid. */
@@ -31,8 +31,11 @@ export class RefundService {
 
   /**
    * Refunds an order. If it was paid through a gateway, the refund is requested there, unless `isManual` is
-   * set. Any other refund is only recorded, and staff send the money themselves. An exchange that the
-   * original order has paid for requires `isManual`, because that money may have come through a gateway.
+   * set. Any other refund is only recorded, and staff send the money themselves.
+   *
+   * An exchange that was paid with money from its original order can be refunded only with `isManual`. That
+   * money may have come through a gateway, and would not go back through it.
+   *
    * Idempotent per reference, and throws like `OrderService.change`.
    */
   async create(

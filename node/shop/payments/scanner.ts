@@ -14,7 +14,10 @@ import type { Reconciler } from './reconciler.ts'
 const stepMs = 5_000
 /** The scan pauses after about this many requests, so its cost does not depend on the number of payments. */
 const batch = { size: 20, pauseMs: hourMs }
-/** The requests that it takes to ask about a payment's refunds, and about its disputes too. */
+/**
+ * The number of requests to the provider that checking one payment takes: for its refunds only, and for its
+ * refunds and disputes.
+ */
 const costs = { refunds: 1, all: 4 }
 const catchUpRetryMs = 5 * minuteMs
 /** The scan covers payments up to this age, which is as long as a shopper can dispute a payment. */
@@ -89,8 +92,9 @@ export class Scanner {
     const nowMs = clusterTime.nowMs()
     const scan = this.#scan
     if (gateway.traits.listsAllChanges || nowMs < scan.dueMs) return
-    // After a restore, the shop must catch up with the provider. If the gateway has no event list, that is
-    // done once this scan has checked all known recent payments and open orders.
+    // After a restore, the shop must catch up on the changes at the provider that the restore lost. It
+    // normally reads the provider's event list for that. If the gateway has none, the catch-up ends once this
+    // scan has checked all known recent payments and open orders.
     const isCatchingUp = !gateway.traits.listsNotices && shop.payments.catchUpIndex(id) !== null
     const payment = shop.payments.findPaymentBefore(id, scan.last)
     if (payment !== null && nowMs - payment.createdMs < paymentAgeMsMax) {

@@ -36,8 +36,9 @@ export function isCapturing({ captureMs }: Session, nowMs: number): boolean {
 }
 
 /**
- * Permits one attempt to capture a session, if its order still wants exactly that amount. An order in review
- * gets no permission, because it may have been paid in the data that a restore lost.
+ * Permits one attempt to capture a session's money, if the session is still valid for its order (`isWanted`).
+ * Permission is refused while the order is in review after a restore, because the order may have been paid in
+ * the data that the restore lost.
  */
 export function applyCapture(tables: PaymentRows, key: SessionKey): ApplyOutcome<boolean> {
   const { record, session, change } = find(tables, key)

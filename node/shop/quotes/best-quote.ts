@@ -41,9 +41,11 @@ function quoteEntered(pricing: QuoteRows['pricing'], lines: readonly PricedLine[
 }
 
 /**
- * Returns the quote with the lowest total: with the entered code of `choices` (or with none), or with one of
- * the `automatic` discounts. If a candidate has the total that the shopper saw (`shownTotal`), it wins
- * instead, so that a discount that starts during the checkout does not get the order refused.
+ * Returns the quote with the lowest total. The candidates are the quote with the entered code of `choices`
+ * (or with none), and one for each `automatic` discount.
+ *
+ * A candidate with the total that the shopper saw (`shownTotal`) wins even if it is not the lowest. Otherwise
+ * a discount that starts during the checkout would change the total, and the order would be refused.
  */
 export function findBestQuote(
   { pricing }: BestQuoteRows,

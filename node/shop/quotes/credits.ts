@@ -171,8 +171,8 @@ export function computeRemainder(totals: Totals, credits: readonly Credit[]): Re
 
 /**
  * Returns the value that each line keeps after the `returned` units are credited. Earlier reductions and
- * charges are spread evenly over a line's units. For example, if three $10 mugs got $3 off and one is
- * returned, the other two are worth $18.
+ * charges are spread evenly over a line's units. For example, if three $10 mugs got $3 off in total and one
+ * is returned, the other two are worth $18.
  */
 export function valueKept(totals: Totals, remainder: Remainder, returned: readonly number[]): number[] {
   return totals.lines.map(({ amount, discount, quantity }, line) => {
@@ -224,10 +224,12 @@ function deductFee(returned: Amounts, feeMax: number, pricesIncludeTax: boolean)
 /**
  * Computes a credit, as the difference between the order's value before and after it.
  *
- * A plain amount is split over the tax rates in proportion to what is owed at each. If a later return needs
- * more than is left at its rate, the plain amount moves to the other rates. So it reduces a return's credit
- * only once nothing else is owed. No rate is ever credited more than it was charged, so crediting everything
- * returns exactly the order's total.
+ * A plain amount, such as goodwill, is split over the tax rates in proportion to what is owed at each. A
+ * later return may then be worth more than is still owed at its rate. The missing part is taken from the
+ * other rates, so the return is credited in full unless the whole order has too little left.
+ *
+ * No rate is ever credited more than it was charged, so crediting everything returns exactly the order's
+ * total.
  */
 export function computeCredit(totals: Totals, remainder: Remainder, request: CreditRequest): Credit {
   const { quantities, reductions = [], shipping } = request

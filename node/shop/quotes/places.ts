@@ -57,7 +57,10 @@ export function listPostalPrefixes({ country = '', postalCode = '' }: Destinatio
   return [outward.replace(/\d.*/, ''), outward.replace(/(?<=\d)[A-Z]$/, ''), outward, code]
 }
 
-/** Returns how specific a place is: a longer postal code ranks above a region, and that above a country. */
+/**
+ * Returns how specific a place is. A postal code ranks above a region, and a region above a country. A longer
+ * postal prefix ranks above a shorter one.
+ */
 export function rankPlace(region: string | null, postalPrefix: string | null): number {
   return 2 * (postalPrefix?.length ?? 0) + Number(region !== null)
 }

@@ -115,9 +115,9 @@ export class PricingTable {
   }
 
   /**
-   * Returns whether an order keeps its tax if its address changes `from` one place `to` another. The rates
-   * may have changed since the order was placed, so within one region it is enough that both addresses have
-   * the same tax today.
+   * Returns whether an order keeps its tax if its address changes from `from` to `to`. It does if today's tax
+   * at `to` is the tax that the order was charged. Within one region, it is also enough that both addresses
+   * have the same tax today, because the rates may have changed since the order.
    */
   isTaxedAlike(lines: readonly PricedLine[], placed: Quote, from: Destination, to: Destination): boolean {
     const describe = ({ lines: taxed, shipping, taxes }: Omit<Quote, 'discountCode'>): string =>

@@ -34,8 +34,9 @@ export type CartQuote = QuoteResult & {
   /** Why the entered code does not apply. The quote is then computed without the code. */
   readonly discountRefusal: DiscountRefusal | null
   /**
-   * Set if a better automatic discount was skipped, because no payment method accepts the resulting total,
-   * which this field has. An order that is placed without an expected total still gets that discount.
+   * The total with a better automatic discount that was skipped, because no payment method accepts that
+   * total. Absent if none was skipped. An order that is placed without an expected total still gets the
+   * skipped discount.
    */
   readonly unpayableTotal?: number
 }

@@ -35,8 +35,8 @@ export function listCountryRates(
 }
 
 /**
- * Returns the most specific rate of each tax class at a destination. If the standard rate there is 0%, the
- * rates of other classes for larger places don't apply either. For example, a tax-free island does not get
+ * Returns the most specific rate of each tax class at a destination. If the destination's standard rate is
+ * 0%, all less specific rates are ignored, whatever their class. For example, a tax-free island does not get
  * its country's reduced rate.
  */
 function matchRates(rules: TaxRules, country: string | undefined, destination: Destination) {

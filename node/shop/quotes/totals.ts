@@ -30,8 +30,8 @@ export const totalsSchema = z.object({
       discount: z.int(),
       rate: text(),
       /**
-       * The part of `discount` that does not come from a discount code: a price reduction that staff gave on
-       * the units which this line replaces.
+       * The part of `discount` that does not come from a discount code, but from a price reduction by staff.
+       * An edit or an exchange carries it over from the units that this line replaces.
        */
       reduction: z.int().optional(),
     }),

@@ -41,7 +41,7 @@ const select = `SELECT variant, is_sold_out AS isSoldOut, sold_out_index AS sold
 
 /**
  * The `availability` table, which every node has. It has a row for each variant that was ever sold out, low
- * or allowed overselling. `revision` is the log index of the row's last change.
+ * in stock, or allowed to be oversold. `revision` is the log index of the row's last change.
  */
 export class AvailabilityTable {
   readonly #connection: Connection

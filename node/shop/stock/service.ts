@@ -124,13 +124,14 @@ export class StockService {
   }
 
   /**
-   * Returns today's start in UTC, in Unix milliseconds. A cached page that reads it lasts until the day ends.
+   * Returns the start of today in UTC, in Unix milliseconds. A cached page that reads this value is rendered
+   * again on the next day.
    */
   readonly todayMs = trackValue(() => Math.floor(this.#context.clusterTime.calendarMs() / dayMs) * dayMs)
 
   /**
-   * Returns whether any variant was ever sold out, low or allowed overselling. If not, none is sold out or on
-   * backorder.
+   * Returns whether any variant was ever sold out, low in stock, or allowed to be oversold. If not, no
+   * variant is sold out or on backorder.
    */
   wasAnySoldOut(): boolean {
     return this.#wasAnySoldOut()

@@ -128,9 +128,10 @@ export class StockTable {
 
   /**
    * Updates the stock after a product's variants have changed, and deletes the stock of deleted variants.
-   * Their `availability` rows stay, because one log entry may delete more variants than a page of that
-   * table's replication holds. If a deleted id is used again, it gets its stock back from that row: still
-   * sold out, or still allowed to be oversold.
+   *
+   * Their `availability` rows stay. All rows that one log entry changes must fit into one page of that
+   * table's replication, and an entry may delete more variants than that. If a deleted variant's id is used
+   * again, its stock is rebuilt from that row, so it is still sold out, or may still be oversold.
    */
   #followCatalog(before: Product | null, after: Product | null): void {
     if (this.#isUsed.get() === 0 && this.#availability.newestIndex() === 0) return

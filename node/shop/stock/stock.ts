@@ -145,7 +145,10 @@ export function getBackorderThreshold(level: StockLevel | null): number | null {
   return level?.allowsOversell === true ? Math.max(0, level.quantity) : null
 }
 
-/** Returns how many of `quantity` units exceed those `inStock`. Null stands for no limit. */
+/**
+ * Returns how many of `quantity` units are on backorder, because they exceed `inStock`. Returns 0 if
+ * `inStock` is null.
+ */
 export function countBackordered(inStock: number | null, quantity: number): number {
   return inStock === null ? 0 : Math.max(0, quantity - inStock)
 }

@@ -2,7 +2,7 @@ import type { Report } from '#node/core/state/reports/report.ts'
 import { scanBalances } from './balance-scan.ts'
 import type { BalancePage, BalancePageQuery } from './balances.ts'
 
-/** A page ends with the batch that reaches this length. */
+/** A page ends after the batch of orders that brings it to at least this many orders. */
 const pageLengthMin = 2_000
 const headSql = `SELECT json ->> 'number' AS number, json ->> 'createdAt' AS createdAt
   FROM orders WHERE log_index = ?`

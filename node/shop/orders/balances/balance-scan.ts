@@ -1,4 +1,7 @@
-/** Finds the orders that had an open balance at an instant, with the help of `order-balances.ts`. */
+/**
+ * Finds the orders that had an open balance at an instant. It reads the table that `order-balances.ts`
+ * writes.
+ */
 
 import type { Reader } from '#node/core/state/reports/report.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
@@ -27,8 +30,8 @@ export type OpenBalance = { readonly index: LogIndex; readonly kind: BalanceKind
 function replayUntil(reader: Reader, index: LogIndex, before: string) {
   const { json } = reader.one<{ json: string }>('SELECT json FROM orders WHERE log_index = ?', index)!
   const order = JSON.parse(json) as OrderRecord
-  // Replay the history through the last entry dated before the cutoff. Entries' dates need not ascend,
-  // because the clock can be set back. So an earlier entry with a later date counts too.
+  // Replay the order's history up to and including the last entry that is dated before the cutoff. If the
+  // clock was set back, some entries before that one may be dated after the cutoff. They are replayed too.
   return getLedger(getOrderAtRevision(order, order.history.findLastIndex(({ at }) => at < before) + 1))
 }
 

@@ -81,8 +81,8 @@ function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, ind
   if (code !== null && isAborted(before.status, after.status) && !hasShipment(after))
     tables.discounts.release(code, after.id)
   const isShipping = isShipment(after.history.at(-1)!)
-  // Once the order ships or gets any status but `placed`, it no longer counts as unpaid. The test is not for
-  // leaving `placed`, because a reopened order can go straight from `cancelled` to `paid`.
+  // Stop counting the order as unpaid once it ships, or changes to any status other than `placed`. Don't
+  // require the old status to be `placed`: a reopened order can go straight from `cancelled` to `paid`.
   if (isShipping || (before.status !== after.status && after.status !== 'placed')) {
     tables.unpaid.delete(after.id)
     if (code !== null) tables.discounts.confirm(after.id)
@@ -102,9 +102,10 @@ export function publishEntry(tables: OrderRows, before: OrderRecord['status'], o
 }
 
 /**
- * Returns the order with `packedAt` and its holds updated for its latest history entry. A shipment clears
- * `packedAt`. A shipment or the order's end settles a request to cancel. The hold `overshipped` starts when
- * too many units ship, and ends when those shipments are canceled.
+ * Returns the order with `packedAt` and its holds updated for its latest history entry:
+ * - A shipment clears `packedAt`.
+ * - The hold `cancellation-requested` ends with a shipment, or when the order is no longer open.
+ * - The hold `overshipped` starts when too many units ship, and ends when those shipments are canceled.
  */
 function withMarks(order: OrderRecord): OrderRecord {
   const entry = order.history.at(-1)!
@@ -142,8 +143,9 @@ function recordChange(
     ((isShipment(changed.history.at(-1)!) || isRevived) && hasShipment(changed)) ||
     (isSettled && !awaitsEdit && (status !== before.status || followsOffset))
   const due = listDueDocuments(tables, changed, isBillable && seller !== null)
-  // Withhold the documents of an order that is in review after a restore. If its invoice is already withheld
-  // (listed as 0), withhold its credit notes too, because they must print the invoice's number.
+  // After a restore, the lost data may already have had this order's documents. So issue none while the order
+  // is in review. If its invoice is already withheld (listed as 0), withhold its credit notes too, because
+  // they must print the invoice's number.
   const isWithheld = due.length > 0 && (isInReview(changed) || withheld.includes(0))
   const after = isWithheld ? { ...changed, withheldDocuments: [...withheld, ...due] } : changed
   tables.orders.rewrite(after, index)
@@ -200,8 +202,8 @@ export function settleExchanges(
   const readExpected = withVersions(read, expected)
   for (const { exchange, amount } of planOffsets(readExpected, readExpected(order.id))) {
     const first = tables.orders.get(exchange)?.exchangeFor!.order
-    // Skip an exchange that is not stored yet. The command that creates it books its offset, together with
-    // the returned items.
+    // Skip an exchange that is not stored yet. The command that creates the exchange records its offset
+    // itself, in the history entry for the returned items.
     if (first === undefined) continue
     append(first, -amount, exchange)
     append(exchange, amount, first)
@@ -225,9 +227,9 @@ export function withRepricing(
 }
 
 /**
- * Prepares the related orders for a change that the caller is about to store: updates their offsets, and
- * stores the other orders that the change reprices. Doing this first lets the change's invoice and e-mail
- * show the correct amount due.
+ * Prepares for a change to an order that the caller is about to store. It updates the money moved between the
+ * order and its exchanges (the offsets), and stores the related orders whose prices change. Doing this first
+ * lets the change's invoice and e-mail show the correct amount due.
  * @param expected The new versions of the orders that the caller is about to store.
  */
 export function settleAhead(
@@ -365,9 +367,9 @@ function requestCancellation(tables: OrderRows, before: OrderRecord, index: LogI
 }
 
 /**
- * Rejects a refund or a voided payment that exceeds the money which the shop actually holds for an order and
- * its exchanges together. One order's own ledger is not enough, because an offset can make an exchange look
- * paid before the original order is.
+ * Rejects a refund or a voided payment that exceeds the money that the shop has received, and not refunded,
+ * for an order and its exchanges together. Checking one order is not enough: returned items can make an
+ * exchange look paid, although the original order was never paid.
  */
 function checkHeld(
   tables: OrderRows,
@@ -389,8 +391,8 @@ function checkHeld(
 }
 
 /**
- * Returns whether a change records that a parcel has left for a canceled order, and the order can be reopened
- * for that.
+ * Returns whether a change should reopen a canceled order: the change reports that the order's parcel has
+ * left anyway, and nothing prevents reopening.
  */
 function reopensToShip(tables: OrderRows, { to, hasLeft }: TransitionBody, order: OrderRecord): boolean {
   if (to !== 'shipped' || hasLeft !== true || !canReopen(order)) return false
@@ -454,8 +456,8 @@ function commitTransition(
     to === 'reopened' || plan.voids !== undefined
       ? prepareEntry(tables, order.id, entry, repriced, position)
       : { before: order, after: withHistory(order, [...order.history, entry]) }
-  // Tracking is personal data, so don't store it if the customer was erased. That is the case for an erased
-  // account, and for an ended order that has no contact.
+  // Tracking is personal data, so don't store it if the customer was erased. A canceled or refunded order
+  // without a contact counts as erased too.
   const isGone = isErased(tables, before.user) || (!isSale(before.status) && before.contact === undefined)
   if (to === 'shipped' && !isGone) {
     after = withTracking(after, entry, change.shipment)

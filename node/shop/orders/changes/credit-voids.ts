@@ -59,8 +59,10 @@ export function voidsCredit({ history }: OrderRecord, { voids }: Plan): boolean 
 
 /**
  * Checks a change that may give an order its items back: reopening the order, or voiding a credit. Returns a
- * rejection, or the orders whose prices change as a result. If an exchange is canceled together with its
- * return, `follows` is the void to apply to the original order.
+ * rejection, or the orders whose prices change as a result.
+ *
+ * If the change cancels an exchange with `voidsReturn`, the original order's credit for the returned items
+ * must be voided too. `follows` is then the plan for that second change.
  */
 export function planRestoring(
   tables: OrderRows,

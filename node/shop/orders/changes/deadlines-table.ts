@@ -36,7 +36,7 @@ export class DeadlineTable {
     this.#connection.run('UPDATE payment_deadlines SET is_held = ? WHERE "order" = ?', Number(isHeld), order)
   }
 
-  /** Returns whether an order's deadline has passed, and nothing holds it. */
+  /** Returns whether an order's deadline has passed, and the flag from `hold` is not set. */
   isDue(order: OrderId, nowMs: number): boolean {
     const sql = 'SELECT 1 FROM payment_deadlines WHERE "order" = ? AND due_ms <= ? AND is_held = 0'
     return this.#connection.one(sql, order, nowMs) !== undefined
@@ -47,7 +47,10 @@ export class DeadlineTable {
     return this.#connection.one(sql, order, nowMs) !== undefined
   }
 
-  /** Returns the orders whose deadline has passed and is not held, earliest deadline first. */
+  /**
+   * Returns the orders whose deadline has passed, earliest deadline first. It skips those with the flag from
+   * `hold`.
+   */
   listDue(nowMs: number, limit: number): OrderId[] {
     const sql =
       'SELECT "order" FROM payment_deadlines WHERE due_ms <= ? AND is_held = 0 ORDER BY due_ms LIMIT ?'

@@ -36,8 +36,8 @@ export function applyDeletion(
     )
   if (before.isDeleted === true && status !== 'placed') return succeeded(null)
   const { index, atMs } = position
-  // Release the order from any review after a restore. A deleted order is not listed, so staff could never
-  // release it, and the review could never end.
+  // After a restore, staff must review and release orders. Release this order now: a deleted order is not
+  // listed, so staff could never release it, and the review could never end.
   const { publishedRevision: _revision, ...released } = withHold(before, 'restored', false)
   const deleted = { ...omitPersonalData(released), isDeleted: true } as const
   tables.orders.erasePersonalData(id)

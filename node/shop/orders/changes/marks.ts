@@ -25,8 +25,8 @@ function setHold(tables: OrderRows, before: OrderRecord, hold: Hold, isHeld: boo
 }
 
 /**
- * Sets or clears a hold on an order, and then on its exchanges. An order has the hold if `hasReason` is true
- * for it, or if it is an exchange whose original order has the hold.
+ * Sets or clears a hold on an order, and then on its exchanges. An order gets the hold if `hasReason` is true
+ * for it. An exchange also gets the hold if its original order has it.
  */
 export function updateHold(
   tables: OrderRows,

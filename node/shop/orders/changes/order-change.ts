@@ -82,8 +82,8 @@ export const transitionBody = z.object({
   shippingAmount: z.int().min(1).optional(),
   /**
    * Declares that earlier credits of a plain amount were really for these `lines` and this shipping. Only the
-   * rest of their value is then credited. For example, after a plain $5 refund, crediting a $30 shirt with
-   * this flag credits $25.
+   * rest of their value is then credited. For example, after a $5 refund that named no items, crediting a $30
+   * shirt with this flag credits $25.
    */
   alreadyCredited: z.boolean().optional(),
   /**
@@ -109,7 +109,10 @@ export const transitionBody = z.object({
    * is used up.
    */
   ignoreLimits: z.boolean().optional(),
-  /** For `shipment-cancelled`: only the overshipped units are back, and the rest of the shipment stands. */
+  /**
+   * For `shipment-cancelled`: cancel only the units that should not have shipped, because only those came
+   * back. The rest of the shipment stays recorded.
+   */
   onlyOvershipped: z.boolean().optional(),
   /**
    * For `cancelled`, on an exchange: also void the credit for the returned items, because the customer keeps

@@ -54,8 +54,9 @@ export function checkReopening(
 ): Rejection | null {
   const rejection = checkCustomer(tables, before)
   if (rejection !== null) return rejection
-  // Don't reopen an exchange whose return was voided with its cancellation. No returned items would pay for
-  // it, so the customer would be asked for the full price.
+  // Don't reopen an exchange that was canceled with `voidsReturn`, which means that the customer kept the
+  // original items. No returned items would pay for the exchange, so the customer would be asked for its full
+  // price.
   if (before.history.findLast(({ status }) => status === 'cancelled')?.voidsReturn)
     return { problem: 'the exchange was undone; exchange the items of the first order again' }
   // Don't reopen while a refund is in progress. The order would count as paid and could ship, although its

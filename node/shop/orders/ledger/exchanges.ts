@@ -64,12 +64,12 @@ export function sumHeld(orders: readonly OrderRecord[]): number {
 }
 
 /**
- * Recomputes the offsets of all orders related to `changed`, and returns the corrections to book.
- *
- * Returned items pay for their exchange even if the original order's payment has not arrived yet. That
- * payment then stays due on the original order. They don't pay for it if the payment arrived and was then
- * refunded or charged back. Beyond that, whatever the shop owes on one order pays for what is due on the
- * other.
+ * Recomputes the offsets (the money moved from an order to its exchange) of all orders related to `changed`,
+ * and returns the corrections to record. The rules are:
+ * - Returned items pay for their exchange, even if the original order is not paid yet. Its payment then stays
+ *   due on the original order.
+ * - Returned items don't pay for the exchange if the original payment was refunded or charged back.
+ * - Any other money that the shop owes on one of the two orders pays for what is due on the other.
  */
 export function planOffsets(read: ReadOrder, changed: OrderRecord): OffsetChange[] {
   const changes: OffsetChange[] = []
@@ -80,16 +80,17 @@ export function planOffsets(read: ReadOrder, changed: OrderRecord): OffsetChange
    */
   const settle = (order: OrderRecord, returned = 0, offered = 0): number => {
     const { paid, refunded, credited } = getExpectedCash(order)
-    // Ignore any amount that a repricing has added to this order's total. The customer was never asked to pay
-    // that amount here, so it is due on the exchange that caused the repricing.
+    // An exchange can raise this order's total, for example by taking over part of its discount. Ignore that
+    // increase here. The customer was never asked to pay it on this order, so it is due on the exchange.
     const asked = Math.min(getEditedTotal(order), getEditedTotal(getOrdered(order)))
     const awaited = Math.max(0, asked - returned - paid)
     let balance = order.total - credited - paid + refunded
     for (const { order: id, value, isVoided } of listExchanges(order)) {
       const exchange = read(id)
       const available = Math.max(0, offered - balance, Math.min(value, awaited + offered - balance))
-      // If the return was voided, treat none of the exchange's own payment as still awaited (`Infinity`). It
-      // then advances no money to its own exchanges, so the debt ends up on the order that has the items.
+      // If the return was voided, pass `Infinity` as `returned`, so that the exchange counts as awaiting no
+      // payment. It then moves no unpaid money on to exchanges of its own, and the debt ends up on the order
+      // that has the items.
       const due = settle(exchange, isVoided ? Infinity : value, available)
       const offset = due >= 0 ? Math.min(due, available) : -Math.min(-due, Math.max(0, balance))
       balance += offset

@@ -24,8 +24,9 @@ export function isInReview(order: Pick<OrderRecord, 'holds'>): boolean {
 }
 
 /**
- * Returns the order put in review, and without its payment deadline. The events of the history entries after
- * the first `revision` are held back until staff release the order.
+ * Returns the order with the hold `restored`, which means that staff must review it after a restore, and
+ * without its payment deadline. Only the first `revision` history entries count as published. The events of
+ * later entries wait until staff release the order.
  */
 export function putInReview(
   { payBy: _payBy, ...order }: OrderRecord,

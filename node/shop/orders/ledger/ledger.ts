@@ -177,9 +177,9 @@ function deriveStatus(order: LedgerOrder, step: Omit<Step, 'status'>, creditedUn
   const { entry, index, items, before, paid, refunded, credited, balance, zeroPayments } = step
   const { status: name } = entry
   const isAllCredited = credited === items.total
-  // An offset to an exchange is stored as a refund, but must not end a shipped order whose customer still has
-  // some of its items. That could happen if a discount code has made those items free, so that the order's
-  // whole total is credited.
+  // Money that moves to an exchange is stored as a refund. Such an entry must not make a shipped order
+  // `refunded` while the customer still has some of its items. Without this check it would, if the remaining
+  // items are free because of a discount code, so that the order's whole total is credited.
   const isPassing =
     entry.exchange !== undefined && before === 'shipped' && creditedUnits < countUnits(items.lines)
   const isAllRefunded = name === 'refunded' && paid === refunded && zeroPayments === 0
@@ -371,8 +371,8 @@ export function isFullyCredited(order: LedgerOrder): boolean {
 }
 
 /**
- * Returns whether an order can expire. It can't once it has had a shipment, even a canceled one, or while it
- * has a payment that was not voided.
+ * Returns whether an order can expire for lack of payment. It must be `placed`, have no payment except voided
+ * ones, and never have had a shipment, not even a canceled one.
  */
 export function canExpire({ status, history }: OrderRecord): boolean {
   const count = (name: HistoryEntry['status']): number => history.filter((one) => one.status === name).length
@@ -455,7 +455,10 @@ export function countReturned(order: LedgerOrder): number[] {
   return countCredited(order).map(({ credited }) => credited)
 }
 
-/** Returns how many units of each line have gone back into stock, less those that were overshipped. */
+/**
+ * Returns how many units of each line have gone back into stock, minus the units that were shipped in excess
+ * of the order.
+ */
 export function countRestocked(order: LedgerOrder): number[] {
   const overshipped = countOvershipped(order)
   return countCredited(order).map(({ restocked }, line) => restocked - overshipped[line]!)

@@ -17,7 +17,8 @@ const voids: Partial<Record<Target, Target>> = {
 
 /**
  * Returns the `to` of the change that would create this history entry. A refund that staff requested at a
- * gateway counts as `refunded`, so that a retry finds it however the first attempt made the refund.
+ * payment gateway counts as `refunded` too. A retry then finds the entry, whether the first attempt went
+ * through the gateway or was recorded by hand.
  */
 function toTarget({ status, by, isChargeback, wasPending }: HistoryEntry): string {
   if (status === 'partially-shipped' || status === 'overshipped' || status === 'changed') return 'shipped'

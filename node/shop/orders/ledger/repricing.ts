@@ -130,8 +130,8 @@ export function repriceRestored(read: ReadOrder, versions: readonly OrderRecord[
   const readAfter = withVersions((id) => related.find((order) => order.id === id)!, versions)
   const { voids } = restored.history.at(-1)!
   const exchange = listExchanges(restored).find(({ entry }) => entry === voids)?.order
-  // Include the exchange of the voided return in the "before" state, even if it was canceled earlier.
-  // Canceling the exchange and then voiding its return thus restores the original prices exactly.
+  // When a return is voided, count its exchange in `before`, even if that exchange was already canceled.
+  // Canceling an exchange and then voiding its return thus restores the original prices exactly.
   const before = related.filter(({ id, status }) => isSale(status) || id === exchange || id === restored.id)
   const others = before.map(({ id }) => readAfter(id)).filter((one) => one !== restored && isSale(one.status))
   const shares = divideRestored(read, readAfter, restored, exchange)
@@ -142,7 +142,8 @@ export function repriceRestored(read: ReadOrder, versions: readonly OrderRecord[
 
 /**
  * Divides a discount code again among all lines that share it, and returns those lines with their new shares.
- * If the return for an `exchange` is being voided, that exchange's lines are adjusted first.
+ * If the return for an `exchange` is being voided, a fixed-amount code is adjusted on that exchange's lines
+ * first. In all other cases, the lines of `order` are adjusted first.
  */
 function divideRestored(read: ReadOrder, readAfter: ReadOrder, order: OrderRecord, exchange?: OrderId) {
   const owner = findCodeOwner(read, order)

@@ -62,9 +62,9 @@ export function listHeld(order: OrderRecord): HeldLine[] {
   const values = sumByRate(
     quote.lines.map(({ rate, amount, discount }) => ({ rate, amount: amount - discount })),
   )
-  // Limit the further discount that a line can take. After a credit of a plain amount, such as goodwill, the
-  // customer owes less at a tax rate than its lines are worth. Scale the limit down accordingly, so that the
-  // amount owed can't become negative.
+  // Limit how much more discount a line can take, so that the amount owed can't become negative. After a
+  // credit that names no items, such as goodwill, the customer owes less at a tax rate than the lines with
+  // that rate are worth. The limit then shrinks in the same proportion.
   const limit = (value: number, rate: string): number => {
     const { net = 0, tax = 0 } = quote.taxes.find((one) => one.rate === rate) ?? {}
     const owed = net + (quote.pricesIncludeTax ? tax : 0)
@@ -100,8 +100,9 @@ function listRefunds({ history }: OrderRecord): number[] {
 }
 
 /**
- * Returns each occasion on which an order lost units, with the order `before` and `after` it. These are its
- * credits of units. The cancellation of an exchange counts too, if its return was not voided (`hasReturn`).
+ * Returns each occasion on which an order lost units, with the order `before` and `after` it. Every credit
+ * for units is such an occasion, except in an edit or an exchange. So is the end of an exchange that was
+ * canceled or refunded, if its return was not voided (`hasReturn`).
  */
 function listLosses(one: OrderRecord, hasReturn: boolean) {
   const { history, status } = one
@@ -115,8 +116,10 @@ function listLosses(one: OrderRecord, hasReturn: boolean) {
 }
 
 /**
- * Returns how much of a fixed-amount code the customer has forfeited by returning items, if they end up with
- * `units` covered units. For example, two shirts were bought with a $30 code, and one was refunded at its
+ * Returns how much of a fixed-amount code the customer has forfeited by returning items. `units` is the
+ * number of covered units that the customer ends up with.
+ *
+ * For example, two shirts of the same price were bought with a $30 code, and one was refunded at its
  * discounted price. Its $15 share is forfeited, until the customer has two covered items again.
  */
 function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): number {
@@ -143,8 +146,8 @@ function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): numbe
   for (const { one, at, before, after } of losses) {
     if (before.quote?.discountCode?.id !== one.quote?.discountCode?.id) continue
     const others = counted.filter((other) => other !== one).flatMap((other) => listHeldAt(other, at))
-    // First offset the units lost in earlier refunds against any units added since. Units added before this
-    // refund can't make up for the units that this refund takes.
+    // Before counting this refund, let the units that were added since earlier refunds make up for the units
+    // lost in those refunds. Only units that are added later can make up for this refund.
     const heldUnits = sumUnits([...listHeld(before), ...others])
     replace(heldUnits)
     wholeUnits = heldUnits + gone.quantity
@@ -183,8 +186,9 @@ export function computeCodeValue(
 }
 
 /**
- * Returns the lines that the code covers in the original order of a chain of exchanges: as that order was
- * placed, or as it was right after its last credit of units.
+ * Returns the lines that the discount code covered in the original order of a chain of exchanges. They are
+ * read from that order as it was placed. If units of it were refunded or credited since, they are read from
+ * right after the last such credit.
  */
 export function listAgreed(read: ReadOrder, order: OrderRecord): HeldLine[] {
   const first = findFirst(read, order)
@@ -209,8 +213,8 @@ export function divideByRate(
       sumAmounts(lines) === sumAmounts(all) &&
       rates.every((rate) => sumAmounts(pick(lines, rate)) === sumAmounts(pick(all, rate))),
   )
-  // Round one share for each group of units with the same rate and price. That imitates the checkout, which
-  // rounds per line, however edits have split the units into lines since.
+  // Group the units by tax rate and price, and round one share per group. The checkout rounds one share per
+  // line, and edits may have split those lines since. Grouping gives the checkout's result again.
   const sorted = rates.flatMap((rate) => pick(all, rate))
   const groups = [...Map.groupBy(sorted, (line) => `${line.rate} ${line.amount / line.quantity}`).values()]
   const shares = allocate(whole, groups.map(sumAmounts))
@@ -229,9 +233,9 @@ export function divideByRate(
 }
 
 /**
- * Divides the discount `whole` among lines, and returns each line's share. The lines `beside` keep their
- * shares if the `own` lines can absorb the difference, because changing another order's share means reissuing
- * its invoice.
+ * Divides the discount `whole` among lines, and returns each line's share. `own` are the lines that are being
+ * changed, and `beside` the other lines that share the code. Those other lines keep their shares if `own` can
+ * absorb the difference, because changing another order's share means reissuing its invoice.
  * @param precedents If not null, the discount is first divided among the tax rates (see `divideByRate`). Net
  * prices need that, because the tax that a discount saves depends on the rate.
  */

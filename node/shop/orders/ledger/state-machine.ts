@@ -275,9 +275,12 @@ export function planRefund(change: OrderChange, order: OrderRecord): Plan | Reje
 }
 
 /**
- * Returns the part of a refund that is goodwill, and so must also be credited. For example, refunding $5 of a
- * fully paid order credits $5, or the order would become unpaid. If the customer still owes money (`due` is
- * negative), the refund only returns a partial payment, and credits nothing.
+ * Returns the part of a refund that exceeds what the shop owes (`due`). That part is goodwill, and must also
+ * be credited. For example, refunding $5 of a fully paid order also credits $5. Without the credit, the
+ * customer would owe those $5 again.
+ *
+ * If the customer still owes money (`due` is negative), the refund only returns a partial payment, and
+ * credits nothing.
  */
 function computeGoodwill(refund: number, due: number): number {
   return due < 0 ? 0 : Math.max(0, refund - due)
@@ -356,8 +359,8 @@ function planPayment(change: OrderChange, order: OrderRecord): Plan | Rejection 
 }
 
 /**
- * Returns whether a change refunds a whole payment or all that is left, which can happen only once per
- * payment.
+ * Returns whether a change is a full refund: it names no amount or items, or its amount is all the money that
+ * is left. That can happen only once per payment.
  */
 function isWholeRefund(change: OrderChange, order: OrderRecord): boolean {
   if (change.to !== 'refunded') return false

@@ -66,9 +66,9 @@ export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejecti
   )
   const plan: Plan = { voids: index, ...(isUnshipping && { isUnshipping }) }
   const voided = apply(plan)
-  // Check whether a later entry depends on this credit. For the return of an exchange, the check is looser:
-  // the customer kept the items, so their value is unchanged. Only a later credit whose total was reduced by
-  // earlier credits then prevents the void.
+  // A credit can't be voided if a later history entry depends on it. The check is looser if the credit is for
+  // items returned in an exchange, because the customer has simply kept those items. Only a later credit that
+  // was reduced because of earlier credits then prevents the void.
   const isNeeded = later.some((one) =>
     exchange ? sumGross(one.credit?.unassigned ?? []) < 0 : isShortened(one) || dependsOn(one, credit),
   )
@@ -100,9 +100,12 @@ export function sumChargedBack({ history }: OrderRecord): number {
 }
 
 /**
- * Returns the index of the entry whose credit is voided together with the refund at `index`. That is normally
- * the refund's own entry. But a provider may since have reported the same refund again, with a smaller credit
- * because little was left to credit. Then that smaller credit is voided instead.
+ * Returns the index of the history entry whose credit is voided together with the refund at `index`. That is
+ * normally the refund's own entry.
+ *
+ * The exception is a refund that was recorded twice: first by staff, and then from the payment provider's
+ * report. The second entry may have a smaller credit, because little of the order was left to credit. That
+ * smaller credit is then voided instead.
  */
 function findSurplusCredit(order: OrderRecord, index: number, amount: number): number {
   const { balance, writtenOff } = getExpectedLedger(order)

@@ -63,7 +63,7 @@ type Refusal = Required<Pick<OrderRecord, 'reason'>> &
     'changes' | 'soldTo' | 'soldTags' | 'shortages' | 'discountRefusal' | 'newTotal' | 'unpaidLimit'
   >
 
-/** Refuses an intent with cart entries that another order has bought. */
+/** Refuses an order request (intent) if another order has already bought any of its cart entries. */
 function checkAlreadySold(tables: OrderRows, intent: OrderIntent): Refusal | null {
   const sold = new Map<string, OrderId>()
   for (const tag of intent.tags) {
@@ -103,9 +103,9 @@ function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | null {
 /**
  * Returns the variants that have less stock than all their lines together need.
  *
- * A variant also counts if it has sold out at any time since `availabilityIndex`, even if it is back in
- * stock. In that time, a retry of this order may have been refused without a log entry, and a shopper who was
- * refused must not get the order after all.
+ * A variant also counts if it has sold out at any time since the log index `availabilityIndex`, even if it is
+ * back in stock. While it was sold out, a retry of this order may have been refused without a log entry. A
+ * shopper who was told "sold out" must not get the order after all.
  */
 export function findShortages(
   tables: OrderRows,
@@ -164,8 +164,8 @@ function findDiscount(
 }
 
 /**
- * Prices an intent, or refuses it unless its code, its destination and the total that the shopper saw are all
- * valid.
+ * Prices an order request (intent). Returns a refusal instead if its discount code is invalid, its
+ * destination can't be shipped to, or its total is too large or differs from the total that the shopper saw.
  */
 function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
   const subtotal = computeSubtotal(intent)
@@ -204,8 +204,9 @@ function checkIntent(tables: OrderRows, intent: OrderIntent, at: string): Priced
   const { discount } = priced
   const unpaidLimit = checkUnpaidShares(tables, intent, discount)
   if (unpaidLimit !== null) return { reason: 'unpaid-limit', unpaidLimit }
-  // Check last whether the e-mail address has already used the code. Anybody who probes a stranger's address
-  // this way must then submit a valid order, which is really placed if the address has not used the code.
+  // Check last whether the e-mail address has already used the code. The answer reveals whether that address
+  // has ordered before. To find that out about a stranger, one must therefore submit an otherwise valid
+  // order, and risk that it is really placed.
   if (
     discount?.isOncePerCustomer === true &&
     tables.discounts.hasEmailUsed(discount, toCustomer(tables, intent))
@@ -229,8 +230,8 @@ export function insert(
 }
 
 /**
- * Adds an intent's personal data to a new order. An erased account's data is kept only while the order is
- * open.
+ * Adds an order request's personal data to a new order. If the account was erased meanwhile, the data is
+ * stored only until the order closes.
  */
 function withPersonal(
   tables: OrderRows,
@@ -338,8 +339,8 @@ export function applyLateRefusal(
 ): ApplyOutcome<null> {
   const before = tables.orders.get(id)
   if (before?.status !== 'refused') return succeeded(null)
-  // Call `withPersonal` before the check for a duplicate. A duplicate's log entry may contain an erased
-  // user's contact too, and `withPersonal` has that entry compacted away.
+  // Call `withPersonal` before the check for a duplicate. If the user was erased, `withPersonal` makes the
+  // voters compact this log entry away, and a duplicate's entry may contain the user's contact too.
   const after = withPersonal(
     tables,
     { ...before, isRefusedLate: true },
@@ -406,8 +407,8 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   const { client, paymentMethod } = intent.terms
   const isOnDelivery = paymentMethod === 'on-delivery'
   const unpaidItems = isOnDelivery || client !== undefined ? listUnpaidItems(tables, intent, discount) : []
-  // Anybody can reserve limited stock or a limited code for free by choosing payment on delivery. So an order
-  // that does expires unless staff confirm or ship it in time.
+  // Anybody can reserve limited stock or a limited discount code for free by choosing payment on delivery. So
+  // such an order expires unless staff confirm or ship it in time.
   const needsConfirmation = isOnDelivery && priced.total > 0 && unpaidItems.length > 0
   const placed: OrderRecord = {
     ...base,

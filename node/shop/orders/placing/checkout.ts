@@ -66,8 +66,8 @@ function requestHash(request: OrderRequest): string {
 }
 
 /**
- * Returns whether the request hashes to `bodyHash`. An empty hash (order cancelled before placement) matches
- * all.
+ * Returns whether the request hashes to `bodyHash`. An empty hash matches every request. It belongs to an
+ * order that was canceled before it was placed.
  */
 export function isSameRequest(bodyHash: string, request: OrderRequest): boolean {
   return bodyHash === '' || bodyHash === requestHash(request)
@@ -145,8 +145,9 @@ function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapsho
 }
 
 /**
- * Finds an earlier order of the exact cart that the shopper saw, so the new order is refused as
- * `already-sold`.
+ * Looks in the cart for an earlier order with exactly the lines that the shopper saw, and returns that
+ * order's cart entries. Ordering those entries again is refused as `already-sold`, which tells the shopper
+ * about the earlier order.
  */
 function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapshot | null {
   for (const { lines, tags, dots } of document.ordered()) {
@@ -168,8 +169,8 @@ function toTerms(request: RoutedOrderRequest, subtotal: number): OrderIntent['te
 }
 
 /**
- * Creates the order intent for a cart. Returns null if the cart differs from what the shopper saw, but this
- * replica may still be missing cart entries that explain the difference.
+ * Creates the order request (intent) for a cart. Returns null if the cart differs from what the shopper saw
+ * while this node's copy of the cart is incomplete. The missing entries could explain the difference.
  * @throws `too-large` if the cart exceeds an order's limits
  */
 export function createIntent(document: CartDocument, input: CheckoutInput): Proposal | null {
@@ -251,9 +252,11 @@ export function withContact(order: OrderRecord, known: PersonalData): OrderRecor
 }
 
 /**
- * Returns a committed order with the personal data of `intent`. `tags` are the cart entries that the order
- * bought. If the order was placed from another home server's intent with other lines, this intent's line
- * metadata would not match, and is left out.
+ * Returns a committed order with the personal data of this node's order request, `intent`. `tags` are the
+ * cart entries that the order bought.
+ *
+ * Another node may have placed the same order first, with other lines. The line metadata of `intent` would
+ * not match those lines, and is then left out.
  */
 export function withIntentData(order: OrderRecord, tags: readonly Tag[], intent: OrderIntent): OrderRecord {
   if (intent.lineMetadata === undefined) return withContact(order, intent)

@@ -35,7 +35,7 @@ const lockedProposeTimeoutMs = 500
  */
 const refusalTimeoutMs = 2_000
 
-/** The part of a checkout that runs at the home server of the cart. */
+/** The part of a checkout that runs at the home server: the node that serves the user's cart. */
 export class HomeCheckout {
   readonly #context: OrderContext
   readonly #carts: CartService
@@ -60,7 +60,8 @@ export class HomeCheckout {
     const tracked = this.#outbox.getIntents(id)
     if (tracked !== null) return await this.#awaitOutbox(tracked, request, deadlineMs)
 
-    // 1. Lock the cart. It may hold the intent of an earlier attempt, perhaps from another home server.
+    // 1. Lock the cart. If it contains the order request (intent) of an earlier attempt, perhaps from another
+    //    node, wait for that attempt's result.
     using lock = await this.#carts.lock(user)
     const document = this.#carts.read(user)
     const pending = document.pendingIntents().filter((intent) => intent.id === id)
@@ -127,8 +128,9 @@ export class HomeCheckout {
   }
 
   /**
-   * Records the result for the locked cart, and returns the change to replicate, if any. A failure to store a
-   * refusal is only logged, because it merely explains the refusal to the shopper.
+   * Records the result for the locked cart, and returns the change to replicate, if any. If a refusal can't
+   * be stored in the cart, the error is only logged. The cart needs the refusal only to explain it to the
+   * shopper.
    */
   async #recordResult(intent: OrderIntent, { order, tags }: OrderResult): Promise<Change | null> {
     const outcome = toOrderOutcome(order, tags)

@@ -21,7 +21,10 @@ export const choiceFields = {
   paymentMethod: paymentMethodSchema.optional(),
 }
 
-/** An order intent, as stored in the outbox, the cart document and the log. */
+/**
+ * An order intent: a shopper's request to order a cart, as stored in the outbox, the cart document and the
+ * log.
+ */
 export const orderIntentSchema = z.object({
   id: orderIdSchema,
   user: userIdSchema,

@@ -26,8 +26,8 @@ const overdueAfterMs = 5_000
 type Task = OutboxEntry & {
   readonly user: UserId
   /**
-   * This order's intents, by request hash; a reused idempotency key yields several. The first one applied
-   * wins.
+   * This order's requests (intents), by their hash. There are several if the idempotency key was reused for a
+   * different request. The first one that the log applies wins.
    */
   readonly intents: Map<string, OrderIntent>
   failures: number
@@ -102,7 +102,8 @@ export class Outbox {
   }
 
   /**
-   * Tracks an intent found in a cart. If the outbox is full, skips it until anti-entropy reports it again.
+   * Tracks an order request (intent) that was found in a cart. If the outbox is full, the request is skipped
+   * until the periodic synchronization of carts (anti-entropy) reports it again.
    */
   trackIfRoom(intent: OrderIntent): void {
     if (this.#context.clock.isStopped) return

@@ -28,8 +28,9 @@ const pollIntervalMs = 200
 type Page = ResponseOf<typeof orderOutcomeChanges.rpc>
 
 /**
- * Pulls order outcomes and applies them to the local carts. Every member does so, independently of the home
- * server. Calls `onApplied` for each page after its outcomes are in the carts.
+ * Fetches the outcomes of orders (placed, refused or canceled) from the voters, and applies them to this
+ * node's carts. Every node does so for itself. Calls `onApplied` for each page after its outcomes are in the
+ * carts.
  */
 export function followOrderOutcomes(
   context: OrderContext,
@@ -40,9 +41,9 @@ export function followOrderOutcomes(
   const { orders } = stores.shop
   carts.sold.findApplied = (tag) => orders.soldTo(tag)
   log.handleQuery(salesQuery, ({ tags }) => findSales(tags, (tag) => orders.soldTo(tag)))
-  // The log index through which outcomes have been processed (the watermark). A voter keeps it only in
-  // memory, because it looks up sold cart entries in its own rows. If it becomes a non-voter, it pulls the
-  // outcomes after its older, stored watermark.
+  // The log index through which outcomes have been processed (the watermark). A voter need not store it,
+  // because a voter looks up sold cart entries in its own order tables. If the node later becomes a
+  // non-voter, it resumes from the older watermark on its disk.
   let processedIndex = orders.newestIndex()
   /**
    * Returns the new watermark after a page of outcomes. A node that is far behind skips ahead, because asking
@@ -68,9 +69,11 @@ export function followOrderOutcomes(
       if (clock.isStopped) return
       onApplied(items)
       const watermark = skipFrom(throughIndex)
-      // Save the watermark only with or after this page's sales, so that a crash can't lose an outcome. A
-      // voter saves it only if it is ahead of the voter's own order rows. `souk recover` then sees that this
-      // node lacks orders.
+      // Save the watermark (the log index processed so far) no earlier than this page's sales, so that a
+      // crash can't lose an outcome.
+      //
+      // A voter saves the watermark only if it is ahead of the voter's own order tables. That tells `souk
+      // recover` that this node lacks some orders.
       if (!carts.sold.appliesLog() || watermark > orders.newestIndex())
         await homes.commit.writeLater(() => stores.local.sales.setWatermark(watermark))
       processedIndex = Math.max(processedIndex, watermark)
@@ -82,9 +85,11 @@ export function followOrderOutcomes(
 }
 
 /**
- * Passes a refused intent to this node's outbox if the shopper's request must have ended by now. The outbox
- * then records the refusal as late, which notifies the shopper. That is normally the home server's job, but
- * it may be gone for good, and applying the outcome removes the intent from the cart.
+ * Makes sure that the shopper is notified of a refusal that came after their HTTP request had ended. It
+ * passes the order request (intent) to this node's outbox, which records the refusal as late.
+ *
+ * The node that took the request normally does this, but that node may be gone for good. This is the last
+ * chance, because applying the outcome removes the intent from the cart.
  */
 function reportLateRefusal(
   { clusterTime, nodeConfig }: OrderContext,

@@ -1,7 +1,7 @@
 /**
- * Keeps refused orders small. A refusal must be committed to the log, so that no other home server can place
- * an order under the same idempotency key. But the stored refusal needs neither the whole cart nor the
- * contact details.
+ * Keeps refused orders small. A refusal must be committed to the log, so that no other node can place an
+ * order under the same idempotency key. But the stored refusal needs neither the whole cart nor the contact
+ * details.
  */
 
 import type { OrderIntent } from '#crdt/types.ts'
@@ -39,8 +39,8 @@ export function findEvidence(
     if (info?.status !== 'active') unavailable.push(line)
     else if (info.price !== line.unitPrice) repriced.push(line)
   }
-  // Unavailable products go first so that truncation keeps them: even one makes the refusal's reason
-  // `not-for-sale`.
+  // Put unavailable lines first, so that the limit on lines never drops all of them. A single unavailable
+  // line changes the refusal's reason to `not-for-sale`.
   const lines = [...unavailable, ...repriced]
     .slice(0, evidenceLinesMax)
     .map((line) => ({ ...line, title: '' }))

@@ -6,8 +6,8 @@ import { withValues } from '#util/message.ts'
 export function watchOutbox({ clock, log, nodeConfig: { node }, stores, troubles }: OrderContext): void {
   let oldest: { readonly atMs: number | null; readonly sinceMs: number } = { atMs: null, sinceMs: 0 }
   troubles.addLocal(() => {
-    // Report nothing while there is no primary. The trouble about the missing primary already explains why
-    // orders wait.
+    // Report nothing while there is no primary. The cluster already reports the missing primary, which
+    // explains why orders wait.
     const atMs = log.primary() === null ? null : stores.local.outbox.summary().oldestAtMs
     if (atMs !== oldest.atMs) oldest = { atMs, sinceMs: clock.monotonicMs() }
     if (atMs === null || clock.monotonicMs() - oldest.sinceMs < minuteMs) return []

@@ -29,8 +29,8 @@ export class UnpaidTable {
   }
 
   /**
-   * Returns one entry of `getTotals`, or 0. It avoids reading all entries, because a marketplace or a proxy
-   * can have thousands.
+   * Returns one entry of `getTotals`, or 0. It avoids reading all entries, because one client, such as a
+   * marketplace or a proxy, can have thousands.
    */
   getTotal(client: string, kind: UnpaidItem['kind'], item: string): number {
     const sql = 'SELECT count FROM unpaid_totals WHERE client = ? AND kind = ? AND item = ?'

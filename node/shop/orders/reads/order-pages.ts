@@ -53,7 +53,10 @@ const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'isDeleted
  * user.
  */
 export const owner = 'ifnull((SELECT account FROM linked_guests WHERE guest = user), user)'
-/** Matches the orders of guests, and of accounts that a password reset has replaced. */
+/**
+ * A SQL condition for orders whose owner has no account: the orders of guests, and of accounts that a
+ * password reset has replaced.
+ */
 export const hasNoAccount = `NOT EXISTS (SELECT 1 FROM accounts WHERE accounts.id = ${owner})`
 
 /** A stored order joined with its personal data. */
@@ -206,8 +209,8 @@ function toUserFilter(reader: Reader, user: string, { includesMatchedByEmail }: 
 }
 
 function toListFilter(keys: readonly LogIndex[]): Filter {
-  // The unary plus keeps SQLite from using this list as an index. It would otherwise return the orders in
-  // this list's sequence, instead of that of the candidates.
+  // The unary plus keeps SQLite from looking up the orders through this list. SQLite would then return them
+  // in this list's order, but `selectMatches` needs them in the order of its candidates.
   const check = '+orders.log_index IN (SELECT value FROM json_each(?))'
   return { index: null, expression: 'log_index', keys, check, values: [JSON.stringify(keys)] }
 }
@@ -416,7 +419,7 @@ function* readMatches(reader: Reader, query: Query, search: OrderSearch | null):
     const limit = slices === 1 || search?.isIndexing ? sliceLengths.first : sliceLengths.later
     const { found, end } = readSlice(reader, { filters, search }, { ...query, cursor, limit }, pass)
     const others = found.filter((index) => index !== numbered)
-    // One more match than fits shows that there is a next page.
+    // Ask for one more match than fits on the page, to find out whether there is a next page.
     for (const index of selectMatches(reader, filters, others, query.limit - items.length + 1)) {
       if (items.length === query.limit || sizeBytes > pageSizeBytesMax)
         return { items, next: toNext(...last) }

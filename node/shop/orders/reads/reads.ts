@@ -76,7 +76,10 @@ function toFailedRead(error: unknown): { value: null; stale: true; error: SoukEr
   return { value: null, stale: true, error }
 }
 
-/** Reads committed orders from a voter, and pending ones from the user's server set. */
+/**
+ * Reads committed orders from a voter. Reads pending (uncommitted) orders from the nodes that store the
+ * user's cart.
+ */
 export class OrderReads {
   readonly #context: OrderContext
   /** Returns the user's pending intents on this node, one per order. */
@@ -236,8 +239,8 @@ export class OrderReads {
   }
 
   /**
-   * Returns the live members to ask for a user's pending orders: the nearest members of the user's server set
-   * that form a read quorum, and the home server.
+   * Returns the live nodes to ask for a user's pending orders. They are the nearest of the nodes that store
+   * the user's cart, enough to form a read quorum, and the node that serves the cart (its home server).
    */
   #listHolders(user: UserId): MemberId[] {
     const { failureDetector, homes, nodeConfig, roundTrips } = this.#context
@@ -253,7 +256,7 @@ export class OrderReads {
     return [...holders]
   }
 
-  /** Returns the user's pending orders, from this node and the server set. */
+  /** Returns the user's pending orders, from this node and from other nodes that store the user's cart. */
   async #pending(user: UserId): Promise<OrderRecord[]> {
     const targets = this.#listHolders(user).filter((member) => member !== this.#context.selfId)
     const responses = await Promise.all(targets.map((member) => this.#fetchPending(member, user)))

@@ -18,8 +18,9 @@ const waitingMax = 2_500
 const retryDelayMs = 1_000
 
 /**
- * Notifies the shoppers connected to this node of order changes that it did not apply itself, because it is a
- * non-voter or installed a snapshot. Reads each such order from a voter.
+ * Notifies the shoppers connected to this node of changes to their orders. It handles the changes that this
+ * node did not apply from the log, because the node is a non-voter or installed a snapshot. It reads each
+ * such order from a voter.
  */
 export class OrderSubscriptions {
   readonly #context: OrderContext

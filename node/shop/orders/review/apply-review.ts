@@ -34,8 +34,9 @@ export function beginReview(tables: OrderRows, intents: Iterable<OrderId>): void
     orders.rewrite(orders.get(id)!, null)
     deadlines.suspend(id)
   }
-  // Turn documents that were held back after a clock jump into withheld documents. They may have been issued
-  // in the data that the restore lost, so they must not be issued automatically.
+  // Some documents are waiting to be issued, because the servers' clocks had jumped. Move them to
+  // `withheldDocuments`, so that they are no longer issued automatically. They may already have been issued
+  // in the data that the restore lost.
   for (const id of invoices.listHeld(Number.MAX_SAFE_INTEGER)) {
     invoices.release(id)
     const order = orders.get(id)!

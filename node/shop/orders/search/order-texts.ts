@@ -15,8 +15,8 @@ import type { Metadata } from '#util/metadata.ts'
 import { plainSpellings } from '#util/unicode.ts'
 
 /**
- * The maximum number of keys that an order gets by merely mentioning them. Shoppers write the notes and
- * metadata, so they could otherwise flood the index.
+ * The maximum number of search keys (e-mail addresses, order numbers, tracking numbers) that are indexed from
+ * an order's free text. Shoppers write the notes and metadata, so they could otherwise flood the index.
  */
 const mentionsMax = 20
 const keyLengths = { min: 8, max: 254 }

@@ -84,7 +84,8 @@ export function isPartiallyShipped(order: OrderRecord): boolean {
 }
 
 /**
- * Returns whether an order has a parcel. One whose physical goods were all credited before shipping has none.
+ * Returns whether an order has a parcel. It has none if no line needs shipping, or if all its physical goods
+ * were credited before they shipped.
  */
 export function hasParcel(order: OrderRecord): boolean {
   return order.lines.every((line) => line.requiresShipping !== false) || listParcelLines(order).length > 0

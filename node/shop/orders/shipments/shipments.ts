@@ -29,7 +29,8 @@ export function isShipment({ lines }: HistoryEntry): boolean {
 }
 
 /**
- * Returns whether a history entry cancels a shipment or voids a credit, and so leaves units to ship again.
+ * Returns whether a history entry leaves the order with units to ship again, by canceling a shipment or
+ * voiding a credit.
  */
 export function isUnshipping(entry: HistoryEntry): boolean {
   return entry.isUnshipping ?? (entry.status === 'shipment-cancelled' && entry.overshipped === undefined)
@@ -90,7 +91,7 @@ export function listContents({ lines, overshipped = [] }: Shipment): LineUnits[]
   return [...lines, ...overshipped]
 }
 
-/** Returns when the last of an order's goods left, or null while some have yet to. */
+/** Returns when the last of an order's goods were shipped, or null if some have not shipped yet. */
 export function findShippedAt(order: Order): string | null {
   const last = order.history.findLast((entry) => entry.status === 'shipped' || isUnshipping(entry))
   return last?.status === 'shipped' ? (listShipments(order).at(-1) ?? last).at : null

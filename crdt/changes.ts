@@ -129,7 +129,7 @@ export function createOutcomeOperations(
 
 /**
  * Returns the operations that mark cart entries as sold, by request id (tag). Skips entries that compaction
- * has already dropped, so that a redelivered sale adds nothing.
+ * has already dropped, so that reporting the same sale a second time adds nothing.
  */
 export function createSoldOperations(set: OperationSet, order: OrderId, tags: readonly Tag[]): Operation[] {
   const isCompacted = (tag: Tag): boolean =>

@@ -26,9 +26,9 @@ function explicitlyRemovedDots(set: OperationSet): Set<string> {
 }
 
 /**
- * Returns the highest `n` such that all of the writer's cart entries 1 to `n` were observed. It stops at the
- * first gap, because updates can arrive out of order and compaction must not treat an entry still in flight
- * as removed.
+ * Returns the highest `n` such that this replica has seen all of the writer's cart entries 1 to `n`. For
+ * example, entries 1, 2 and 4 give 2. Entry 3 may still be in flight, and compaction must not treat it as
+ * removed.
  */
 function contiguousCounter(set: OperationSet, writer: string): number {
   let n = 0
@@ -120,8 +120,8 @@ export function createCompactedOperations(
 }
 
 /**
- * Returns whether `other` is an earlier state of the cart that was compacted into `target`. The caller then
- * skips merging `other`, which would reintroduce everything that compaction dropped.
+ * Returns whether `target` was created by compacting `other`, or by compacting a later state of `other`. The
+ * caller then skips merging `other`, which would reintroduce everything that compaction dropped.
  */
 export function isCoveredBySummary(target: OperationSet, documentId: string, other: OperationSet): boolean {
   return target.summaries.get(documentId)?.compactedHashes.includes(shortenHash(other.contentHash())) ?? false

@@ -3,7 +3,10 @@ import type { UserId } from '#util/ids.ts'
 import { toLineId } from './lines.ts'
 import type { CartEdit, RequestKey } from './types.ts'
 
-/** The length of the `writer` part of a cart entry's id, `writer.counter`. Its 72 bits avoid collisions. */
+/**
+ * The length of `writer` in a cart entry's id, which has the form `writer.counter`. 12 characters hold 72
+ * bits, enough to avoid collisions.
+ */
 export const writerLength = 12
 /** The length of an idempotency key's hash (96 bits), enough to avoid collisions across all carts. */
 export const keyHashLength = 16

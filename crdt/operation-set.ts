@@ -223,9 +223,9 @@ export class OperationSet {
   }
 
   /**
-   * Returns the request ids (tags) of the entries that pending orders reserve. An order reserves nothing if
-   * the home server found the cart empty or different from what the shopper saw, because that order will be
-   * refused.
+   * Returns the request ids (tags) of the cart entries that pending orders reserve. Only orders with the
+   * verdict `agreed` count. Any other verdict means that the cart was empty or differed from what the shopper
+   * saw, so the order will be refused.
    */
   private reservedTags(): Set<Tag> {
     const agreed = this.pendingIntents().filter((intent) => intent.verdict === 'agreed')
@@ -293,8 +293,9 @@ export function hashAfter(before: string, operations: readonly Operation[]): str
 }
 
 /**
- * Returns the entries with their lines. A line's quantity is its largest `set` plus all `add`s, counting
- * retries once.
+ * Groups cart entries into lines, and returns the lines with the ids of the entries. A line's quantity is its
+ * largest `set` entry plus all of its `add` entries. Entries with the same request id (tag) are retries, and
+ * count once.
  */
 export function toCheckout(entries: readonly CartEntry[]): Checkout {
   const tags = new Set<Tag>()

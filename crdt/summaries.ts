@@ -5,8 +5,8 @@ import { compactedHashesMax } from './types.ts'
 /** What a compacted document remembers of the operations that compaction dropped. */
 export type Summary = {
   /**
-   * Version vector: for each writer (one run of a node), the number up to which all of its cart entries were
-   * seen. A seen entry that is not in `live` has been removed.
+   * Version vector. It maps each writer (one run of a node) to a number `n`, which means that the writer's
+   * cart entries 1 to `n` have all been seen. A seen entry that is not in `live` has been removed.
    */
   readonly seen: ReadonlyMap<string, number>
   readonly live: ReadonlySet<string>

@@ -38,8 +38,8 @@ export type OrderTerms = {
    */
   readonly client?: string | undefined
   /**
-   * The log index of the latest change in product availability that was known to the node that received the
-   * request.
+   * The log index of the latest change in product availability, as known to the node that received the
+   * checkout request.
    */
   readonly availabilityIndex: number
   /**
@@ -145,13 +145,13 @@ export const compactionGrowthFactor = 3
  */
 export const requestKeyHours = 24
 /**
- * How many earlier content hashes a compacted document remembers. A replica with one of them needs no merge;
- * an older replica is merged operation by operation.
+ * How many of the cart's earlier content hashes a compacted document stores. A replica whose hash is among
+ * them has nothing new, so merging it is skipped. Any other replica is merged operation by operation.
  */
 export const compactedHashesMax = 24
 /**
  * How many idempotency keys of removed cart entries survive a compaction, so that late retries are ignored.
- * The goal is to retain the newest 200. The limit is higher because the 50 or so keys removed between two
- * compactions have no known order.
+ * The goal is to retain the newest 200. The limit has a margin because the age of a key is only roughly
+ * known: about 50 keys are removed between two compactions, in an unknown order.
  */
 export const retainedKeysMax = 320

@@ -61,9 +61,15 @@ export function createApi({ parts, services }: ClusterNode<EssentialModules>) {
      * was none.
      */
     timelineOffset: () => stores.shop.timelines.ofCluster<ShopTimeline>()?.firstEvent ?? 0,
-    /** Returns the address of the user's home server as far as this node knows it, or null. */
+    /**
+     * Returns the address of the user's home server (the node that serves this user's cart), or null if this
+     * node does not know it.
+     */
     getHomeAddress: (user: UserId) => parts.homes.getHomeAddress(user),
-    /** Tells this node which home server the user's session names, which saves this node a lookup. */
+    /**
+     * Passes on a hint from the user's session: `node` is probably the user's home server (the node that
+     * serves this user's cart). The hint saves this node a lookup.
+     */
     hintHome: (user: UserId, node: NodeName) => parts.homes.hints.offer(user, node),
   }
 }

@@ -121,9 +121,15 @@ export type Shop = {
   readonly product: (handle: string) => Product | null
   /** Returns a record, or null if it is absent or invalid. It is frozen. */
   readonly find: <Of extends Fields>(records: Records<Of>, id: string) => Stored<Values<Of>> | null
-  /** Returns the valid records, oldest first: all, or those whose `products` field has a handle. */
+  /**
+   * Returns the valid records, oldest first. With `filter`, returns only the records whose `products` field
+   * contains that product handle.
+   */
   readonly list: <Of extends Fields>(records: Records<Of>, filter?: { product: string }) => Summary<Of>[]
-  /** Returns the records whose stored fields do not have the declared types, as after an update. */
+  /**
+   * Returns the records whose stored fields do not have the declared types, such as after an update of the
+   * extension has changed a field's type.
+   */
   readonly listInvalid: <Of extends Fields>(records: Records<Of>) => InvalidRecord[]
   /** Writes a line to the node's log. Leave out secrets and personal data. */
   readonly log: (message: string, fields?: { readonly [name: string]: unknown }) => void
@@ -176,9 +182,10 @@ export type WritableShop = Shop & {
 }
 
 /**
- * Collects the changes of one `write`. `put` replaces the whole record, so start from the result of `find`,
- * and not from a summary that `list` returns. If you pass a `revision`, the change fails unless the record
- * currently has that revision. Pass 0 to require that the record does not exist.
+ * Collects the changes of one `write`. `put` replaces the whole record. To change a record, start from the
+ * result of `find`, because the summaries that `list` returns lack some fields. If you pass a `revision`, the
+ * change fails unless the record currently has that revision. Pass 0 to require that the record does not
+ * exist.
  */
 export type Batch = {
   readonly put: <Of extends Fields>(records: Records<Of>, value: Values<Of>, revision?: number) => void
@@ -241,7 +248,10 @@ export type Stored<Of> = { readonly value: Of; readonly revision: number }
 /** A record that does not fit its declaration, with its fields as they are stored. */
 export type InvalidRecord = Stored<{ readonly [name: string]: unknown }> & { readonly id: string }
 
-/** A list of records. Without `personField`, they must hold no personal data of shoppers. */
+/**
+ * Declares a list of records. Unless `personField` is set, the records must hold no personal data of
+ * shoppers.
+ */
 export type RecordsDefinition<Of extends Fields> = {
   /**
    * The list's name: up to 19 lowercase letters, digits and hyphens. Records are stored under this name, so
@@ -283,7 +293,10 @@ export type HttpRequest = UrlParts & {
   /** Returns the account that is logged in, or null for a guest. */
   readonly shopper: () => Promise<Shopper | null>
 }
-/** Responds to a request. Null is a 404, and an error a 500. The status is 200 by default. */
+/**
+ * Responds to a request. Returning null sends a 404, and throwing an error sends a 500. The status is 200 by
+ * default.
+ */
 export type Handler = (shop: WritableShop, request: HttpRequest) => Reply | Promise<Reply>
 /**
  * The result of a `Handler`. `redirect` responds with a 303 to a path or URL. Browsers do not follow a
@@ -330,7 +343,7 @@ export type AdminAccess = {
   readonly menu?: MenuItem
   /**
    * If true, a POST requires the staff member to have logged in recently, and the shop's owners are notified
-   * of the records that it changes.
+   * of the records that the POST changes.
    */
   readonly isSensitive?: boolean
 }
@@ -381,15 +394,15 @@ export type Slots = {
   readonly footer?: (shop: Shop) => Content
   /** Further paths for the sitemap. */
   readonly sitemap?: (shop: Shop) => readonly string[]
-  /** The cart, above its items. It is inside a form. */
+  /** Content for the cart page, above the cart's items. It is rendered inside a form. */
   readonly cart?: PrivatePart<{ readonly lines: readonly Line[] }>
   /** Content for the shopper's order page and the order confirmation page, below the order's history. */
   readonly order?: PrivatePart<Order>
-  /** The side column of the admin's order. */
+  /** Content for the side column of an order's page in the admin. */
   readonly adminOrder?: { readonly permission: Permission; readonly render: PrivatePart<Order> }
-  /** The admin's first page, above the sales. */
+  /** Content for the admin's first page, above the sales figures. */
   readonly dashboard?: { readonly permission: Permission; readonly render: PrivatePart<void> }
-  /** A product's card in a list, below its price. It is inside a link. */
+  /** Content for a product's card in a list, below the price. It is rendered inside a link. */
   readonly card?: (shop: Shop, product: Product) => Content
   /** Further properties of the product's JSON-LD, such as schema.org's `aggregateRating`. */
   readonly productData?: (shop: Shop, product: Product) => { readonly [name: string]: unknown } | null
@@ -444,14 +457,14 @@ export type Order = {
   /** What the customer owes. Below 0, a refund is due. */
   readonly balance: number
   readonly lines: readonly Line[]
-  /** Whether it is placed with nothing left to pay, and is not canceled, refunded or on hold. */
+  /** Whether the order is placed, has nothing left to pay, and is not canceled, refunded or on hold. */
   readonly isPaid: boolean
   readonly fields: FieldValues
 }
 
 /**
- * An event of the feed (docs/extending/api/events.md), without password reset links. A repeated one has the
- * same `id`.
+ * An event of the shop's event feed (docs/extending/api/events.md). Password reset links are removed from it.
+ * If an event is delivered again, it has the same `id`.
  */
 export type ShopEvent = {
   readonly id: string
@@ -483,14 +496,17 @@ export type Download = {
 
 /** An e-mail to a shopper. */
 export type Mail = {
-  /** A recipient gets one e-mail for each key within seven days, so a repeated call is harmless. */
+  /**
+   * An idempotency key. A recipient gets at most one e-mail for each key within seven days, so a repeated
+   * call is harmless.
+   */
   readonly key: string
   readonly to: string | null
   /** Up to 200 characters. */
   readonly subject: string
   /** Up to 10,000 characters of plain text. A blank line starts a paragraph. */
   readonly text: string
-  /** Up to 50 paths or URLs, which follow the text. A single one is a button. */
+  /** Up to 50 links (paths or URLs), which are shown after the text. A single link is shown as a button. */
   readonly links?: readonly { readonly label: string; readonly href: string }[]
   /**
    * The id of a paid order whose e-mail address is `to`. If given, the limits on e-mails to unverified
@@ -506,7 +522,10 @@ export type ShopperFields = {
     | { readonly type: 'boolean'; readonly isRequired?: boolean }
   )
 }
-/** The valid values of the extension's own fields. An empty one is absent, and a checked box is `true`. */
+/**
+ * The valid values of the extension's own fields, by field name. A field that was left empty is absent, and a
+ * checked box has the value `true`.
+ */
 export type FieldValues = { readonly [name: string]: string | undefined }
 
 /** Returns what to change about a quote, or null for nothing. It must have no effects. */
@@ -520,7 +539,7 @@ export type QuoteRequest = {
   /** The sum of the lines, before any discount. */
   readonly subtotal: number
   readonly currency: string
-  /** The recipient. Any part may be missing, also in an order by the API. */
+  /** The recipient's address. Any part may be missing, even when an order is placed through the API. */
   readonly address: {
     readonly [Part in 'country' | 'region' | 'postalCode' | 'city' | 'address' | 'company' | 'vatId']:
       | string
@@ -550,8 +569,8 @@ export type QuoteResult = {
   readonly refusal?: Text
 }
 /**
- * A carrier's service, or one of its pickup points. Its name and code count as personal data, and are erased
- * together with the buyer's.
+ * A shipping method, such as a carrier's service or one of its pickup points. Its name and code count as
+ * personal data, and are erased together with the buyer's other data.
  */
 export type ShippingOption = {
   /** Up to 80 characters. Shoppers choose by it, so it must be unique, and the same in each quote. */

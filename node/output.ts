@@ -1,6 +1,7 @@
 /**
- * Keeps a cluster that is not the live shop (a restored copy, or one that was replaced or is on hold) from
- * sending e-mails and HTTP requests.
+ * Keeps a cluster from sending e-mails and HTTP requests unless it is the live shop. It is not the live shop
+ * if it was restored as a copy, if a newer cluster has replaced it, or if it is on hold because its data may
+ * be old or cloned.
  */
 
 import type { TimelineFence } from '#node/core/cluster/timelines/fencing.ts'

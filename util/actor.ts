@@ -1,7 +1,10 @@
 import { z } from 'zod'
 import { text } from './id-schemas.ts'
 
-/** Who has requested a command. The application names the kinds. */
+/**
+ * Who has requested a command, for the audit log. The core does not interpret `kind`: the application defines
+ * its values.
+ */
 export const actorSchema = z.object({
   kind: text().max(20),
   name: text().max(100),

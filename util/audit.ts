@@ -8,7 +8,10 @@ import { text } from './id-schemas.ts'
  * preview.
  */
 export const fieldChangesMax = 20
-/** The length limit of a field's path, and of a value whose whole text is recorded elsewhere. */
+/**
+ * A field's path is truncated to this many characters. So is a value, unless this entry is the only place
+ * where its whole text is stored.
+ */
 const textLengthMax = 200
 
 /** A changed field. `field` is a path such as `variants.SKU.price`. An absent value is null. */
@@ -29,7 +32,7 @@ export const auditedSchema = z.object({
    * setting. It may be empty.
    */
   subject: text(),
-  /** The id of the subject, if its page needs one. */
+  /** The id of the affected object, if the link to its admin page needs an id. */
   subjectId: text().optional(),
   /** The changed fields. For a field whose values must not be logged, `before` and `after` are both null. */
   changes: z.array(fieldChangeSchema),
@@ -108,9 +111,9 @@ function format(value: unknown): string | null {
 }
 
 /**
- * Describes the change of one text. It includes all of the new text that differs, with some context. Of the
- * old text it includes only the first 200 characters of that part, because an earlier audit entry has the
- * rest. So an entry is never much larger than the value that was written.
+ * Describes the change of one text. `after` is the whole part of the new text that differs, with some
+ * context. `before` is the matching part of the old text, cut to 200 characters, because an earlier audit
+ * entry has the rest. So an entry is never much larger than the value that was written.
  */
 function toChange(field: string, before: string | null, after: string | null): FieldChange {
   if (before === null || after === null) return { ...fieldChange(field, before, null), after }

@@ -7,11 +7,15 @@ import { focalPointSchema } from './image.ts'
 /** The maximum length of each text. */
 export const lengthsMax = { handle: 100, title: 100, html: 10_000, name: 255, alt: 500, label: 60, href: 500 }
 
-/** Returns the schema of a text without the white space around it. */
+/**
+ * Returns the schema of a text that is trimmed of surrounding white space, and then has at most `lengthMax`
+ * characters.
+ */
 export const trimmed = (lengthMax: number) => text('contains invalid characters').trim().max(lengthMax)
 
 /**
- * Returns the schema of an image that the merchant chooses. `object` decides what happens to unknown fields.
+ * Returns the schema of an image that the merchant chooses. `object` is the zod function that builds the
+ * schema, such as `z.object`, and so decides what happens to unknown fields.
  */
 export function defineImageSchema(object: typeof z.object) {
   return object({

@@ -49,9 +49,9 @@ export function findIsoCurrency(code: string): Currency | null {
 const wholeCurrencies = new Set(['HUF', 'MGA', 'TWD'])
 
 /**
- * Returns the currency for a new cluster. `code` is the value of `--currency`, or null without the flag. The
- * digits of a withdrawn code are a guess, which is never stored: `checkCurrencyFlag` accepts such a code only
- * for an existing shop.
+ * Returns the currency for a new cluster. `code` is the value of `--currency`, or null without the flag. For
+ * a code that ISO has withdrawn, the two digits are a guess. The guess is never stored, because
+ * `checkCurrencyFlag` accepts such a code only for an existing shop.
  */
 export function initialCurrency(code: string | null): Currency {
   const chosen = code ?? defaultCurrencyCode

@@ -153,7 +153,10 @@ export class StorageError extends Error {
  */
 export class CorruptDatabaseError extends StorageError {}
 
-/** An open file was deleted or replaced. Its content survives only until the process exits. */
+/**
+ * An open file was deleted or replaced on disk. Its content now exists only through this process's open
+ * descriptor, and is lost when the process exits.
+ */
 export class UnlinkedFileError extends StorageError {}
 
 /**

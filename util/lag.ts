@@ -14,9 +14,9 @@ export class LagTracker {
   }
 
   /**
-   * Compares the replica's position with the newest known position. The replica is behind if it has not
-   * caught up since startup, or has taken over two seconds to reach the position that was newest at an
-   * earlier call.
+   * Compares the replica's position (`own`) with the newest known position. A replica that is not at the
+   * newest position counts as behind in two cases: it has not caught up once since startup, or it has still
+   * not reached the position that was the newest over two seconds ago.
    */
   measure(own: number, newest: number): { pending: number; isBehind: boolean } {
     const nowMs = this.#clock.monotonicMs()

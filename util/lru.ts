@@ -14,13 +14,16 @@ export class LruMap<Key, Value> {
   readonly #entries = new Map<Key, Entry<Value>>()
   readonly #sizeMax: number
   /**
-   * How many extra entries each eviction removes, so that evictions are rare. Each one is slow to start: to
-   * find the oldest entry, V8 first skips the slots of all entries that were deleted since it last rebuilt
+   * How many extra entries each eviction removes, so that evictions are rare. An eviction is slow to start:
+   * to find the oldest entry, V8 first skips the slots of all entries that were deleted since it last rebuilt
    * the map.
    */
   readonly #slack: number
   readonly #isPinned: (key: Key, value: Value) => boolean
-  /** Grows by an entry's weight whenever it moves to the most recently used end of the map. */
+  /**
+   * A counter that grows by an entry's weight whenever that entry moves to the most recently used end of the
+   * map. Each entry stores the counter's value at its last move, which shows how far from that end it is.
+   */
   #sequence = 0
   #size = 0
 

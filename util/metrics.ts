@@ -40,8 +40,8 @@ export class Metrics {
   readonly #collectors: Collector[] = []
 
   /**
-   * Starts each counter named in `help` at 0. Prometheus would miss the first increment of an unreported
-   * counter.
+   * Starts each counter named in `help` at 0. If a counter first appeared with the value 1, Prometheus would
+   * miss that increment.
    */
   constructor(help: CounterHelp = {}) {
     this.#help = help

@@ -19,7 +19,10 @@ export type Source<Key, Value> = {
 }
 
 type AnySource = Source<unknown, unknown>
-/** The reads of one source: their fingerprints by key, and the version at which they were last confirmed. */
+/**
+ * What a computation has read from one source: the fingerprint of the result for each key, and the source's
+ * version when those results were last confirmed.
+ */
 type SourceReads = { version: {} | null; readonly fingerprints: Map<unknown, unknown> }
 
 /** The reads of the computation that is running, if it is being recorded. */

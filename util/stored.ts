@@ -26,8 +26,9 @@ export function findUnknownField(schema: z.ZodType, stored: unknown): string | n
 }
 
 /**
- * Returns the path of a field that writing `after` over `before` would lose, or null. Only fields that the
- * schema does not know count, because a newer release may have set them.
+ * Returns the path of a field that would be lost if `after` overwrote `before`, or null if there is none.
+ * Only fields that the schema does not know are checked. A newer release may have set such a field, and this
+ * release would drop it without meaning to.
  */
 export function findDroppedField(schema: z.ZodType, before: unknown, after: unknown): string | null {
   const unknown = listMissingFields(before, schema.safeParse(before).data)

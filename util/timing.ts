@@ -47,8 +47,9 @@ class RunQueue {
   }
 
   /**
-   * Queues a task. Each task is resumed from its own deferred callback. The task continues only after that
-   * callback has returned, so one callback could not measure the time of several tasks.
+   * Queues a task, and schedules one deferred callback for it. A single callback can't resume several tasks
+   * within a time limit: a resumed task runs only after the callback has returned, so the callback could not
+   * measure how long the task took.
    */
   add(resume: () => void): void {
     this.#waiting.push(resume)
@@ -121,8 +122,8 @@ export class TimeSlice {
  */
 const burstTurns = 4
 /**
- * `afterBurst` waits for no further iteration once this much time has passed, because an iteration may
- * include a slice of a long task.
+ * `afterBurst` stops waiting for further event loop iterations once this much time has passed. An iteration
+ * can be slow, because it may include a time slice of a long task.
  */
 const burstMsMax = 3
 
@@ -288,7 +289,10 @@ export const defaultBackoff = { minMs: 100, maxMs: 5_000 }
 /** The most times that a backoff delay doubles, which keeps the exponentiation from overflowing. */
 const doublingsMax = 10
 
-/** Returns `minMs` after the first of consecutive failures, and twice as much after each, up to `maxMs`. */
+/**
+ * Returns the delay after `failures` consecutive failures. It is `minMs` after the first failure, and doubles
+ * after each further one, up to `maxMs`.
+ */
 export function exponentialDelayMs(failures: number, { minMs, maxMs }: typeof defaultBackoff): number {
   return Math.min(maxMs, minMs * 2 ** Math.min(Math.max(0, failures - 1), doublingsMax))
 }

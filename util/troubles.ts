@@ -50,7 +50,10 @@ export class TroubleRegistry {
     return this.#localChecks
   }
 
-  /** Returns the registered troubles of the whole cluster. Those of local checks are a few seconds old. */
+  /**
+   * Returns the current troubles of the whole cluster. The troubles from checks that were registered with
+   * `addLocal` may be a few seconds old.
+   */
   list(): Trouble[] {
     return this.#checks.flatMap((check) => check())
   }

@@ -4,7 +4,10 @@
  */
 const normalizedLengthMax = 2_000
 
-/** The lowercase Latin letters that have no accent to remove, and how they are spelled in ASCII. */
+/**
+ * The lowercase Latin letters that can't be turned into ASCII by removing an accent, and how they are spelled
+ * in ASCII.
+ */
 export const plainSpellings: { readonly [letter: string]: string } = {
   ß: 'ss',
   æ: 'ae',

@@ -141,7 +141,10 @@ interface CoreServices extends Environment, Ports {
   readonly incarnations: IncarnationTracker
   /** Keeps this node from becoming primary while its data may be an old copy or a clone. */
   readonly hold: Hold
-  /** Reports whether the whole cluster is on hold, and why. */
+  /**
+   * Reports whether the whole cluster is on hold, and why. On hold, it elects no primary, because its data
+   * may be old or cloned.
+   */
   readonly holdMonitor: HoldMonitor
   /** Detects another live cluster that was restored or recovered from the same data. */
   readonly siblings: SiblingDetector

@@ -95,9 +95,9 @@ export class ClusterNode<Modules extends readonly Module[]> {
       if (!this.#clock.isStopped) this.#setHello()
     })
     this.parts.fence.replaced.on((reason, record) => {
-      // Let the modules save their last changes and send alerts only if this node has served as the live
-      // shop. A node that learns of its replacement right at startup has accepted no request, so it has
-      // nothing to save or report.
+      // This node's cluster has been replaced. Let the modules save their last changes and send alerts, but
+      // only if this process has served as the live shop. A node that learns of the replacement right at
+      // startup has accepted no request, so it has nothing to save or report.
       const last = this.parts.fence.wasLive ? this.#moduleServices : []
       this.#retireStaleData(reason, record, last)
     })
@@ -263,15 +263,16 @@ export class ClusterNode<Modules extends readonly Module[]> {
       request: (from, kind, request) => this.#handleRequest(from, kind, request),
       gossip: (topic, message, from) => this.#validateGossip(topic, message, from),
       admit: (peer) => this.#admit(peer),
-      // Record a member that was rejected because its data directory is an old copy. If the rejected peer was
-      // only a clone of that member, the real member's next heartbeat clears the record.
+      // If a member was rejected because its data directory is an old copy, mark it as stale. If the rejected
+      // peer was only a clone of that member, the real member's next heartbeat clears the mark.
       refused: (peer, { data }) => {
         if (data['staleMember'] === peer && members.get(peer) !== null && !this.#clock.isStopped)
           hold.setStale(peer, true)
       },
-      // While this node may be a clone, it does not tell peers which of their process runs it knows. It may
-      // know a run of a peer's clone. The real peer has no record of that run, so it would conclude that its
-      // own disk is an old copy, and stop.
+      // The handshake normally tells each peer which of its process runs this node saw last. Leave that out
+      // if this node's data was moved from another machine, because this node may be a clone. A clone may
+      // have seen a run of the peer's clone. The real peer does not know that run, so it would conclude that
+      // its own disk is an old copy, and stop.
       knows: (peer) => (hold.isMoved ? null : this.#incarnations.knows(peer)),
       history: () => this.#incarnations.history(),
     }

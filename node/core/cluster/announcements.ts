@@ -77,7 +77,10 @@ export class Announcer {
     return this.#hint
   }
 
-  /** Expires the current announcement if it came from `member`. Called when that member is declared dead. */
+  /**
+   * Expires the current announcement if it came from `member`. Called when that member is declared dead, so
+   * that this node stops treating it as the primary.
+   */
   died(member: MemberId): void {
     if (this.#hint?.primary === member) this.#hint = { ...this.#hint, receivedAtMs: Number.NEGATIVE_INFINITY }
   }

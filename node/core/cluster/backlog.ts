@@ -32,8 +32,9 @@ const backlogSchema = z.object({
   unavailable: count.optional(),
   /**
    * Whether the member lags behind for this kind of data. It is true until the member has compared its data
-   * with its peers. For data that members fetch themselves (`handOff: 'pull'`), any missing item makes it
-   * true. For other data, recent writes are ignored, because some are always pending under load.
+   * with its peers. After that, if members fetch this kind of data themselves (`handOff: 'pull'`), it is true
+   * while any item is missing. For other kinds, recent writes are ignored, because some are always pending
+   * under load.
    */
   isBehind: z.boolean(),
 })

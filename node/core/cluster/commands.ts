@@ -16,8 +16,8 @@ export const membersChanged = effect('members.changed')
 type MemberOutcome = ApplyOutcome<{ member: MemberRecord }>
 
 /**
- * Restarts the waiting period after which an upgrade is finalized automatically. Call it whenever a member
- * joins or leaves with, or changes, its release.
+ * Restarts the waiting period after which an upgrade is finalized automatically. Call it whenever the
+ * releases in the cluster may have changed: a member joins, leaves, or starts running another release.
  */
 export function noteReleaseChange(tables: ClusterRows): void {
   const clusterLevel = tables.clusterLevel()
@@ -221,8 +221,9 @@ export const preferMember = command('member.prefer', {
 })
 
 /**
- * Records that all users' data has moved to the replicas that member list `version` assigns. Older member
- * lists are then dropped, because nobody needs to look for data on the replicas that they assigned.
+ * Records that a move of users' data is complete: all data is now on the nodes that version `version` of the
+ * member list assigns it to. Older member lists were retained to find data that had not moved yet, so this
+ * command drops them.
  */
 export const completeHandOff = command('member.complete-hand-off', {
   level: 1,
@@ -258,8 +259,10 @@ export const removeMember = command('member.remove', {
 /**
  * Finalizes an upgrade: raises the cluster's feature level to `level`, which every member's release must
  * have. Later log entries may use the new level's commands and columns, so no member can be downgraded
- * afterward. An automatic proposal includes `upgradedAtMs`, the start of its waiting period, and fails if a
- * member's release has changed since.
+ * afterward.
+ *
+ * When the upgrade is finalized automatically after a waiting period, `upgradedAtMs` is the start of that
+ * period. The command then fails if a member's release has changed since that time.
  */
 export const finalizeUpgrade = command('upgrade.finalize', {
   level: 1,

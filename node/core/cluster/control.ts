@@ -189,8 +189,8 @@ export class ClusterControlService {
   }
 
   /**
-   * Sets the cluster's calendar (the clock for dates that people see) to the members' wall clocks, however
-   * large the jump. Returns the new time in Unix milliseconds.
+   * Sets the cluster's calendar (the clock for dates that people see) to the time of the members' wall
+   * clocks, even if that is a large jump. Returns the new time in Unix milliseconds.
    *
    * @throws `no-primary`
    */

@@ -32,9 +32,9 @@ const warmUpMs = 5_000
  */
 const probeRetryDelayMs = 500
 /**
- * How long before each heartbeat the node increments its `age`, the counter by which peers recognize an old
- * copy of its data directory. Heartbeats carry only a durable value and never wait for the disk, so this lead
- * gives the write time to finish.
+ * The node increments its `age` counter this long before each heartbeat. Peers use that counter to recognize
+ * an old copy of the node's data directory. A heartbeat carries only a value that is already on disk, and
+ * never waits for the disk, so the write needs this head start.
  */
 const ageLeadMs = 100
 

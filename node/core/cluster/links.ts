@@ -11,7 +11,8 @@ import type { Readiness } from './readiness.ts'
 const pollIntervalMs = 1_000
 /**
  * A node stops serving users after this many consecutive checks, one per second, find no route to the
- * primary. The limit leaves time to find a relay or to notice that the primary is dead.
+ * primary. The limit leaves time to find a route through another member, or to detect that the primary is
+ * dead.
  */
 const noRoutePollsMax = 6
 /**
@@ -113,8 +114,9 @@ export class LinkMonitor {
   }
 
   /**
-   * Counts consecutive polls in which this node knows a primary from gossip but can't reach it. Knowing no
-   * primary does not count, because the other nodes may be no better able to serve users.
+   * Counts the consecutive checks in which this node knows from gossip who the primary is, but can't reach
+   * it. A check in which no primary is known resets the count, because the other nodes may then be no better
+   * able to serve users.
    */
   #pollRoute(): void {
     const { selfId, primaryTracker, transport } = this.#options

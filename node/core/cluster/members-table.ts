@@ -15,7 +15,10 @@ export type ClusterRows = LogRows & {
   readonly timelines: TimelineTable
   startFromLog(): void
 }
-/** A member list as it is used to assign users to replicas, and the list version since which it applies. */
+/**
+ * A member list, reduced to the fields that decide which members store each user's data. `since` is the
+ * version of the member list at which it took effect.
+ */
 export type Placement = {
   readonly since: LogIndex
   /** `capacity` is the effective capacity, with the weight applied. */
@@ -41,8 +44,8 @@ export type ClusterLocal = {
 export type ClusterStores = Readonly<{ log: LogStore; shop: ClusterRows; local: ClusterLocal }>
 
 /**
- * Stores the members, the removed members, and the earlier member lists whose server sets may still hold
- * data.
+ * Stores the members and the removed members. It also stores earlier member lists while users' data is still
+ * moving away from the members that those lists assigned it to.
  */
 export class MemberTable {
   /**

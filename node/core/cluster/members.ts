@@ -18,8 +18,8 @@ import type { Hold } from './timelines/hold.ts'
 
 const memberListTimeoutMs = 1_500
 /**
- * The delay before requesting a peer's member list again. It is short because a node without a member list
- * cannot confirm that it has all of a user's data.
+ * The delay before requesting a peer's member list again. It is short because a node needs the list to know
+ * which members store a user's data, and so whether it has read all of that data.
  */
 const retryDelayMs = 1_000
 /**
@@ -108,7 +108,10 @@ export class Members {
     return this.#placements
   }
 
-  /** Returns the cluster's feature level as of this list, or null without a list. */
+  /**
+   * Returns the cluster's feature level, which is stored with the member list. Returns null if this node has
+   * no member list yet.
+   */
   clusterLevel(): ClusterLevel | null {
     return this.#clusterLevel
   }
@@ -174,8 +177,8 @@ export class Members {
 
   /**
    * Starts rejecting connections from removed members, after a grace period in which they can fetch the new
-   * list. A member must learn of its removal, or it keeps accepting writes that no other member has. A member
-   * that was offline fetches the list when it reconnects.
+   * member list. A removed member must learn of its removal, or it keeps accepting writes that no other
+   * member has. If it is offline during the grace period, it fetches the list when it reconnects.
    */
   #rejectRemovedSoon(): void {
     if (this.#isRejectionPending) return

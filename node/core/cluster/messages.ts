@@ -176,8 +176,8 @@ export const heartbeatSchema = z.object({
   /** True if the sender has found its data directory to be stale and is stopping. */
   isStale: z.boolean().optional(),
   /**
-   * The log index of a change that is in the backup but not in the sender's log, which shows that the
-   * sender's data is old. Absent if the sender knows of no such change.
+   * Set if the sender's data is older than the backup. The value is the log index of a change that the backup
+   * has and the sender's log lacks.
    */
   missingIndex: index.optional(),
   /** True if the sender's data directory was last used on another machine, so that it may be a clone. */
@@ -212,8 +212,9 @@ export const heartbeatSchema = z.object({
   catalogDigest: digestSchema,
   membersVersion: index,
   /**
-   * The latest member list version for which the sender has scanned its users' data, to find what must move
-   * to new replicas. `handedOffVersion` is the latest version for which that data has also arrived there.
+   * The sender's progress in moving users' data after the member list has changed. `placedVersion` is the
+   * latest list version for which the sender has found out which of its data must move. `handedOffVersion` is
+   * the latest version for which that data has also arrived at the new replicas.
    */
   placedVersion: index,
   handedOffVersion: index,

@@ -18,8 +18,8 @@ import type { Hold } from './timelines/hold.ts'
  */
 const pollIntervalMs = 500
 /**
- * A node that the primary no longer announces as a voter or learner stops following the log after this long
- * without appends.
+ * A node stops following the Raft log when two things hold: the primary's announcement no longer lists it as
+ * a voter or learner, and it has received no append message for this long.
  */
 const appendSilenceMs = 1_000
 const snapshotRequestIntervalMs = 2_000

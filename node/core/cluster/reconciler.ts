@@ -79,8 +79,8 @@ export class Reconciler {
     this.#lastTickAtMs = options.clock.monotonicMs()
     this.#membersChangedAtMs = this.#lastTickAtMs
     options.rpc.handle(snapshotRequestRpc, (from) => this.#handleSnapshotRequest(from))
-    // Record a member's acknowledged log position as soon as it disconnects, because this node may die before
-    // the member returns. The position later reveals whether the member's disk was rolled back.
+    // When a member disconnects, save at once the log position that it has acknowledged, because this node
+    // may die before the member returns. If the member returns with a shorter log, its disk was rolled back.
     options.rpc.disconnected.on((member) => this.#recordAck(member))
     options.raftDriver.snapshotWanted.on((member) => this.#sendSnapshot(member))
     options.raftDriver.applied.on(() => this.#reconcile())
@@ -111,9 +111,9 @@ export class Reconciler {
   }
 
   /**
-   * Adds one interval to the downtime of each dead member. Every node does this, so that a new primary need
-   * not restart the wait before it replaces a dead voter. Nothing is added while this node knows no primary:
-   * it may be cut off, and then every member looks dead.
+   * Adds one timer interval to the downtime of each dead member. Every node counts downtime, so that a newly
+   * elected primary need not start counting from zero before it replaces a dead voter. Nothing is added while
+   * this node knows no primary, because this node may be cut off, and then every member looks dead.
    */
   #countDowntime(): void {
     const { members, failureDetector, primaryTracker } = this.#options

@@ -40,12 +40,12 @@ async function requestReport(
 }
 
 /**
- * Resolves when `member` holds no data that the cluster would lose with its disk.
+ * Resolves once `member` can be removed without losing data that exists only on its disk.
  *
- * If `member` is alive, all other live members must have fetched its data, because any of them may be removed
- * concurrently. If it is down, one member that has everything is enough.
+ * If `member` is alive, every other live member must have fetched its data, because any of those members may
+ * be removed at the same time. If `member` is down, one member that has everything is enough.
  *
- * @throws `conflict`, with member names in `awaitedBy`, if they are still fetching after five seconds.
+ * @throws `conflict`, with member names in `awaitedBy`, if members are still fetching after five seconds.
  * @throws `needs-confirmation` if `member` is down and some data is on no live member, unless
  * `acceptsDataLoss`.
  */

@@ -36,8 +36,9 @@ export type VoterDecision =
 export const learnerTimeoutMs = 10_000
 
 /**
- * How long a sole voter waits for a second learner before it promotes the first, so that the cluster goes
- * straight to three voters. A cluster of two voters stops if either dies.
+ * In a cluster with one voter, how long the primary waits for a second learner before it promotes the first
+ * learner. With two learners, the cluster can go straight to three voters. It avoids staying at two, because
+ * two voters stop if either dies.
  */
 export const secondLearnerWaitMs = 2_000
 
@@ -178,8 +179,9 @@ function replaceOne(view: View): VoterDecision {
 }
 
 /**
- * Grows from 1 to 3 or from 3 to 5 voters once two learners have caught up, so that an even count is brief.
- * If a sole voter has only one learner, that learner is promoted anyway, to give the log a second replica.
+ * Adds voters, from 1 to 3 or from 3 to 5. It waits until two learners have caught up, so that the cluster
+ * has an even number of voters only briefly. If there is one voter and only one learner, that learner is
+ * promoted anyway, to give the log a second replica.
  */
 function grow(view: View): VoterDecision {
   const { voters, learners } = view.config
@@ -205,8 +207,9 @@ function promote({ config }: View, member: MemberId): VoterDecision {
 }
 
 /**
- * Removes the least useful voter other than the primary: removed or ineligible first, then dead, then from
- * the largest zone. Keeping a responsive majority takes priority over that order.
+ * Removes the least useful voter other than the primary. It prefers a voter whose removal leaves a responsive
+ * majority. Among those, it picks a removed or ineligible member first, then a dead one, then one from the
+ * zone with the most voters.
  */
 function removeWorst({ config, self, isUnfit, member, votersInZone }: View): VoterDecision {
   const canRespond = (id: MemberId): boolean => id === self || isResponsive(member(id))

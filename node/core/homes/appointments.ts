@@ -19,7 +19,7 @@ const roundsMax = 4
 export type SearchOptions = {
   /** Excludes members that have just failed to serve. */
   readonly isExcluded?: (member: MemberId) => boolean
-  /** The user is new and has no data. */
+  /** True if the user was just created, and so has no data to read from replicas. */
   readonly isNew?: boolean
   /** Lets a user who has been idle for `--idle-after` move to a nearer or less loaded member. */
   readonly mayMove?: boolean
@@ -132,8 +132,8 @@ export class Appointments {
     if (response === null) return null
     const isServing = response.serving && response.assignment.home === assignment.home
     if (isServing) homes.loads.countAssigned(assignment.home)
-    // For a new user, only remember the home server in memory, as a hint, which saves a disk write. The
-    // replicas receive the assignment together with the user's first data.
+    // For a new user, only remember the home server in memory, as a hint for forwarding requests. That saves
+    // a disk write. The user's replicas receive the assignment later, together with the user's first data.
     if (isServing && isNew) homes.hints.confirm(user, assignment.home)
     else await homes.follow(user, response.assignment)
     return isServing ? response.assignment : null

@@ -11,7 +11,7 @@ function toAssignmentRow({ user, epoch, home, last_active_at_ms }: Row): Assignm
   return { user, assignment: { epoch, home }, lastActiveAtMs: last_active_at_ms }
 }
 
-/** Table `home_assignments`. */
+/** Reads and writes the table `home_assignments`, which stores the home server of each user. */
 export class AssignmentTable {
   readonly #connection: Connection
 

@@ -40,7 +40,7 @@ export class AssignmentStore {
 
   /**
    * Like `assignment`, but does not add to the cache, so that a scan of all users does not evict the active
-   * ones. If you have just read the user's row, pass it as `stored` to save a query.
+   * users. If you have just read the user's assignment from disk, pass it as `stored` to save a query.
    */
   peek(user: UserId, stored?: HomeAssignment | null): HomeAssignment | null {
     const cached = this.#cache.peek(user)?.row.assignment
@@ -150,8 +150,9 @@ export class AssignmentStore {
   }
 
   /**
-   * Writes a user's assignment to disk. With `toleratesDiskFull`, a full disk leaves the older row there.
-   * That is harmless, because after a restart a node queries the server set before it serves a user.
+   * Writes a user's assignment to disk. With `toleratesDiskFull`, a full disk is not an error, and the older
+   * assignment stays on disk. That is harmless, because after a restart a node asks the user's other replicas
+   * before it serves the user.
    */
   async #write(user: UserId, entry: CacheEntry, toleratesDiskFull = false): Promise<void> {
     entry.writing += 1

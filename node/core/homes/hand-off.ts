@@ -38,7 +38,8 @@ export class HandOffTracker {
   /**
    * Drops the member list from the time when this node was the cluster's only member, provided that this node
    * stores no user's data. As long as that list is retained, this node counts as a former replica of every
-   * user. Every quorum read then needs its response, and fails while it is down.
+   * user. Reading any user's data would then need this node's response, and would fail while this node is
+   * down.
    */
   #dropFounderPlacements(): void {
     const { log, members, selfId } = this.#context
@@ -52,7 +53,10 @@ export class HandOffTracker {
       this.#proposeCompletion(first.since)
   }
 
-  /** Records that this node has scanned all its data under member list `version`. */
+  /**
+   * Records that this node has checked, for all the data that it stores, which members must store that data
+   * under version `version` of the member list.
+   */
   scanned(version: LogIndex): void {
     if (version > this.#scanned.version) this.#scanned = this.#now(version)
   }

@@ -2,7 +2,10 @@ import type { MemberId, NodeName, UserId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 import type { HomeContext } from './context.ts'
 
-/** The maximum number of hints in memory, about 150 bytes each. */
+/**
+ * The maximum number of users for whom a hint (their probable home server) is stored in memory. A hint takes
+ * about 150 bytes.
+ */
 const hintsMax = 20_000
 
 type Homes = { serverSet(user: UserId): MemberId[] }
@@ -36,7 +39,10 @@ export class HomeHints {
     if (node !== undefined) this.#hints.set(user, node)
   }
 
-  /** Returns the hinted member if it can be the home server, otherwise null. */
+  /**
+   * Returns the user's probable home server according to the stored hint. Returns null if there is no hint,
+   * or if that member is this node or can't serve the user now.
+   */
   get(user: UserId): MemberId | null {
     const node = this.#hints.peek(user)
     if (node === undefined) return null

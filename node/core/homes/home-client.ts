@@ -131,8 +131,8 @@ export class HomeClient {
   }
 
   /**
-   * If this node does not know the user's home server, returns the member to try first according to the
-   * session's hint. Otherwise returns null.
+   * Returns the member to try first, based on the home server that the user's session names. Returns null if
+   * the session names none, or if this node already has an assignment for the user.
    */
   #guess(user: UserId, { isExcluded }: FindOptions): MemberId | null {
     const member = this.#homes.assignment(user) === null ? this.#homes.hints.guess(user) : null

@@ -183,9 +183,9 @@ export class Homes {
   }
 
   /**
-   * Returns whether another member may have served the user since the monotonic time `atMs` without this node
-   * learning of it. That is possible while this node's process was stalled, or while this node was not among
-   * the user's replicas.
+   * Returns whether another member may have served the user since the monotonic time `atMs`, without this
+   * node learning of it. That can happen in two cases: this node's process was stalled, or this node was not
+   * one of the user's replicas for a while.
    */
   mayHaveMovedSince(user: UserId, atMs: number): boolean {
     if (atMs < this.stalls.unknownUntilMs(user)) return true
@@ -203,8 +203,9 @@ export class Homes {
   }
 
   /**
-   * Returns whether this node is the first live member of the user's server set, counting the home server
-   * first. Two nodes that disagree about which members are alive may both get true.
+   * Returns whether this node is responsible for the user. The responsible member is the user's home server
+   * if that is alive, and otherwise the first live member that stores the user's data. Two nodes that
+   * disagree about which members are alive may both get true.
    */
   isResponsibleFor(user: UserId): boolean {
     const { failureDetector, selfId } = this.#context
@@ -242,8 +243,8 @@ export class Homes {
 
   /**
    * Like `adopt`, for a node that only forwards the user's requests. If this node is marked as slow, it does
-   * not wait for its own disk write. That is safe: the home server has stored the assignment, and after a
-   * restart this node reads a quorum anyway.
+   * not wait for its own write of the assignment to disk. That is safe because the home server has stored the
+   * assignment, and because after a restart this node asks a quorum of the user's replicas anyway.
    */
   async follow(user: UserId, assignment: HomeAssignment): Promise<void> {
     const { failureDetector, logger, selfId } = this.#context

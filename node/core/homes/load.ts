@@ -31,8 +31,8 @@ export class LoadTracker {
    */
   readonly #recentlyAssigned = new WeakMap<Heartbeat, number>()
   /**
-   * The users whose latest requests all arrived through nodes of one zone in another region, each with that
-   * zone and the number of requests.
+   * The users whose latest requests all reached the cluster in the same distant zone. Each maps to that zone
+   * and to the number of consecutive requests from it.
    */
   readonly #farEntries = new LruMap<UserId, { zone: string | undefined; count: number }>(activeUsersMax)
 

@@ -37,8 +37,10 @@ export class HomeLookup {
   }
 
   /**
-   * Queries the assigned home server and the server set in parallel, except `excluded`. Returns early if the
-   * assigned home server confirms, unless the user is idle and `mayMove`.
+   * Asks the user's assigned home server and the other replicas, in parallel, which member is the home
+   * server. Skips the `excluded` members. As soon as the assigned home server confirms that it serves the
+   * user, this returns without the other responses. The exception is an idle user with `mayMove`, for whom
+   * all responses are awaited.
    */
   async queryAll(
     user: UserId,

@@ -17,7 +17,10 @@ export type HomeAssignment = z.infer<typeof homeAssignmentSchema>
 /** The fields of every request that is forwarded to a home server. */
 export const homeRequestFields = {
   user: userIdSchema,
-  /** The forwarding node's catalog version, which the client may already have seen (monotonic reads). */
+  /**
+   * The forwarding node's catalog version. The client may already have seen this version, so the home server
+   * must not use an older one.
+   */
   catalogVersion: z.int().min(0),
   /** Trace context for logging. Absent if the client sent none. */
   trace: traceSchema.optional(),
@@ -57,8 +60,9 @@ export const homeAssumeRpc = rpc('home-assume', {
 export const takeoversMax = 4_000
 
 /**
- * Lists the users for whom the responder has become the home server in the last `withinMs`, if the caller is
- * one of their replicas. A node sends this request after its process has stalled.
+ * Asks a member which users it has become the home server for in the last `withinMs`. The response lists only
+ * users whose data the caller stores too. A node sends this request after its process has stalled, because
+ * other members may have taken over its users meanwhile.
  */
 export const homeTakeoversRpc = rpc('home-takeovers', {
   request: z.object({ withinMs: z.int().min(0), membersVersion: z.int().min(0) }),

@@ -9,17 +9,19 @@ import type { LoadTracker } from './load.ts'
 import { listNearest, serverSet, shouldPassOn, unitHash } from './placement.ts'
 
 /**
- * The maximum number of candidate ids for which a new user's server set is computed. If members have equal
- * capacities, most candidates already contain the chosen home server.
+ * The maximum number of random ids that are tried for a new user, in search of an id whose replicas include
+ * the chosen home server. If members have equal capacities, most ids qualify.
  */
 const drawsMax = 16
 
 /**
- * Returns the home server for a new user, or null if no member accepts users. This node is preferred. It
- * passes the user to a randomly picked member of its zone if that member is clearly less loaded, or to
- * another zone if it is overloaded (Mitzenmacher, 2001, "The power of two choices in randomized load
- * balancing"). This way an idle member gets at most twice its share, whereas always picking the least loaded
- * member would send all new users there.
+ * Returns the home server for a new user, or null if no member accepts users. This node is the first choice.
+ * A randomly picked member of its zone is chosen instead if that member is clearly less loaded. A randomly
+ * picked member of another zone is chosen if the choice so far is overloaded.
+ *
+ * This follows Mitzenmacher, 2001, "The power of two choices in randomized load balancing". An idle member
+ * gets at most twice its share of new users, whereas always picking the least loaded member would send all of
+ * them there.
  */
 export function chooseNewHome(
   { draining, members, random, selfId }: HomeContext,

@@ -136,13 +136,16 @@ const migrationEndRatio = 1.04
  * two.
  */
 const migrationEndUsers = 2
-/** Rebalancing moves no users to a member whose CPU load is this many points higher. */
+/**
+ * Rebalancing moves no users to a member whose CPU load exceeds this node's by this many percentage points or
+ * more.
+ */
 const migrationLoadPercent = 50
 
 /**
- * How much more loaded the preferred member must be than another member of its zone before that other member
- * gets the user. The gap is either 25 points of CPU load, or else both 5% more users per capacity and more
- * than 4 users.
+ * A user's preferred home server is passed over for another member of its zone only if it is clearly more
+ * loaded. That means a CPU load that is at least 25 points higher. If the CPU loads are closer, it means both
+ * 5% more users per unit of capacity and a difference of more than 4 users.
  */
 const tolerance = { loadPercent: 25, ratio: 1.05, users: 4 }
 /**

@@ -23,7 +23,10 @@ const movesMax = 100
  * moves.
  */
 const balancedShare = 0.02
-/** Balancing may always move this many users per second. */
+/**
+ * Balancing may move at least this many users per second, even if `balancedShare` of the active users is
+ * fewer.
+ */
 const balancedUsersMin = 10
 /** The maximum number of active users that one pass considers. */
 const usersPerTickMax = 500
@@ -126,8 +129,8 @@ export class Rebalancer {
   }
 
   /**
-   * Moves some of `users` to the members of their sets with the fewest active users, in this node's zone if
-   * possible.
+   * Moves some of `users` to other home servers. Each user goes to the replica of their data that has the
+   * fewest active users per capacity, in this node's zone if possible.
    */
   async #balance(users: readonly UserId[]): Promise<void> {
     const { loads } = this.#homes

@@ -93,8 +93,8 @@ function isDraining({ self, isSelfDraining, responses }: SelectionInput, member:
 }
 
 /**
- * Returns the live member of the set that `chooseHome` picks. If all are draining, prefers the assigned home
- * server.
+ * Returns the best home server among the reachable members that store the user's data. Members that are
+ * draining are avoided. If all of them are draining, the current home server (`assigned`) is preferred.
  */
 function bestHome(input: SelectionInput, assigned: MemberId | null): MemberId | null {
   const { self, set, responses, excluded } = input
@@ -110,9 +110,10 @@ export function readQuorum(setSize: number, acks: number): number {
 }
 
 /**
- * Checks the read quorum: in the current server set and each earlier one (`groups`), S − `acks` + 1 of the S
- * members must have responded (Dynamo, section 4.5). Removed members count toward S, because they may not
- * have handed off their data yet.
+ * Returns whether enough replicas have responded to a read of a user's data. `groups` are the user's current
+ * and earlier server sets (the members that store the data). In each set of S members, S − `acks` + 1 must
+ * have responded (Dynamo, section 4.5). Removed members count toward S, because they may not have handed off
+ * their data yet.
  */
 export function hasReadQuorum(
   groups: readonly (readonly MemberId[])[],

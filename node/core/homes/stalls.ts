@@ -11,8 +11,9 @@ const stallThresholdMs = 500
 const stallCheckIntervalMs = 200
 const requestTimeoutMs = 500
 /**
- * When a node asks a member which users it took over during a stall, it extends the period by this margin.
- * The member counts back from the request's arrival, so the margin covers the request's time in transit.
+ * After a stall, a node asks each member which users that member took over in the last so many milliseconds.
+ * This margin is added to that duration. The member counts back from the request's arrival, so the margin
+ * covers the request's time in transit.
  */
 const marginMs = 2_000
 /** The maximum number of requests to one member. A request is repeated only if another stall delayed it. */
@@ -42,8 +43,8 @@ export class StallRecovery {
   #completeSinceMs: number
   readonly #pending = new Map<MemberId, Promise<unknown>>()
   /**
-   * For each member that could not list its takeovers after a stall of this node, the monotonic time at which
-   * that stall ended.
+   * After a stall, this node asks each member which users it took over. For each member that could not tell,
+   * this map has the monotonic time at which the stall ended.
    */
   readonly #unknownUntilMs = new Map<MemberId, number>()
 
@@ -139,8 +140,9 @@ export class StallRecovery {
   ): ResponseOf<typeof homeTakeoversRpc> {
     const { clock, members } = this.#context
     const sinceMs = clock.monotonicMs() - withinMs
-    // Respond with null (unknown) if the takeovers of that period were dropped, or if the member list has
-    // changed. Under another member list, the user may have moved to a member that the caller does not ask.
+    // Respond with null (unknown) if this node no longer remembers all users that it took over in that
+    // period, or if the member list has changed. Under another member list, a user may have moved to a member
+    // that the caller does not ask.
     if (sinceMs <= this.#completeSinceMs || membersVersion !== members.version()) return { users: null }
     const recent = this.#takeovers.filter(({ set, atMs }) => atMs >= sinceMs && set.includes(from))
     return { users: recent.map(({ user }) => user) }

@@ -3,9 +3,11 @@ import type { MemberId, UserId } from '#util/ids.ts'
 /** The hooks of the module that replicates each user's data within the user's server set. */
 export type UserData = {
   /**
-   * Loads the user's data from a quorum of its replicas. Called before the user is served. It may reuse an
-   * earlier read once `stalls.pending` has resolved, unless `mayHaveMovedSince` returns true for the time of
-   * that read. It may return early if this node stops being the home server.
+   * Loads the user's data from a quorum of its replicas. Called before the user is served.
+   *
+   * The implementation may reuse the result of an earlier load. For that, it must first wait for
+   * `stalls.pending`, and `mayHaveMovedSince` must return false for the time of that load. It may return
+   * early if this node stops being the home server.
    */
   activate(user: UserId): Promise<void>
   /** Prepares to serve a new user, who has no data to read from the replicas. */

@@ -16,8 +16,9 @@ export const calendarSchema = z.object({
   offsetMs: z.int(),
   isDoubted: z.boolean(),
   /**
-   * Set if the implausible jump was first seen right after the cluster had been down. It stays set while
-   * `isDoubted` is, so that the jump is judged by the same limit later, and after a restart.
+   * Set if the implausible jump of the wall clocks was first seen right after the cluster had been down, when
+   * a larger jump is allowed. The flag stays set as long as `isDoubted` does, so that later checks apply the
+   * same limit, even after a restart.
    */
   isAfterDowntime: z.literal(true).optional(),
   /**
@@ -31,7 +32,10 @@ export type Calendar = z.infer<typeof calendarSchema>
 /** The calendar of a new or restored cluster. */
 export const initialCalendar: Calendar = { offsetMs: 0, isDoubted: false }
 
-/** Clocks that differ by at most this much agree. Cluster time slews the difference away. */
+/**
+ * Two clocks count as agreeing if they differ by at most this much. Cluster time makes up for such a
+ * difference gradually, by running slightly faster or slower.
+ */
 export const clockToleranceMs = 60_000
 /**
  * The largest jump of the wall clocks that a running cluster accepts without an operator. One day allows for
@@ -88,8 +92,9 @@ export function checkCalendar(calendar: Calendar, readings: ClockReadings): [Cal
   const jumpMs = Math.round(medianMs - trustedMs)
   if (Math.abs(jumpMs) <= clockToleranceMs) return [{ offsetMs, isDoubted: false }, medianMs]
   const isStarting = isDoubted ? isAfterDowntime === true : readings.uptimeMs < startupMs
-  // Accept a jump backward of up to one day plus the whole offset. If a wrong clock at startup was mistaken
-  // for downtime, this lets the calendar return when the clock is corrected.
+  // Accept a jump backward of up to one day plus `offsetMs`, the total downtime that the calendar has added
+  // so far. A clock that was too far ahead at startup is mistaken for downtime. The larger limit lets the
+  // calendar go back when that clock is corrected.
   const jumpMinMs = -jumpMaxMs - Math.max(0, offsetMs)
   const isPlausible = jumpMs >= jumpMinMs && jumpMs <= (isStarting ? downtimeMaxMs : jumpMaxMs)
   if (readings.isConfirmed || (isPlausible && readings.isQuorum))

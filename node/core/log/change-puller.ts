@@ -46,8 +46,9 @@ interface ChangeSource<Page extends ChangePage> {
 }
 
 /**
- * Returns the log index up to which a page holds every change. Each of `lists` is in log order. A list that
- * reached its `limit` is complete up to its last row, and any other list up to `newest`.
+ * Returns the log index up to which a page of changes is complete. The page consists of several `lists`, each
+ * in log order. A list that has reached its `limit` is complete only up to its last row. Any other list is
+ * complete up to `newest`. The result is the lowest of these indexes.
  */
 export function pageEnd(
   newest: LogIndex,
@@ -59,8 +60,8 @@ export function pageEnd(
 }
 
 /**
- * Fetches committed changes that this node has not stored yet, because it is a non-voter and gets no log
- * entries, or because it was offline.
+ * Fetches committed changes from other members. This node lacks such changes if it is a non-voter, which gets
+ * no log entries, or if it was offline.
  */
 export class ChangePuller<Page extends ChangePage = ChangePage> {
   readonly #context: ChangePullerContext

@@ -39,9 +39,9 @@ const commandSizeBytesMax = 3 * 1024 * 1024
 /** How long a proposal with the option `waitLocal` waits for this node to apply the committed command. */
 const applyWaitMs = 2_000
 /**
- * How long background jobs wait after startup for the backup storage to respond. The backup would reveal that
- * this node runs from an old snapshot, in which case no job may run. Two minutes allow for a network or a
- * mount that comes up after the node.
+ * After startup, background jobs wait at most this long for the backup storage to respond. The backup could
+ * reveal that this node runs from an old copy of its disk, and then no job may run. Two minutes allow for a
+ * network or a mount that comes up after the node.
  */
 const backupWaitMs = 120_000
 
@@ -63,8 +63,8 @@ export class LogClient {
   readonly #wakeUps = new Set<() => void>()
   #proposalCount = 0
   /**
-   * The last term that this node won, and the monotonic time by which the leases of earlier terms have
-   * expired.
+   * The last term in which this node was elected primary, and the monotonic time by which the leases of all
+   * earlier primaries have expired.
    */
   #won = { term: 0, exclusiveFromMs: Infinity }
   /** The last three members that this node knew as the primary, oldest first. */
@@ -153,9 +153,9 @@ export class LogClient {
   }
 
   /**
-   * Like `mayRunJobs`, for a job that a failover must not delay, such as recording a payment. It returns
-   * false on the primary only if the last two primaries have both just disappeared, so that the job does not
-   * crash a third.
+   * Like `mayRunJobs`, for a job that must not wait after a failover, such as recording a payment. On the
+   * primary, it returns false only if two of the last three primaries have just disappeared. The job may be
+   * what crashed them, and must not crash this node too.
    */
   mayRunUrgentJobs(): boolean {
     const { failureDetector } = this.#options

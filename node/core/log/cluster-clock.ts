@@ -38,10 +38,10 @@ export class ClusterClock implements ClusterTime {
   /** The calendar's state in `shop.db` when this node last read it. */
   #storedCalendar: Calendar
   /**
-   * The primary's cluster time minus this node's monotonic time. With this difference, the calendar keeps
-   * running between updates of cluster time, and while there is no primary. It is null until this node hears
-   * from a primary. Until then the calendar uses the wall clock, which alone can tell how long this node was
-   * down.
+   * The primary's cluster time minus this node's monotonic time. With this difference, the calendar (the
+   * clock for dates) keeps running between updates of cluster time, and while there is no primary. The value
+   * is null until this node hears from a primary. Until then the calendar uses the wall clock, because no
+   * other clock can tell how long this node was down.
    */
   #primaryLeadMs: number | null = null
   #resumedAtMs: number | null = null
@@ -129,8 +129,8 @@ export class ClusterClock implements ClusterTime {
   }
 
   /**
-   * Records that there is a primary. Returns the monotonic time since which there has been one, except for
-   * short outages.
+   * Notes that the cluster has a primary now. Returns the monotonic time since which it has had a primary.
+   * Gaps of up to `stepMaxMs` are ignored.
    */
   #notePrimary(): number {
     if (this.#resumedAtMs === null || this.#elapsedMs() > stepMaxMs)

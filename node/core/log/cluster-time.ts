@@ -21,8 +21,8 @@ const earliestMs = 20_000 * dayMs
 const rateMin = 0.9
 const rateMax = 1.1
 /**
- * A secondary's cluster time advances at most this many times faster than real time to catch up with the
- * primary's.
+ * To catch up with the primary, the cluster time of another member runs at most this many times as fast as
+ * real time.
  */
 const followRateMax = 2
 /**
@@ -37,7 +37,10 @@ export function initialClusterTimeMs(wallMs: number): number {
   return Math.max(wallMs, earliestMs)
 }
 
-/** Returns the primary's cluster time after `elapsedMs`, slewed toward its wall clock. */
+/**
+ * Returns the primary's new cluster time after `elapsedMs` have passed. The time advances by 90% to 110% of
+ * `elapsedMs`, whichever brings it closest to `wallMs`.
+ */
 export function advanceClusterTimeMs(timeMs: number, wallMs: number, elapsedMs: number): number {
   const stepMs = Math.min(Math.max(elapsedMs, 0), stepMaxMs)
   return Math.min(Math.max(wallMs, timeMs + stepMs * rateMin), timeMs + stepMs * rateMax)

@@ -85,8 +85,8 @@ type Definition<Rows, Body, Value, Stored> = {
    */
   author?(body: NoInfer<Body>): string
   /**
-   * Returns true if this command is routine maintenance that an idle shop runs too, so that a backup without
-   * it has lost nothing. It then does not update `lastChange`.
+   * Returns true if this command is routine maintenance that even an idle shop runs. A backup that lacks only
+   * such commands has lost nothing, so they do not update `lastChange`.
    */
   isHousekeeping?(body: Body): boolean
   /**

@@ -6,8 +6,8 @@ import { productionLimits, type Limits } from './limits.ts'
 import type { LogStore } from './store.ts'
 
 /**
- * The log is compacted when it exceeds this size, beyond which a compressed snapshot is faster than replaying
- * it.
+ * The log is compacted when it exceeds this size. For a larger log, sending a compressed snapshot is faster
+ * than replaying the entries.
  */
 export const logSizeBytesMax = 32 * 1024 * 1024
 /** The maximum number of log entries kept for a lagging member or for one that is downloading a snapshot. */

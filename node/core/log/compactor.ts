@@ -49,9 +49,9 @@ export class Compactor {
   /** Compacts the log if due, retaining the entries that slow members and snapshot downloads still need. */
   step({ index, config }: AppliedState, progress: ReadonlyMap<MemberId, MemberProgress>): void {
     const { stores, oldestRead, logger, limits } = this.#options
-    // Evict the entries that are applied and that all active members have from the in-memory cache now. An
-    // entry that stays cached for a second is promoted to V8's old heap space, which causes full garbage
-    // collections.
+    // Evict from the in-memory cache all entries that this node has applied and that every active member has
+    // received. Do so right away: an entry that stays cached for a second is promoted to V8's old heap space,
+    // which causes full garbage collections.
     const active = [...progress.values()].filter(({ recentActive }) => recentActive)
     stores.log.evictBefore(Math.min(index, ...active.map(({ matchIndex }) => matchIndex)))
     const durableIndex = Math.min(index, this.#durable.index)

@@ -48,8 +48,8 @@ export class DeduplicationTable {
   }
 
   /**
-   * Returns whether the table `idempotency_results` has room for another row. The row count is computed from
-   * the first and last row numbers, which avoids a scan.
+   * Returns whether the table `idempotency_results`, which retains results for 24 hours, has room for another
+   * row. The row count is computed from the first and last row numbers, which avoids a scan.
    */
   hasDayCapacity(clusterTimeMs: number): boolean {
     const sql =

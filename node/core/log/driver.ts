@@ -281,9 +281,12 @@ export class RaftDriver {
 
   /**
    * Tells the Raft core whether this node may start an election. It may not while it needs a snapshot, has
-   * stopped applying the log, or has data that may be old or cloned, but it still votes and acknowledges
-   * entries. A primary that loses this right first tries to transfer its role, and then steps down. If its
-   * data may be old, it steps down at once, because its successor would have the same data.
+   * stopped applying the log, or has data that may be old or cloned. It still votes and acknowledges entries
+   * in those cases.
+   *
+   * If this node is the primary and may no longer lead, it first tries to transfer its role, and then steps
+   * down. If the reason is that its data may be old, it steps down at once, because its successor would have
+   * the same data.
    */
   #updateCanLead(): void {
     const { hold, stores } = this.#options
@@ -373,8 +376,8 @@ export class RaftDriver {
   }
 
   /**
-   * Writes and fsyncs the log entries, term and vote from one Raft step. If it returns false, as on a full
-   * disk, the step's remaining messages must not be sent.
+   * Writes and fsyncs the log entries, term and vote from one Raft step. Returns false if they were not
+   * stored, as on a full disk. The caller must then not send the step's remaining messages.
    */
   async #persist(effects: RaftEffects, sentThrough: LogIndex): Promise<boolean> {
     const { metrics, clock, stores } = this.#options
@@ -434,8 +437,8 @@ export class RaftDriver {
 
   /**
    * Carries out the effects of one Raft step: persists its writes, sends its messages, and settles the
-   * waiting callers. `hasTick` says that the step included a tick. Its heartbeats may then be the periodic
-   * ones, so they are sent without delay.
+   * waiting callers. `hasTick` is true if the step included a timer tick. The step's messages may then
+   * include the periodic heartbeats, which must be sent without delay.
    */
   async #perform(effects: RaftEffects, hasTick = false): Promise<void> {
     // A primary sends new entries to its followers before it has written them itself, so that all disks write

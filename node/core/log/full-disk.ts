@@ -26,9 +26,10 @@ export class DiskFullGuard {
   #isApplyBlocked = false
 
   /**
-   * `electionTimeoutMs`, the maximum election timeout, is the shortest pause after a failed write. The
-   * failure resets the Raft core, which forgets the last heartbeat, so this node must not vote until the
-   * primary's lease has expired (Raft dissertation, 6.4.1).
+   * `electionTimeoutMs` is the maximum election timeout. After a failed write, log writes pause for at least
+   * that long. The reason is that the failure resets the Raft core, which forgets when it last heard from the
+   * primary. This node must therefore not vote until the primary's lease has expired (Raft dissertation,
+   * 6.4.1).
    */
   constructor(ports: { log: LogStore; clock: Clock; logger: Logger }, electionTimeoutMs: number) {
     this.#ports = ports

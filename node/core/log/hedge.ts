@@ -51,8 +51,8 @@ export class Hedge {
   }
 
   /**
-   * Waits for `delay` before the next attempt. If this node's own handler is already running the query by
-   * then, also waits for that handler, because no new attempt would be faster.
+   * Waits for `delay` before the next attempt. If this node is already running the query's handler when the
+   * delay ends, also waits for that handler, because no new attempt would be faster.
    */
   pause(delay: Promise<void>): Promise<Response> {
     const ended = delay.then(() => (this.#local?.isHandling() ? this.#local.ended : undefined))

@@ -10,8 +10,9 @@ import { WaitMeter } from '#util/wait-meter.ts'
 const keepAliveMsMax = 5_000
 
 /**
- * Returns whether processing `input` can't change this member's term or vote, and does not report the loss of
- * a peer that matters to it.
+ * Returns whether `input` is harmless while heartbeats are sent ahead of it. That is the case if processing
+ * it can't change this member's term or vote, and if it does not report the death of a peer that this member
+ * depends on.
  */
 function isRoutine(input: RaftInput, raft: Raft): boolean {
   if (input.kind === 'peer-gone') return raft.role === 'follower' && input.member !== raft.primary
@@ -25,9 +26,9 @@ function isRoutine(input: RaftInput, raft: Raft): boolean {
  * Returns the messages that a member may send while it waits for its disk and has not processed `inbox`:
  * heartbeats on the primary, or a reply to the primary on a follower. The member's term must be durable.
  *
- * A reply acknowledges no entry, but it promises not to vote for another candidate for a while. The follower
- * keeps that promise, because the primary's message stays in the inbox, and no input before it can lead to a
- * vote.
+ * The follower's reply acknowledges no entry. But the primary counts it toward its lease, so it is a promise
+ * not to vote for another candidate for a while. The follower keeps that promise: it will process the
+ * primary's message from the inbox later, and no input ahead of that message can lead to a vote.
  */
 export function keepAliveMessages(
   raft: Raft,
@@ -36,16 +37,17 @@ export function keepAliveMessages(
 ): RaftEffects['messages'] {
   if (!inbox.every((input) => isRoutine(input, raft))) return []
   if (raft.role === 'primary') return raft.renewLease(inbox, nowMs)
-  // Only a follower replies, and not if its configuration has just one voter. A sole voter can elect itself
-  // without any message, which would break the promise that a reply makes.
+  // Only a follower replies, and only if its configuration has at least two voters. A reply promises the
+  // primary not to elect anybody else for a while. A sole voter could break that promise, because it can
+  // elect itself without any message.
   if (raft.role !== 'follower' || raft.config.voters.length < 2) return []
   const last = inbox.findLast((input) => input.kind === 'message' && input.from === raft.primary)
   if (last?.kind !== 'message' || (last.message.kind !== 'heartbeat' && last.message.kind !== 'append'))
     return []
   const { term, round } = last.message
-  // Reply with an append rejection at index 0, which acknowledges the heartbeat round and nothing else. A
-  // `heartbeat-reply` would make the primary conclude that the appends waiting for this disk were lost, and
-  // send them again.
+  // Reply with an append rejection at index 0, which acknowledges the heartbeat round and nothing else. Don't
+  // send a `heartbeat-reply`: the primary would conclude that its unacknowledged appends were lost and send
+  // them again, although they are only waiting for this node's disk.
   const rejection = { ok: false, matchIndex: 0, conflictIndex: 0, conflictTerm: 0 }
   return [{ to: last.from, message: { kind: 'append-reply', term, ...rejection, round } }]
 }

@@ -1,6 +1,6 @@
 /**
- * The log is compacted above this many entries. Retaining them lets a lagging member catch up without a
- * snapshot.
+ * The log is compacted when it has more than this many entries. Retaining that many lets a lagging member
+ * catch up without a snapshot.
  */
 export const logEntriesMax = 20_000
 /** The maximum number of entries that one compaction deletes. Deleting rows blocks the event loop. */

@@ -18,14 +18,17 @@ type Primary = { readonly id: MemberId; readonly term: Term }
 type Attempt = Primary & { readonly atMs: number; heldUntilMs: number }
 
 /**
- * Remembers the primaries that received a command and never responded. If that has happened in two terms and
- * one of those primaries is down, the command may be crashing them, so it is not sent to a third primary
+ * Remembers the primaries that received a command and never responded. If two primaries in a row did not
+ * respond and one of them is down, the command may be what crashes them. So it is not sent to a third primary
  * right away. Once the crashed nodes are back, `CrashGuard` decides whether the command may run.
  */
 export class LostAttempts {
   readonly #clock: Clock
   readonly #isAlive: (member: MemberId) => boolean
-  /** For each command, its last attempt in each of its last two terms. */
+  /**
+   * For each command, the attempts that got no response: the last one in each of the two most recent Raft
+   * terms.
+   */
   readonly #attempts = new LruMap<CommandId, readonly Attempt[]>(commandsMax)
 
   constructor(clock: Clock, isAlive: (member: MemberId) => boolean) {

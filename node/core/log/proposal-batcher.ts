@@ -6,8 +6,8 @@ import type { CommandResult } from './outcome.ts'
 import type { LogPosition } from './pending.ts'
 
 /**
- * The longest that a proposal is held back for batching. If a commit takes longer, as between distant zones,
- * the next batch starts before the previous one has committed.
+ * The longest that a proposal waits so that it can be batched with others. If committing the previous batch
+ * takes longer than this, as between distant zones, the next batch starts without waiting for that commit.
  */
 export const holdMaxMs = 20
 const heldMax = 20_000

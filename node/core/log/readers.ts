@@ -6,14 +6,17 @@ export class Readers {
   readonly #readers: (() => number | null)[] = []
 
   /**
-   * Adds a reader. `read` returns the number after which the reader needs every item, or null while it needs
-   * no item.
+   * Adds a reader. `read` returns the reader's position: the reader still needs every item with a higher
+   * number. It returns null while the reader needs no item.
    */
   add(read: () => number | null): void {
     this.#readers.push(read)
   }
 
-  /** Returns the number after which every item is still needed, or null if no reader needs any. */
+  /**
+   * Returns the lowest position of any reader. All items with a higher number are still needed. Returns null
+   * if no reader needs any item.
+   */
   oldest(): number | null {
     const numbers = this.#readers.flatMap((read) => read() ?? [])
     return numbers.length === 0 ? null : Math.min(...numbers)

@@ -16,7 +16,10 @@ import type { LogRows } from './rows.ts'
 
 /** How long a query waits for one voter's response before it is sent again. */
 const queryAttemptTimeoutMs = 700
-/** The default timeout of a query, and the longest that one attempt can still succeed. */
+/**
+ * The default timeout of a query. It is also the timeout of each single attempt, which stays open while later
+ * attempts are made.
+ */
 const queryTimeoutMs = 3_000
 /**
  * The longest that a live voter takes to respond to a report (a long read-only query): it waits for the read
@@ -43,12 +46,13 @@ export function query<Request extends object, Response>(
 
 /** How a query is sent. */
 export type QueryOptions = {
-  /** False for a stale read. Otherwise the query is linearizable. */
+  /** If false, the query may return stale data. By default it is linearizable. */
   readonly isLinearizable?: boolean
   readonly timeoutMs?: number
   /**
-   * Set this if the handler runs a report (a long read-only query). The query then avoids the primary, and
-   * `timeoutMs` only limits when an attempt can begin.
+   * Set this if the handler runs a report (a long read-only query). The query then goes to a voter other than
+   * the primary if possible. `timeoutMs` only limits how late an attempt may begin, and not how long it may
+   * run.
    */
   readonly isReport?: boolean
   /**
@@ -192,8 +196,8 @@ export class VoterReads {
       } catch (error) {
         if (!isRetryable(error)) throw error
         lastError = error
-        // Extend the deadline to allow one more attempt. The first attempt may have used up all the time by
-        // waiting for a voter that has died.
+        // If the first attempt failed, extend the deadline to allow at least one more. The first attempt may
+        // have used up all the time by waiting for a voter that has died.
         if (attempt === 0 && error.code !== 'overloaded')
           deadlineMs = Math.max(deadlineMs, clock.monotonicMs() + queryAttemptTimeoutMs)
       }
@@ -203,9 +207,11 @@ export class VoterReads {
   }
 
   /**
-   * Returns how long this voter waits for a read index, and again to apply the log up to it, when it serves a
-   * report or another node's query. A secondary gives up early, because the primary can serve the query
-   * instead. Waiting longer would delay the report, or occupy one of the connection's limited request slots.
+   * Returns the timeout with which this voter serves a report or another node's query. It applies twice: to
+   * getting the read index, and to applying the log up to that index.
+   *
+   * A voter that is not the primary gives up early, because the primary can serve the query instead. Waiting
+   * longer would delay the report, or occupy one of the connection's limited request slots.
    */
   #waitMs(): number {
     return this.#options.raftDriver.raft.role === 'primary' ? queryTimeoutMs : queryAttemptTimeoutMs

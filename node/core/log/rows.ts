@@ -132,10 +132,11 @@ export class LogRows {
   }
 
   /**
-   * Returns the index of the last entry that release 1.0.0-rc.2 applied to these rows, or 0. Release
-   * 1.0.0-rc.3 recorded it when it migrated the rows. No later release can replay the entries through this
-   * index. So the backup bucket needs a full backup that is newer than this index, which 1.0.0-rc.3 may not
-   * have finished.
+   * Returns the index of the last log entry that release 1.0.0-rc.2 applied to these rows, or 0. Release
+   * 1.0.0-rc.3 stored this index when it migrated the rows.
+   *
+   * No later release can replay the entries through this index. So the backup bucket needs a full backup that
+   * was taken after it, and 1.0.0-rc.3 may not have finished taking one.
    */
   replayBarrier(): LogIndex {
     return this.meta.get('replay_barrier', 0)
@@ -159,7 +160,10 @@ export class LogRows {
     this.meta.set('replication_mode', mode)
   }
 
-  /** Returns why these rows are marked as diverged, or null. A full snapshot clears the mark. */
+  /**
+   * Returns the reason why these rows were marked as differing from the other members' rows, or null if they
+   * are not marked. Installing a full snapshot clears the mark.
+   */
   diverged(): string | null {
     return this.meta.get<string | null>('diverged', null)
   }

@@ -5,7 +5,10 @@ import { isDamaged } from './checksums.ts'
 
 type Outgoing = RaftEffects['messages'][number]
 
-/** Returns whether the first message is an append that makes `heartbeat` redundant. */
+/**
+ * Returns whether the first argument is an append that makes `heartbeat` redundant: it goes to the same
+ * member, and its round and commit index are at least as new.
+ */
 function supersedesHeartbeat({ to, message }: Outgoing, heartbeat: Outgoing): boolean {
   return (
     to === heartbeat.to &&

@@ -26,8 +26,8 @@ export type Identity = {
 const measureAfterBytes = 256 * 1024
 /**
  * How many of its own incarnations (process runs) a node remembers: enough for one restart per minute for a
- * week, at 60 bytes each. If a peer only knows a run that this node has forgotten, this node's data directory
- * looks like a restored copy, and the node must rejoin.
+ * week, at 60 bytes each. If the last run that a peer has seen is older than all of these, this node's data
+ * directory looks like a restored copy, and the node must rejoin.
  */
 const incarnationsMax = 10_000
 

@@ -80,9 +80,9 @@ export class Ticker {
   schedule(ticks: number): void {
     const { clock } = this.#options
     this.#expectedMs = this.#countedMs + Math.min(ticks, sleepTicksMax) * this.#tickMs
-    // Keep the current timer if it fires less than two ticks early. Every message postpones the wake-up, and
-    // resetting the timer each time would dominate the CPU time of a busy node. An overdue timer is kept too,
-    // because a new one would fire an event loop iteration later.
+    // Keep the current timer if it will fire less than two ticks before the new wake-up time. Every message
+    // postpones the wake-up, and resetting the timer each time would dominate the CPU time of a busy node. An
+    // overdue timer is kept too, because a new timer would fire one event loop iteration later.
     const nowMs = clock.monotonicMs()
     const dueMs = Math.max(nowMs, this.#expectedMs)
     if (this.#timerMs <= dueMs && this.#expectedMs - this.#timerMs < 2 * this.#tickMs) return
@@ -92,8 +92,9 @@ export class Ticker {
   }
 
   /**
-   * Returns the ticks that have elapsed, except the tick that is due at the scheduled wake-up. That tick may
-   * trigger a timeout, so it is delivered only after the waiting messages.
+   * Returns the ticks that have elapsed, except for the tick that is due at the scheduled wake-up. That tick
+   * may trigger an election timeout, so it must reach the Raft core after the network messages that are
+   * already waiting.
    */
   takeElapsed(): readonly RaftInput[] {
     return this.#countThrough(this.#expectedMs - this.#tickMs)
@@ -110,9 +111,9 @@ export class Ticker {
    */
   discardElapsed(): void {
     const { clock, nodeConfig } = this.#options
-    // After a missed wake-up, drop every elapsed tick. Otherwise a queued heartbeat would be followed by
-    // ticks from before its arrival. This follower would then become willing to vote too early, while the
-    // primary's lease is still valid.
+    // After a missed wake-up, drop every elapsed tick. Otherwise the Raft core would first process a
+    // heartbeat from the queue, and then count ticks from before that heartbeat as silence after it. This
+    // follower would then be willing to vote too early, while the primary's lease is still valid.
     this.#discard(clock.monotonicMs() > this.#expectedMs ? this.#tickMs : nodeConfig.heartbeatMs)
   }
 

@@ -14,8 +14,8 @@ import { pingAfterTicks, type PeerConnection } from './peer-connection.ts'
 
 const suspectsMax = 1_000
 /**
- * A link is reported as dropping full-size packets once the peer's small handshake messages (hellos) have
- * kept arriving for this long while no full-size echo has. That takes two handshakes.
+ * A link is reported as dropping full-size packets if the peer's small handshake messages (`hello`) keep
+ * arriving for this long, but no full-size ping is echoed. That takes two connection attempts.
  */
 const reportAfterMs = 4_000
 /**
@@ -26,7 +26,10 @@ const silenceMsMax = 12_000
 
 type Suspect = { hello: Hello | null; firstHelloMs: number; lastHelloMs: number }
 
-/** Tracks the peers whose last direct connection has stalled. */
+/**
+ * Tracks the peers whose last direct connection has stalled, and tests whether the link to them drops
+ * full-size packets.
+ */
 export class BlackHoleDetector {
   readonly #clock: Clock
   readonly #suspects = new LruMap<MemberId, Suspect>(suspectsMax)

@@ -19,7 +19,10 @@ const responseSizeBytesMax = 2 ** 20
  */
 const timeoutMs = 8_000
 
-/** Returns the response to a request. `binding` names both peer ids, which Noise has authenticated. */
+/**
+ * Returns the response to a request. `binding` is the peer ids of both ends of the connection, which the
+ * Noise encryption protocol has authenticated.
+ */
 export type EnrollmentHandler = (
   request: string,
   from: { readonly binding: string; readonly host: string },

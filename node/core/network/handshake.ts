@@ -85,8 +85,8 @@ export const helloSchema = z.object({
   starts: z.int().min(1),
   incarnation: incarnationIdSchema,
   /**
-   * The receiver's latest process run that the sender knows of. If the receiver has no record of that run,
-   * its data directory is an old copy.
+   * The latest process run of the receiver that the sender has seen. If the receiver's data directory does
+   * not list that run, the directory is an old copy.
    */
   knows: z.object({ id: incarnationIdSchema, age: index }).nullable(),
   /**
@@ -95,13 +95,14 @@ export const helloSchema = z.object({
    */
   history: z.object({ index, generations: generationsSchema }).optional(),
   /**
-   * The fencing record by which the sender's cluster replaces older clusters. If the sender is stopping
-   * because its own cluster was replaced, this is the record that says so.
+   * A fencing record is a signed statement that one cluster has replaced others, which must stop. Normally
+   * this is the record of the sender's own cluster, if a restore or recovery created it. If the sender is
+   * stopping because its cluster was replaced, this is the record of the replacing cluster.
    */
   fencing: fencingRecordSchema.optional(),
   /**
-   * Whether the sender knows a primary. A peer that receives only handshake messages, because its link drops
-   * large packets, learns from this that the cluster works without it.
+   * Whether the sender knows a primary. If a link drops large packets, the receiver gets nothing but
+   * handshake messages. This field then tells the receiver that the cluster works without it.
    */
   hasPrimary: z.boolean().optional(),
   /** The sender's last log entry, for detecting a member whose log was rolled back. */

@@ -13,8 +13,8 @@ import { toMemberId } from './identity.ts'
 import type { PendingConnections } from './pending-connections.ts'
 
 /**
- * Maximum number of unauthenticated connections: twice what 25 nodes on one host open when restarting
- * together.
+ * The maximum number of unauthenticated connections. When 25 nodes on one host restart together, they need
+ * about half of this.
  */
 export const unauthenticatedConnectionsMax = 100
 /**
@@ -24,7 +24,7 @@ export const unauthenticatedConnectionsMax = 100
 const connectionsMax = 500
 /**
  * The rate limit for inbound connections from one host. It is high because a whole cluster on one host may
- * restart at once: with libp2p's default of 5, 242 of 600 links failed.
+ * restart at once. In a test with libp2p's default of 5, 242 of 600 connections failed.
  */
 const inboundConnectionsPerSecondMax = 1_000
 /**

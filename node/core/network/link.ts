@@ -140,8 +140,9 @@ export class Link<Connection extends Peer = Peer> {
       this.sendProof()
     } catch (error) {
       if (!isSoukError(error)) throw error
-      // Reject with `unauthorized`, which does not count as a permanent failure. The peer's proof for the new
-      // keys may be in flight, so the next connection may succeed.
+      // The peer's last proof used only keys that were removed. Reject it with `unauthorized`, which does not
+      // count as a permanent failure. The peer's proof with the new keys may already be in flight, so the
+      // next connection may succeed.
       this.#reject(new SoukError('unauthorized', error.message))
     }
   }

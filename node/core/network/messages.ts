@@ -9,9 +9,12 @@ export type Rpc<Request = unknown, Response = unknown> = {
   readonly request: z.ZodType<Request>
   readonly response: z.ZodType<Response>
   /**
-   * Who may call this RPC besides members. Each value includes the previous ones: removed members, any node
-   * with this cluster's id, and nodes that are in no cluster yet. Every caller has proved that it knows the
-   * cluster secret.
+   * Who may call this RPC besides members. Every caller has proved that it knows the cluster secret. Each
+   * value includes the previous ones:
+   *
+   * - `removed-members`: former members.
+   * - `non-members`: any node with this cluster's id.
+   * - `new-nodes`: nodes that are in no cluster yet.
    */
   readonly openTo?: 'removed-members' | 'non-members' | 'new-nodes'
 }

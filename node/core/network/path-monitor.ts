@@ -13,8 +13,8 @@ import type { ProbeResult } from './port.ts'
  */
 const tickMs = 250
 /**
- * After this many ticks, which is a minute, the member is probably gone, and is probed only every `slowTicks`
- * ticks.
+ * A member that has not responded for this many ticks (one minute) is probably gone. From then on it is
+ * probed only every `slowTicks` ticks.
  */
 const fastTicksMax = 240
 const slowTicks = 4

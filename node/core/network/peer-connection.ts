@@ -43,8 +43,8 @@ export class PeerConnection {
    */
   awaitsEcho = false
   /**
-   * Deliveries of messages that arrived on one stream, delayed until the other stream completes its
-   * handshake.
+   * Callbacks that deliver messages which arrived early. One stream can finish its handshake before the
+   * other, and its messages wait here until the whole connection is open.
    */
   readonly earlyDeliveries: (() => void)[] = []
   /** The address that this node dialed, or null for an inbound connection. */
@@ -64,7 +64,7 @@ export class PeerConnection {
     this.idleTicks = 0
   }
 
-  /** Whether nothing has arrived although a ping was sent at least one liveness check ago. */
+  /** Whether the connection is silent even though it was pinged, at least one liveness check ago. */
   get isStalled(): boolean {
     return this.idleTicks > pingAfterTicks
   }

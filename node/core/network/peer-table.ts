@@ -235,8 +235,9 @@ export class PeerTable implements LinkHost<PeerConnection> {
   }
 
   accept(from: MemberId, hello: Hello): void {
-    // Call `admit` before `checkCluster`. If `souk recover` replaced our cluster with the peer's,
-    // `checkCluster` throws, but `admit` must first learn from the peer's hello that this node has to stop.
+    // Call `admit` before `checkCluster`. The peer may belong to a cluster that has replaced ours through
+    // `souk recover`. `checkCluster` would then throw, but `admit` must first learn from the peer's `hello`
+    // that this node has to stop.
     this.#requireHandlers().admit({ id: from, hello })
     checkCluster(hello, this.#localHello?.clusterId ?? null)
   }
@@ -320,8 +321,9 @@ export class PeerTable implements LinkHost<PeerConnection> {
   }
 
   /**
-   * Calls `deliver` only once the handshake is complete. Until then the peer may be running on an old copy of
-   * its data directory, because it detects that only from this node's `hello` frame.
+   * Calls `deliver` only once the handshake is complete. Before that, the peer's messages can't be trusted:
+   * it may be running from an old copy of its data directory, which it finds out only when it checks this
+   * node's `hello` frame.
    */
   #whenOpen(link: PeerLink, deliver: () => void): void {
     const { connection } = link

@@ -16,8 +16,8 @@ import type { Pipe, PipeResult } from './pipe.ts'
 import type { Lane } from './port.ts'
 
 /**
- * A frame of each kind is dropped if the send queue already holds more than this many times the maximum frame
- * size.
+ * The limit of the send queue for each kind of frame, as a multiple of the maximum frame size. A new frame is
+ * dropped if the queue already holds more than its kind's limit.
  */
 const queuedFramesMax: { readonly [Kind in Frame['kind']]: number } = {
   // Raft and gossip frames have the lowest limit, because they are resent. It fits two frames of the maximum

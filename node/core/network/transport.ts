@@ -54,8 +54,8 @@ export { createIdentity } from './identity.ts'
 const maintenanceIntervalMs = 5_000
 
 /**
- * Something that may be waiting for a TCP retransmission: a stalled connection, or the dial to a member
- * (given by its id) that has no connection.
+ * Something that may be waiting for a TCP retransmission. It is either a stalled connection, or the id of a
+ * member that has no connection and is being dialed.
  */
 type Stalled = PeerConnection | MemberId
 

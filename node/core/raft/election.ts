@@ -15,8 +15,9 @@ import type { MessageOfKind } from './types.ts'
  */
 const goneSpreadTicks = 1
 /**
- * If this member loses its primary, or as primary loses its quorum, twice within this many election timeouts,
- * the second time counts as a repeat, and it waits longer before it campaigns.
+ * The window for detecting a flapping link, in election timeouts. If the primary is reported down twice
+ * within this window, this member waits longer before it campaigns. The same applies if this member, as
+ * primary, loses its quorum twice.
  */
 const goneMemoryTimeouts = 10
 /**
@@ -153,8 +154,8 @@ function setRetryTimer(core: RaftState): void {
 export function peerGone(core: RaftState, member: MemberId): void {
   if (core.role === 'primary') {
     // Stop counting that member's acknowledgments, and suspend the lease until the remaining voters confirm
-    // it. If the report is due to a firewall that rejects connections, the member likewise believes that this
-    // primary is dead, and may vote for another candidate before the lease has expired.
+    // it. The member may in fact be alive, behind a firewall that rejects connections. It would then believe
+    // that this primary is dead, and could vote for another candidate before the lease has expired.
     core.progress.get(member)?.gone()
     core.lease.suspend()
     return
@@ -283,8 +284,8 @@ export function checkQuorum(core: RaftState): void {
   if (canRevert) return revertConfig(core)
   becomeFollower(core, core.term, null)
   // After stepping down, campaign at the next tick: an election timeout has already passed, and this member's
-  // log may be the only one that can win. But if it has lost its quorum recently before, wait for a normal
-  // timeout, because its own link may be flapping.
+  // log may be the only one that can win. But if this is the second loss of the quorum in a short time, wait
+  // for a normal timeout, because this member's own link may be flapping.
   if (core.tick - core.lastQuorumLossTick >= goneMemoryTimeouts * electionTicksMax) core.fireElectionIn(1)
   core.lastQuorumLossTick = core.tick
 }

@@ -110,9 +110,10 @@ export class Progress {
   }
 
   /**
-   * Returns whether appends sent before heartbeat `round` were lost. Connections deliver in order, so they
-   * were lost if they are still unacknowledged and `matchIndex` has not moved since the previous heartbeat
-   * reply.
+   * Returns whether appends that were sent before heartbeat `round` were lost. Call it on the reply to that
+   * heartbeat. Connections deliver in order, so the replies to those appends should have arrived first. They
+   * count as lost if they are still unacknowledged and `matchIndex` has not moved since the previous
+   * heartbeat reply.
    */
   lostAppends(round: number): boolean {
     const stalled = this.#matchAtHeartbeat === this.matchIndex

@@ -31,7 +31,7 @@ import type {
   RaftRole,
 } from './types.ts'
 
-/** A learner within this many entries of the commit index counts as caught up. */
+/** A voter or learner whose log is within this many entries of the commit index counts as caught up. */
 const caughtUpEntriesMax = 256
 
 /**

@@ -53,8 +53,9 @@ function recordPrimaryContact(core: RaftState, primary: MemberId): void {
 }
 
 /**
- * Ends a leadership transfer on stepping down. It succeeded if a later term has a primary, and failed if the
- * term is the same.
+ * Settles a leadership transfer when this member becomes a follower. The transfer has succeeded if a later
+ * term has a primary, and has failed if the term is still the same. It stays pending while a later term has
+ * no primary yet.
  */
 function endTransferByFollowing(core: RaftState): void {
   const transfer = core.transfer

@@ -51,9 +51,10 @@ export function driveTransfer(core: RaftState, resend: boolean): void {
 }
 
 /**
- * Aborts a primary transfer after an election timeout. If the target was already told to campaign
- * (`timeout-now`), the primary starts a new term itself. Otherwise the target could still win an election
- * during the primary's lease.
+ * Aborts a primary transfer that has not finished within an election timeout. If the target was already told
+ * to campaign (`timeout-now`), the primary also starts an election for a new term. Simply staying primary
+ * would be unsafe: the delayed message could still let the target win an election while this primary holds a
+ * lease.
  */
 export function tickTransfer(core: RaftState): void {
   const transfer = core.transfer
@@ -80,8 +81,8 @@ function abortTransfer(core: RaftState): void {
 }
 
 /**
- * Asks the most up-to-date voter to campaign when the primary's own removal has committed, which saves an
- * election timeout (dissertation 4.2.2).
+ * Asks the most up-to-date voter to campaign at once. The primary calls this when its own removal has
+ * committed, so that the cluster need not wait for an election timeout (dissertation 4.2.2).
  */
 export function promptSuccessor(core: RaftState): void {
   const successor = bestSuccessor(core)

@@ -181,9 +181,9 @@ export type RaftOptions = {
   readonly electionTicksMin: number
   readonly electionTicksMax: number
   /**
-   * How long the primary's lease lasts after it sent a heartbeat that a quorum acknowledged. It must not
-   * exceed `electionTicksMin - 1` ticks minus clock drift, because a follower may count a tick right after
-   * the heartbeat.
+   * How long the primary's lease lasts, counted from the sending of a heartbeat that a quorum then
+   * acknowledged. It must not exceed `electionTicksMin - 1` ticks minus the clock drift. One tick is
+   * subtracted because a follower may count a tick right after it receives the heartbeat.
    */
   readonly leaseMs: number
   /** Returns a uniformly distributed number in [0, 1). */

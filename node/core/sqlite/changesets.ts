@@ -244,7 +244,8 @@ export class Changesets {
 
   /**
    * Returns the query that reads one row with the columns that exist at feature level `level`. The query
-   * returns one extra value at the end, which is 1 if a newer column differs from its default.
+   * returns one extra value at the end, which is 1 if any column of a higher feature level differs from its
+   * default.
    */
   #getReader(table: string, level: number) {
     const readers = this.#readers.getOrInsertComputed(level, () => new Map())

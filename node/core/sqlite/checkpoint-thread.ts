@@ -12,8 +12,9 @@ import { checkpointStates, type CheckpointJob } from './checkpoints.ts'
 import { translateError } from './connection.ts'
 
 /**
- * A job repeats the checkpoint at most this many times, to copy pages that were written meanwhile. SQLite
- * reuses the WAL from its start only when all of its pages are checkpointed.
+ * A job runs at most this many checkpoints in a row. Each repeat copies the pages that were written to the
+ * WAL during the previous one. That matters because SQLite reuses the WAL from its start only when all of its
+ * pages are copied into the database file.
  */
 const roundsMax = 4
 /** The thread exits after this long without a job, because it takes 9 MB of memory. */

@@ -17,7 +17,8 @@ const { idle, waiting, running, failed, dropped } = checkpointStates
 export const checkpointThreadFailed = new Emitter<[error: unknown]>()
 
 /**
- * The longest wait for the checkpoint thread. 64 MiB take a second or two, so a thread this slow is stuck.
+ * The longest wait for the checkpoint thread. Copying a WAL of 64 MiB takes a second or two, so a thread that
+ * takes this long is stuck.
  */
 const waitMsMax = 30_000
 
@@ -57,7 +58,10 @@ function enqueue(job: CheckpointJob): void {
   enqueue(job)
 }
 
-/** Runs WAL checkpoints on a worker thread. On the event loop, 4,000 pages would block it for 170 ms. */
+/**
+ * Runs WAL checkpoints, which copy pages from the write-ahead log into the database file, on a worker thread.
+ * On the main thread, copying 4,000 pages would block the event loop for 170 ms.
+ */
 export class Checkpointer {
   readonly #file: string
   readonly #checkpointNow: () => void

@@ -25,15 +25,16 @@ export function markCleanlyClosed(path: string): void {
   if (existsSync(`${path}-wal`)) return
   try {
     // Make the deletion of the WAL durable before marking the database as cleanly closed. Otherwise a power
-    // failure could leave both the mark and the WAL, which would then look stale.
+    // failure could bring the WAL back next to the marked database, and the next start would report the WAL
+    // as stale.
     syncDirectory(dirname(path))
     using database = closing(new Database(path, { fileMustExist: true, timeout: 0 }))
     // Leave WAL mode by switching to `MEMORY`. That mode changes the header without creating a journal file,
     // which a crash or a copy could leave behind.
     database.pragma('journal_mode = MEMORY')
   } catch {
-    // Ignore the error and shut down without marking the database. The mark only helps to detect an
-    // inconsistent copy of the files.
+    // Ignore the error, and shut down without marking the database as cleanly closed. That is harmless: the
+    // mark only helps to detect a database file that was copied next to an older WAL.
   }
 }
 

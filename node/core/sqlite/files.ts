@@ -104,9 +104,10 @@ function parseWalIndex(bytes: Buffer): WalIndex | null {
 type Observation = { readonly index: WalIndex; readonly sample: Buffer; readonly sizeBytes: number }
 
 /**
- * Returns whether the database file changed without a legitimate writer. A checkpoint raises
- * `backfillAttempted` before it writes, and `backfilled` after. Erasing deleted rows (`Wiper`) first restarts
- * the WAL, which changes `salt`.
+ * Returns whether the database file has changed between two observations although this process did not write
+ * it. Every legitimate write shows in the `-shm` header. A checkpoint raises `backfillAttempted` before it
+ * writes, and `backfilled` after. Erasing deleted rows (`Wiper`) first restarts the WAL, which changes
+ * `salt`.
  */
 function isOverwritten(last: Observation, now: Observation): boolean {
   if (!now.sample.subarray(0, magic.length).equals(magic)) return true

@@ -13,7 +13,10 @@ import { seePage } from '#util/pages.ts'
  * by the migrations that they lack.
  */
 export const formatVersion = 111
-/** A format number above this limit belongs to an old release, and not to a newer one. */
+/**
+ * A format number above `formatVersion` normally means that a newer release wrote the data. But a number
+ * above this limit was written by an old release.
+ */
 const formatVersionMax = 0xffff
 
 /** The start of an SQLite file (https://www.sqlite.org/fileformat.html, section 1.3). */

@@ -52,8 +52,8 @@ export class GroupCommit {
   }
 
   /**
-   * The number of failed transactions. Callers watch it to avoid reusing a sequence number from a rolled-back
-   * write.
+   * The number of transactions that have failed. When it changes, a caller knows that one of its writes may
+   * have been rolled back, and must not reuse that write's sequence number.
    */
   get failures(): number {
     return this.#failures

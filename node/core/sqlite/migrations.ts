@@ -7,13 +7,19 @@ import type Database from 'better-sqlite3'
 import type { Connection } from './connection.ts'
 
 /**
- * The SQL of a migration. An `additive` one only adds tables, optional columns or indexes, so older releases
- * can still use the file. Commands may write what it adds to `shop.db` once the cluster has its feature
- * `level`, which is 1 by default. A module's first migration always counts as additive.
+ * The SQL of a migration. The `additive` form is for a migration that only adds tables, optional columns or
+ * indexes, so that older releases can still use the file. A module's first migration always counts as
+ * additive.
+ *
+ * `level` is a feature level, 1 by default. Commands may write to the new tables and columns of `shop.db`
+ * only once the cluster has that level.
  */
 export type Migration = string | { readonly additive: string; readonly level?: number }
 
-/** The columns of a table, beginning with its primary key. `level` is the feature level that added one. */
+/**
+ * A table's primary key and columns. The key's columns come first. A column's `level` is the feature level
+ * that added the column.
+ */
 export type TableSchema = {
   readonly key: readonly string[]
   readonly columns: readonly { readonly name: string; readonly level: number; readonly defaultSql: string }[]
@@ -38,10 +44,12 @@ export const createMigrationsTable = `CREATE TABLE migrations (
 ) WITHOUT ROWID`
 
 /**
- * Returns a module's initial migrations, which create its schema as of release 1.0.0-rc.3. `sql` creates the
- * tables. The steps that led there from earlier releases are replaced by empty migrations, so that a new file
- * gets the same row in the table `migrations` as a file of 1.0.0-rc.3, and each release can use the other's
- * files. Append new migrations after these.
+ * Returns a module's initial migrations, which create its schema as of release 1.0.0-rc.3. Append new
+ * migrations after these.
+ *
+ * `sql` creates the tables in one step. Release 1.0.0-rc.3 needed `version` steps for that, so empty
+ * migrations fill up the list. A new file thus gets the same row in the table `migrations` as a file of
+ * 1.0.0-rc.3, and each release can use the other's files.
  */
 export function baseline(
   { version, readableSince }: { readonly version: number; readonly readableSince: number },
@@ -84,9 +92,9 @@ export function findNewerSchema(database: Database.Database, migrations: Migrati
 }
 
 /**
- * Returns a refusal if the file has rows of a module that this program lacks, or else null. The program could
- * not erase the personal data in those rows, or keep them consistent with its own. Empty tables are accepted,
- * so that a node can go back to the previous release before an upgrade is finalized.
+ * Returns an error text if the file has rows of a module that this program lacks, and otherwise null. The
+ * program could not erase the personal data in those rows, or keep them consistent with its own rows. Empty
+ * tables are accepted, so that a node can go back to the previous release before an upgrade is finalized.
  *
  * @param knownTables The tables that the program's modules declare.
  */
@@ -109,8 +117,8 @@ export function findUnknownRows(
 }
 
 /**
- * Runs the migrations that the file lacks in one transaction, so that the previous release can use it after a
- * failure.
+ * Runs the migrations that the file lacks. They all run in one transaction, so after a failure the file is
+ * unchanged and the previous release can still use it.
  */
 export function migrate(database: Database.Database, migrations: Migrations): void {
   const rows = new Map(readRows(database).map((row) => [row.module, row]))

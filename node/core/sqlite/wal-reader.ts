@@ -17,7 +17,10 @@ export class WriteAheadLogReader {
     this.#file = new OpenFile(path)
   }
 
-  /** Returns the pages that were written since the last call, or since the log restarted if that is later. */
+  /**
+   * Returns the numbers of the database pages that were written to the WAL since the last call. If the WAL
+   * was restarted since then, returns only the pages written after the restart.
+   */
   readNewPageNumbers(): number[] {
     const header = this.#file.read(0, headerSizeBytes)
     if (header.length < headerSizeBytes) return []

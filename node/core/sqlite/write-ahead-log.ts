@@ -71,8 +71,9 @@ export class WriteAheadLog {
   #sizePages = 0
   #isCheckDue = true
   /**
-   * Whether the writer has called `pendingRestart` since the last write. Such a writer waits for asynchronous
-   * restarts, so it needs no blocking checkpoint.
+   * Whether the writer has called `pendingRestart` since the last write. That shows that the writer is
+   * willing to wait for an asynchronous restart of the WAL, so `beforeWrite` need not run a blocking
+   * checkpoint.
    */
   #isWriteAnnounced = false
   #restart: Promise<void> | null = null
@@ -129,8 +130,9 @@ export class WriteAheadLog {
   }
 
   /**
-   * Call it before every transaction. It starts checkpoints to bound the size of the WAL. A large backlog,
-   * such as a long-running reader leaves, is always copied by the worker thread, and never on the event loop.
+   * Call it before every transaction. It starts checkpoints to bound the size of the WAL. A long-running
+   * reader can leave many pages waiting for a checkpoint. Such a large backlog is always copied by the worker
+   * thread, and never on the event loop.
    */
   beforeWrite(): void {
     if (this.#checkpoints.hasFailed) throw new StorageError(this.#options.file, "can't be written or flushed")

@@ -4,8 +4,8 @@ import type { MemberId } from '#util/ids.ts'
 /** Average CPU load at which a member counts as overloaded. */
 const overloadedPercent = 85
 /**
- * A member counts as overloaded only if the others average this many percentage points less CPU load.
- * Otherwise moving users to them would not help.
+ * A member counts as overloaded only if the average CPU load of the other members is at least this many
+ * percentage points lower. With a smaller difference, moving users to the other members would not help.
  */
 const othersLessPercent = 30
 /** At or below this CPU load, a member that was overloaded may gradually get its share of users back. */

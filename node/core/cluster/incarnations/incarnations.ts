@@ -20,14 +20,14 @@ const remedy =
 const diskFullRetryDelayMs = 10_000
 /**
  * How many of its latest generations (random ids of Raft terms) a node sends in the handshake, so that the
- * peer can detect a forked log. A peer that has missed more elections than this can't compare the logs. Only
- * the more up-to-date node then does the check.
+ * peer can detect a forked log. A peer that has missed more elections than this can't compare the two logs.
+ * In that case only the more up-to-date node can detect a fork.
  */
 const helloGenerationsMax = 8
 /**
- * How long a connected member must have sent no heartbeat before another process may connect under the same
- * member id. This is longer than the heartbeat interval, so a clone is rejected while the original runs, and
- * shorter than a reboot.
+ * A second process may connect under a connected member's id only after that member has sent no heartbeat for
+ * this long. The time is longer than the heartbeat interval, so a clone is rejected while the original runs.
+ * It is shorter than a reboot, so a rebooted host is accepted.
  */
 const originalSilenceMs = 2_500
 
@@ -86,9 +86,9 @@ export class IncarnationTracker {
   }
 
   /**
-   * Whether this node's data directory counts as current: every other member has accepted this node's
-   * handshake, or has had one minimum election timeout to reject it. Until then this node grants no vote and
-   * serves no user.
+   * Whether this node's data directory is trusted not to be an old copy. That is the case once every other
+   * member has accepted this node's handshake, or once the minimum election timeout has passed without a
+   * rejection. Until then this node grants no vote and serves no user.
    */
   get isVerified(): boolean {
     return this.#isVerified
@@ -158,9 +158,9 @@ export class IncarnationTracker {
     // Believe that this node's data directory is stale only if a member says so: a non-member could forge the
     // claim.
     const isMember = shop.members.all().some((member) => member.id === id)
-    // Stop this node, unless it has a primary and the accusing peer has none. A peer without a primary may be
-    // a clone, or the only host that was not reset to an older disk. Neither may shut down a cluster that is
-    // serving shoppers.
+    // The peer claims that this node's data directory is an old copy. Stop this node, unless this node knows
+    // a primary and the peer does not. Such a peer may be a clone, or the only host that was not reset to an
+    // older disk, and it must not shut down a cluster that is serving shoppers.
     if (isMember && (hello.hasPrimary === true || !this.#options.hasPrimary())) {
       this.#isRolledBack = true
       this.#options.onRollback(reason)

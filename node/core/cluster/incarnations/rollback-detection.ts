@@ -10,9 +10,11 @@ function isEarlier(one: LogEnd, other: LogEnd): boolean {
 }
 
 /**
- * Returns true if a peer's handshake proves that its data directory was rolled back: compared with `known`,
- * the peer's last known run, its start counter has not grown or its log is shorter. False proves nothing: the
- * peer must still check that its own data directory records the run `known`.
+ * Returns true if a peer's handshake proves that its data directory was rolled back. `known` is the peer's
+ * last run that this node has seen. A later run must have a higher start counter, and a log that is at least
+ * as long.
+ *
+ * False proves nothing: the peer must still check that its own data directory records the run `known`.
  */
 export function isRolledBack(known: KnownIncarnation, hello: HandshakeIncarnation): boolean {
   if (hello.incarnation === known.id) return false

@@ -15,7 +15,10 @@ import type { CommandId, MemberId } from '#util/ids.ts'
 import { every, noPrimary } from '#util/timing.ts'
 
 const memberListTimeoutMs = 1_500
-/** How often a node compares its entry in the member list with its command-line flags. */
+/**
+ * How often a node checks that its entry in the member list still matches its own addresses, zone and
+ * release.
+ */
 const reconcileIntervalMs = 2_000
 /** The maximum number of removed members' ids sent with the member list, most recent ones only. */
 const removedSentMax = 1_000
@@ -53,8 +56,9 @@ export class Admission {
    * Starts proposing updates whenever this node's addresses, zone or release differ from its member record.
    */
   start(): void {
-    // Check this node's member record as soon as the member list changes, and not only periodically. The
-    // record's zone decides which nodes store each user's data, so a late correction would move more users.
+    // Check this node's entry in the member list as soon as the list changes, and not only periodically. The
+    // zone in that entry decides which nodes store each user's data, so a late correction would move more
+    // users.
     this.#options.members.changed.on(() => this.#reconcile())
     every(this.#options.clock, reconcileIntervalMs, () => this.#reconcile())
   }

@@ -5,9 +5,9 @@ import type { MemberId } from '#util/ids.ts'
 import { every } from '#util/timing.ts'
 
 /**
- * When other members reject this node, it keeps serving users for this long after its last connection to a
- * member. While the cluster secret is being rotated, the only member that still accepts this node may just be
- * restarting.
+ * When all reachable members reject this node, it keeps serving users for this long after it was last
+ * connected to a member. This covers a rotation of the cluster secret: the only member that still accepts
+ * this node's secret may just be restarting.
  */
 const gracePeriodMs = 15_000
 const pollIntervalMs = 1_000

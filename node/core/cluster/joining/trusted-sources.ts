@@ -11,8 +11,9 @@ type TrustedSourcesOptions = Environment & {
   /** The known members. Empty before this node has a list. */
   members: () => readonly { readonly id: MemberId }[]
   /**
-   * Whether the peer is at a `--join` address. This node accepts a member list from such a peer, because all
-   * members that it knows may have been replaced while it was down.
+   * Returns whether the peer is at a `--join` address. This node accepts a member list from such a peer even
+   * if the peer is not a known member, because all known members may have been replaced while this node was
+   * down.
    */
   isTrusted: (peer: MemberId) => boolean
 }

@@ -29,9 +29,9 @@ const busyShareMin = 0.25
 /** At or above this CPU load of the primary, its late responses are not blamed on this node's link to it. */
 const busyPrimaryPercent = 70
 /**
- * A silent member is still used for comparison for this long, because a bad link also loses heartbeats. The
- * time is shorter than the ten seconds that it takes to mark a node as slow, so that dead peers can't make
- * this node look slow.
+ * A member that has fallen silent is still included in the comparison of delays for this long, because a bad
+ * link also loses heartbeats. The time is shorter than the ten seconds that it takes to mark a node as slow,
+ * so that dead peers can't make this node look slow.
  */
 const peerSilenceMsMax = 6_000
 
@@ -123,10 +123,12 @@ export class SlownessMonitor {
   }
 
   /**
-   * Returns this node's network delay in milliseconds: the median delay of its links, or the delay of its
-   * link to the primary if that is higher. The link to the primary counts on its own because every order
-   * crosses it, but not if the primary may be the cause. With only one peer the median is not used, because
-   * either end of that link may be the slow one.
+   * Returns this node's network delay in milliseconds, which is the higher of two values:
+   *
+   * - The median delay of its links. With only one peer this value is ignored, because either end of that
+   *   link may be the slow one.
+   * - The delay of its link to the primary, which every order crosses. This value is ignored if the primary
+   *   itself may be the cause.
    */
   #sampleNetwork(peers: readonly MemberId[]): number {
     const { failureDetector, primaryTracker, roundTrips, selfId } = this.#options

@@ -21,14 +21,15 @@ const slowRatio = 5
  */
 const failedChecksMin = 10
 /**
- * How much a passed check subtracts from the count of failed checks, instead of 1, if the last failure was
- * due to the disk and all peers are fast. So a disk counts as slow if it stalls for more than a fifth of the
- * time. A cloud volume that has run out of burst credits behaves like that.
+ * Normally a passed check subtracts 1 from the count of failed checks. If the last failure was due to the
+ * disk and all peers are fast, it subtracts only this amount. So a disk counts as slow if it stalls for more
+ * than a fifth of the time, as a cloud volume does when it has run out of burst credits.
  */
 const passBetweenStalls = 0.25
 /**
- * How many event loop iterations an fsync or a request takes. The loop's lag times this number is subtracted
- * from the disk and network delays, so that CPU lag is not blamed on them.
+ * The number of event loop iterations that an fsync or a network request takes. Each iteration adds the
+ * loop's lag to the measured time. So this many lags are subtracted from the disk and network delays, to
+ * avoid blaming a slow CPU on the disk or the network.
  */
 const iterationsPerWait = 4
 /**

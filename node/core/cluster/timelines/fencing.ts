@@ -16,9 +16,10 @@ import type { Timeline } from './timeline.ts'
  */
 const checkLifetimeMs = 10_000
 /**
- * How often the primary checks the backup storage for a fencing record, even if it has nothing to send. The
- * interval is a compromise: storage providers charge per request, but a cluster that takes over must wait
- * this long for the old primary to react.
+ * How often the primary checks the backup storage for a fencing record, by which a newer cluster declares
+ * that it has replaced this one. The check runs even if there is nothing to send. The interval is a
+ * compromise: storage providers charge per request, but a cluster that takes over must wait this long for the
+ * old primary to react.
  */
 export const pollIntervalMs = 10_000
 
@@ -194,9 +195,9 @@ export class TimelineFence {
       this.#checkedUntilMs = startMs + checkLifetimeMs
       this.#isChecked ||= !this.#isReplaced
     } catch (error) {
-      // After a failed check, skip further checks for as long as the failed one took. If it failed at once,
-      // such as while the network is still coming up, the very next message triggers a new check. If the
-      // storage hangs, sending is blocked at most half of the time.
+      // After a failed check, skip further checks for as long as the failed check took. If it failed at once,
+      // for example while the network was still coming up, the next call of `permit` checks again. If the
+      // storage hangs, external effects such as e-mails are blocked at most half of the time.
       const nowMs = clock.monotonicMs()
       this.#checkedUntilMs = nowMs + Math.min(nowMs - startMs, checkTimeoutMs)
       // Log at debug level only, because the backup module reports failures of its storage.

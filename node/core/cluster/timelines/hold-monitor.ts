@@ -41,9 +41,9 @@ export class HoldMonitor {
     })
     failureDetector.received.on(({ isMoved, isStale }, from) => {
       hold.setStale(from, isStale === true)
-      // If the sender is still on its original machine, stop treating this node's data as moved. The sender
-      // has accepted this node's handshake, so this node is one replaced host of a running shop, and not part
-      // of a clone of all hosts.
+      // If the heartbeat's sender is still on its original machine, stop suspecting that this node is a
+      // clone. The sender has accepted this node's handshake. So this node is a single replaced host in a
+      // running shop, and not part of a clone of all hosts.
       if (isMoved !== true && isStale !== true) hold.acceptMachine()
     })
     primaryTracker.changed.on((primary) => {
@@ -52,9 +52,9 @@ export class HoldMonitor {
   }
 
   /**
-   * Returns why the shop is on hold, or null if it is not. If no majority of the voters is alive, that counts
-   * as a hold only if a voter has stopped because its disk is an old copy. A voter that is merely down may
-   * still have the current data.
+   * Returns why the shop is on hold (it elects no primary until an operator runs `souk recover`), or null if
+   * it is not. A missing majority of voters counts as a hold only if a voter has stopped because its disk is
+   * an old copy. A voter that is merely down may return with the current data.
    */
   findCause(): HoldCause | null {
     const { failureDetector, hold, members, primaryTracker } = this.#options
@@ -82,8 +82,9 @@ export class HoldMonitor {
 
   /**
    * Returns the log index of a change that the backup has and this node lacks, or 0. While there is no
-   * primary, the indexes that other voters report count too. This node may not have made the comparison
-   * itself: it may be unable to reach the backup, or may not have restarted.
+   * primary, it also uses the indexes that other voters report in their heartbeats. That is needed because
+   * this node may not have compared its own log with the backup: it may be unable to reach the backup, or may
+   * not have restarted.
    */
   #findMissingIndex(): LogIndex {
     const { failureDetector, hold, primaryTracker, stores } = this.#options

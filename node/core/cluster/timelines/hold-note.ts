@@ -2,8 +2,9 @@ import type { Generations } from '#util/generations.ts'
 import type { LogIndex, MemberId } from '#util/ids.ts'
 
 /**
- * One sequence of log entries in the backup (a history). `generations` identifies it by the random ids of its
- * Raft terms, and `changedIndex` is the log index of a change that the backup has stored for it.
+ * Describes one version of the Raft log that is stored in the backup. `generations` identifies the version by
+ * the random ids of its Raft terms. `changedIndex` is the log index of a change that the backup has for this
+ * version.
  */
 export type StoredHistory = { readonly generations: Generations; readonly changedIndex: LogIndex }
 
@@ -18,10 +19,7 @@ export type HoldNote = {
   readonly movedTo: string | null
   /** The last index of the log at the last clean stop, or null if there has been none. */
   readonly stoppedAtIndex: LogIndex | null
-  /**
-   * The logs in the backup that had changes which this node lacked when it last compared its own log with
-   * them.
-   */
+  /** The versions of the Raft log in the backup that were ahead of this node's log at the last comparison. */
   readonly laterHistories: readonly StoredHistory[]
   /** The members that have started from an old copy of their disk. */
   readonly staleMembers: readonly MemberId[]

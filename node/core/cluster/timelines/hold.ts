@@ -54,12 +54,13 @@ export class Hold {
     this.#note = options.stores.local.holdNote()
     this.#lastWallMs = options.clock.wallMs()
     const { machineId, stores } = options
-    // Accept this machine if it is the recorded one, or if the cluster was deliberately restored as a copy. A
-    // copy sends nothing to the outside, so running it on another machine is harmless.
+    // Accept this machine if it is the one on which the data directory was last used. Also accept it if the
+    // cluster was deliberately restored as a copy of the live shop, such as for testing. Such a copy sends
+    // nothing to the outside, so running it on another machine is harmless.
     if ((this.#note.machineId ?? machineId) === machineId || stores.shop.timelines.isCopy())
       this.acceptMachine()
-    // Record the move to another machine. If the machine's id can't be read, leave the record as it is,
-    // because a missing id proves nothing either way.
+    // The data directory has moved to another machine, so store that machine's id. If the id can't be read,
+    // change nothing, because a missing id neither proves nor disproves a move.
     else if (machineId !== null) this.#save({ movedTo: machineId })
   }
 
@@ -70,9 +71,9 @@ export class Hold {
   }
 
   /**
-   * Returns whether this node still has to compare its log with the backup. Returns false once the comparison
-   * has been due for `withinMs`, which is how long the caller is willing to wait for a backup that does not
-   * respond.
+   * Returns whether this node still has to compare its log with the backup. `withinMs` is how long the caller
+   * is willing to wait for a backup that does not respond: once the comparison has been due for that long,
+   * the result is false.
    */
   isCheckDue(withinMs = Infinity): boolean {
     const { clock } = this.#options
@@ -130,12 +131,12 @@ export class Hold {
   missingIndex(): LogIndex {
     const { laterHistories } = this.#note
     const ahead = laterHistories.filter((history) => this.#isAhead(history))
-    // Forget the backup's logs that this node has caught up with. A secondary that was merely down is behind
-    // the backup too, but only until it has applied the primary's entries.
+    // Forget the logs in the backup that this node has caught up with. A follower that was merely down is
+    // behind the backup too, but only until it has applied the primary's entries.
     if (ahead.length < laterHistories.length) this.#save({ laterHistories: ahead })
-    // Compare with the end of this node's log, not with its applied index, because a power failure can leave
-    // committed entries unapplied. If those entries turn out to differ from the backup's, the backup counts
-    // as ahead again once they are applied.
+    // Compare the backup with the end of this node's log, and not with its applied index, because a power
+    // failure can leave committed entries unapplied. If applying those entries shows that they differ from
+    // the backup's entries, the backup counts as ahead again.
     const lastIndex = this.#options.stores.log.lastIndex()
     return ahead.find((history) => this.#isAhead(history, lastIndex))?.changedIndex ?? 0
   }
@@ -169,7 +170,10 @@ export class Hold {
     return this.#note.staleMembers
   }
 
-  /** Records whether a member's disk is an old copy. The record outlasts a restart of this node. */
+  /**
+   * Records whether a member is running from an old copy of its disk. This is stored in `local.db`, so it
+   * survives a restart of this node.
+   */
   setStale(member: MemberId, isStale: boolean): void {
     if (this.staleMembers.includes(member) === isStale) return
     const others = this.staleMembers.filter((id) => id !== member)
@@ -189,8 +193,10 @@ export class Hold {
   /**
    * Returns whether a log in the backup is ahead of this node: it has all of this node's changes, and also a
    * change that this node lacks. This node is assumed to have the entries through `endIndex`, which defaults
-   * to the applied index. If each side has changes that the other lacks, the logs have forked. That returns
-   * false, and the backup module reports the fork.
+   * to the applied index.
+   *
+   * If each side has changes that the other lacks, the logs have forked. The result is then false, and the
+   * backup module reports the fork.
    */
   #isAhead({ generations, changedIndex }: StoredHistory, endIndex?: LogIndex): boolean {
     const { shop } = this.#options.stores

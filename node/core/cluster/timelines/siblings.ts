@@ -17,9 +17,9 @@ const dialTimeoutMs = 2_000
  */
 const dialsMax = 8
 /**
- * A node of another cluster that was restored from the same data is reported only when seen twice, this far
- * apart. The delay excludes a former member that shuts down as soon as it learns that its cluster was
- * replaced.
+ * A node of another cluster that was restored from the same data is reported only if it is still seen this
+ * long after it was first seen. The delay avoids reporting a former member that shuts down as soon as it
+ * learns that its cluster was replaced.
  */
 const confirmationMs = 2_000
 /**

@@ -29,9 +29,10 @@ export type Timeline = {
    */
   readonly isRecovery?: boolean
   /**
-   * The earlier clusters that this one replaces, with the parent last. Each maps to a log index: that
-   * cluster's entries up to the index are either part of this timeline, or an operator has agreed to lose
-   * them. Its later entries may exist nowhere else. Release 1.0.0-rc.1 did not store this field.
+   * The earlier clusters that this cluster replaces, with the parent last. Each cluster id maps to a log
+   * index. The replaced cluster's entries up to that index are accounted for: this cluster has them, or an
+   * operator has agreed to lose them. Entries after that index may exist only in the replaced cluster.
+   * Release 1.0.0-rc.1 did not store this field.
    */
   readonly replaces?: ClusterIndexes
 }
@@ -58,10 +59,12 @@ const skippedShareMax = 0.01
 
 /**
  * Returns the value from which a counter, such as the order number, continues after the restore or recovery
- * that created cluster `id`. Clusters restored from the same data can't coordinate, so each skips ahead by a
- * pseudorandom distance derived from its id. The distance is at least a tenth of its maximum, so the original
- * cluster never reaches the new range. The default `ceiling` keeps values within the 15 digits that ETags and
- * cursors accept.
+ * that created cluster `id`.
+ *
+ * Two clusters that were restored from the same data must not issue the same numbers, but can't coordinate.
+ * So each skips ahead by a pseudorandom distance derived from its id. The distance is at least a tenth of the
+ * largest possible skip, so that the original cluster never reaches the new range. The default `ceiling`
+ * keeps values within the 15 digits that ETags and cursors accept.
  */
 export function skipAhead(newest: number, id: ClusterId, ceiling = 1e15): number {
   const fraction = Number.parseInt(id.slice(0, 13), 16) / 16 ** 13

@@ -81,8 +81,8 @@ export function gossipService(
     // cached.
     fastMsgIdFn: ({ signature }) => Buffer.from(signature ?? []).toString('latin1'),
     fallbackToFloodsub: false,
-    // Each node forwards gossip to about 3 peers. That suffices in a fully connected cluster, and at 25 nodes
-    // a message arrives with 2 duplicates instead of 7.
+    // Each node forwards gossip to about 3 peers, which suffices in a fully connected cluster. With 25 nodes,
+    // each node then receives 2 duplicates of a message instead of 7.
     D: 3,
     Dlo: 2,
     Dhi: 5,
@@ -169,8 +169,9 @@ export class Gossip {
     }
     const publisher = pubsub as unknown as Publisher
     const published = publisher
-      // Send to every subscriber (`floodPublish`), because the gossip mesh may not have formed yet.
-      // Heartbeats use only the mesh, because a lost heartbeat is soon followed by the next.
+      // Send the message to every subscriber (`floodPublish`), because gossipsub's mesh of forwarding peers
+      // may not have formed yet. Heartbeats are the exception and use only the mesh, because a lost heartbeat
+      // is soon followed by the next.
       .publish(topicName(this.#cluster, topic), data, { floodPublish: topic !== 'heartbeat' })
       .catch((error: unknown) =>
         logger.warn({ topic, reason: String(error) }, 'gossip could not be published'),

@@ -9,10 +9,12 @@ import type { MemberId } from '#util/ids.ts'
 const laneGossipSizeBytesMax = 4 * 1024
 
 /**
- * Sends a small gossip message directly over each peer's `main` stream (lane), to `to` or to all peers. This
- * avoids gossipsub's signing, verification and duplicates. Returns false and sends nothing if gossipsub is
- * needed: for `isGossipsubOnly` topics, for large messages, or if a recipient has no open stream (such as
- * those in `unconnected`).
+ * Sends a small gossip message directly on each peer's `main` stream (lane), either to `to` or to all peers.
+ * This avoids gossipsub's signing, verification and duplicates.
+ *
+ * Returns false and sends nothing if the caller must use gossipsub instead. That is the case for
+ * `isGossipsubOnly` topics, for large messages, and if any recipient has no open stream. The members in
+ * `unconnected` count as recipients of a message to all peers.
  */
 export function publishOnLanes(
   table: PeerTable,

@@ -92,8 +92,9 @@ export class Circuits {
     const circuit = this.#circuits.get(id) ?? (isOpening ? this.#accept(from, id, link.peer) : undefined)
     if (circuit?.connection.peer !== from || circuit.relay !== link.peer) return false
     if (parsed === null) this.#remove(id)
-    // The direct link has recovered, so close this relayed connection during its handshake. If it opened,
-    // requests would be sent over it, and closing it later would fail them.
+    // If the direct link has recovered while this relayed connection is still in its handshake, close the
+    // relayed connection now. If it were allowed to open, requests would be sent over it, and closing it
+    // later would fail them.
     else if (circuit.isOutbound && isProof && this.#options.isLinkUp(from)) this.#close(id)
     else {
       circuit.connection.markActive()

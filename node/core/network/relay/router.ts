@@ -26,12 +26,13 @@ const tickMs = 500
  */
 const membersAtFullRate = 10
 /**
- * If a peer has several connections, a keepalive is sent on the older ones at every this many checks. That
- * matches the heartbeat interval.
+ * If this node has several connections to a peer, it sends a keepalive on all but the newest, once per this
+ * many checks. That matches the heartbeat interval.
  */
 const keepaliveTicks = 2
 /**
- * A link counts as failed after this many checks without data, so a write can be relayed before it times out.
+ * A link counts as failed after this many checks without data. The number is low enough that a shopper's
+ * write can still be sent through a relay before it times out.
  */
 const failAfterTicks = 5
 /**
@@ -126,8 +127,8 @@ export class Router {
     route.downTicks = isUp ? 0 : route.upTicks > 0 ? failAfterTicks : route.downTicks + 1
     route.upTicks = isUp ? route.upTicks + 1 : 0
     // Send keepalives on the older connections to this peer. This node sends its traffic only on the newest
-    // connection, but the peer may use an older one. Without keepalives the peer would have to ping there,
-    // and its ping could be stuck behind its own data.
+    // connection, but the peer may be using an older one. Without keepalives, the peer would receive nothing
+    // there and would have to send a ping, which could be stuck behind the peer's own data.
     if (route.upTicks % keepaliveTicks === 0)
       for (const { links } of direct.slice(0, -1)) links.get('main')?.send({ kind: 'pong' })
   }

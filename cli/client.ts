@@ -157,8 +157,8 @@ export class ClusterClient {
   #urls: readonly string[]
   readonly #tokenFile: string | null
   /**
-   * Whether the node has asked for a token on a read. That happens when the URL is the shop's public
-   * `--https` port.
+   * Whether reads need the token too. It becomes true when a read gets a 401 response, which happens if the
+   * URL is the shop's public `--https` port.
    */
   #isRestricted = false
 
@@ -309,8 +309,9 @@ export class ClusterClient {
   }
 
   /**
-   * Throws an error with recovery advice if the cluster has lost its quorum or is on hold, in which case
-   * retries are useless.
+   * Throws an error with recovery advice if retrying a write is useless. That is so if the cluster has lost
+   * its quorum, or is on hold: it elects no primary, because its data is old or was last used on other
+   * machines.
    */
   async #checkQuorum(): Promise<void> {
     const view = await this.tryFetchStatus()

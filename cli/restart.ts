@@ -29,8 +29,9 @@ function systemctl(args: readonly string[], timeoutMs?: number): string {
 const showService = (property: string): string => systemctl(['show', `--property=${property}`, '--value'])
 
 /**
- * Acquires (`PUT`) or releases (`DELETE`) the restart lease. Returns null on success, or the reason why it is
- * not possible now. It never fails over, because the lease belongs to the node that gets the request.
+ * Acquires (`PUT`) or releases (`DELETE`) the restart lease, the cluster-wide permission to restart one node.
+ * Returns null on success, or the reason why it is not possible now. It never fails over to another node,
+ * because the lease is granted to the node that receives the request.
  */
 async function changeLease(client: ClusterClient, method: 'PUT' | 'DELETE'): Promise<string | null> {
   // Checks that the server is a Souk node before sending it the token.
@@ -96,8 +97,8 @@ export async function restartNode(
         `the node has exited after its start. ${logHint}\n${seePage('troubles/does-not-start')}`,
       )
     if (!isReady) return 'The node is starting.'
-    // If this restart took no lease, still try to release it, because an earlier failed restart may have left
-    // it held. Ignore errors, so that a forced restart works without a quorum.
+    // A restart that did not acquire the restart lease still tries to release it, because an earlier failed
+    // restart may have acquired it. Errors are ignored, so that a forced restart works without a quorum.
     if (!needsLease) return await changeLease(restarted, 'DELETE').then(ignore, ignore)
     return await changeLease(restarted, 'DELETE')
   }

@@ -5,11 +5,11 @@ import { formatDuration } from '#util/durations.ts'
 /** The inputs for deciding whether a backup is recent enough. */
 export type Expectation = {
   readonly nowMs: number
-  /** `--backup-every`. */
+  /** The interval between backups (`--backup-every`). */
   readonly everyMs: number
-  /** `--max-age`, or null if it is not given. */
+  /** The maximum age of the backup (`--max-age`), or null if the flag is not given. */
   readonly ageMsMax: number | null
-  /** What a running node said about its bucket before the backup was read, or null. */
+  /** The backup status that a running node reported before the backup was read, or null if there is none. */
   readonly status: BucketStatus | null
 }
 

@@ -25,7 +25,8 @@ export async function waitUntil(
 }
 
 /**
- * Polls `findBlocker`, shows the reason it returns, and stops at null. On timeout, returns the last reason.
+ * Polls `findBlocker` until it returns null, and meanwhile shows the text that it returns as a progress line.
+ * Returns null on success, or the last text on timeout.
  */
 export async function waitWithProgress(
   findBlocker: () => Promise<string | null>,

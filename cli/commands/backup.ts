@@ -38,8 +38,9 @@ async function verify(source: string | null, flags: FlagValues<typeof flagTable>
       'FILE_OR_URL is missing; pass it, set SOUK_BACKUP_TO, or use sudo to check this host’s --backup-to',
     )
   const { createRestorePorts, verifyRestorable } = await import('#server/offline.ts')
-  // For a bucket, fetch the node's backup status before reading the bucket. In this order, every upload that
-  // the node reports is also in the bucket's listing, so the two can be compared.
+  // If the source is a bucket or a directory, fetch the node's backup status before reading the source. In
+  // this order, every upload that the node reports is also in the source's listing, so the two can be
+  // compared.
   const isBucket = source.startsWith('s3:') || isRecoveryFile(source) || statSync(source).isDirectory()
   const view = isBucket ? await ClusterClient.fromFlags(flags).tryFetchStatus() : null
   const ports = createRestorePorts()

@@ -5,7 +5,9 @@ import { print } from '#cli/terminal.ts'
 import type { ClusterEvent } from '#node/ops/monitoring/event.ts'
 import { Temporal } from '#util/temporal.ts'
 
-/** How many cluster events to request. A node retains only this many, so the request returns all of them. */
+/**
+ * How many cluster events to request. A node retains at most this many, so the request returns all of them.
+ */
 const limit = 200
 
 function formatEvent({ at, sentence }: ClusterEvent): string {

@@ -107,7 +107,9 @@ async function describeCopying(client: ClusterClient): Promise<string[]> {
   return [`images at other hosts are being copied in the background; see ${page}`]
 }
 
-/** `souk import`: imports a CSV or JSON Lines file. */
+/**
+ * `souk import`: imports products, stock, customers, redirects or subscribers from a CSV or JSON Lines file.
+ */
 export const command = defineCommand({
   summary: 'import products, stock, customers, redirects or subscribers from a file',
   details:

@@ -3,7 +3,7 @@ import { defineCommand } from '#cli/command.ts'
 import { hostFlags, settingFlags } from '#cli/host/flags.ts'
 import { openMachine } from '#cli/host/machine.ts'
 
-/** `souk join`: adds this host to a shop. */
+/** `souk join`: adds this host to the cluster of an existing shop. */
 export const command = defineCommand({
   summary: 'add this host to a shop',
   details:

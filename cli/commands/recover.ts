@@ -2,7 +2,11 @@ import { defineCommand } from '#cli/command.ts'
 import { print } from '#cli/terminal.ts'
 import { restoreFlags, s3Flags, takeoverFlags } from '#server/flags/backup-flags.ts'
 
-/** `souk recover`: reopens a shop that is on hold or has lost its quorum, from one stopped node. */
+/**
+ * `souk recover`: reopens a shop from the data of one stopped node. It is for a cluster that has lost its
+ * quorum for good, or that is on hold (it elects no primary, because its data is old or was last used on
+ * other machines).
+ */
 export const command = defineCommand({
   summary: 'reopen a shop that is on hold or has lost its quorum for good, from one stopped node',
   details:

@@ -66,10 +66,10 @@ function formatUpgrade({ upgrade }: Partial<ClusterView>): string {
 }
 
 /**
- * Returns the troubles (health problems) that `--wait` must wait for before the next node is restarted.
+ * Returns the health problems that `--wait` waits for, before the operator restarts the next node.
  *
- * It leaves out the kinds marked `allowsRestart`. For example, a failed command or a faulty extension must
- * not block the upgrade that fixes it, and the nodes' settings differ until a rolling restart has ended.
+ * Problems whose kind is marked `allowsRestart` are left out, because a restart may be what fixes them. For
+ * example, a faulty extension must not block the upgrade that replaces it.
  */
 function listOngoing({ condition }: ClusterView): ClusterView['condition']['troubles'] {
   return condition.troubles.filter(({ kind }) => !isTroubleKind(kind) || !troubleKinds[kind].allowsRestart)
@@ -91,8 +91,8 @@ async function waitUntilHealthy(client: ClusterClient, timeoutMs: number): Promi
     const [ready, found] = await Promise.all([tryFetch(`${url}/readyz`), client.tryFetchStatus()])
     view = found ?? view
     const isHealthy = ready?.ok === true && found !== null && listOngoing(found).length === 0
-    // Also stop waiting if the only problem is data that no member has, because waiting can't bring that data
-    // back.
+    // Stop waiting when the cluster is healthy. Also stop if the only problem is data that no member has,
+    // because waiting can't bring that data back.
     if (isHealthy || (found !== null && hasOnlyUnavailableData(found))) return null
     return view === null ? `no node responds at ${url}` : (listOngoing(view)[0] ?? view.condition).sentence
   }, timeoutMs)

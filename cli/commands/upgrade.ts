@@ -3,7 +3,10 @@ import { defineCommand } from '#cli/command.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { UsageError } from '#server/flags/command-line.ts'
 
-/** `souk upgrade`: shows where an upgrade stands, or finalizes it. */
+/**
+ * `souk upgrade`: shows the progress of a software upgrade, or finalizes it, which enables the new release's
+ * features and rules out a downgrade.
+ */
 export const command = defineCommand({
   summary: 'show where an upgrade stands, or finalize it',
   details:

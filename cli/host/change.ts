@@ -23,8 +23,8 @@ import {
 import { readIfPresent } from './settings-file.ts'
 
 /**
- * How long a node may take to serve requests again after a change. The restart lease (the cluster-wide
- * permission to restart one node) lasts long enough for this wait and for a rollback.
+ * How long a node may take to serve requests again after its settings have changed. This wait and a rollback
+ * must both fit into the restart lease, which is the cluster-wide permission to restart one node.
  */
 const serveTimeoutMs = 60_000
 /** The minimum time that a node gets to reopen its HTTPS port, even if `--wait` is shorter. */
@@ -65,9 +65,11 @@ function dropsAllKeys({ settings }: Host, secret: string): boolean {
 }
 
 /**
- * Returns the change to `--p2p-public` (the address announced to peers) that goes with a new `--p2p` listen
- * address. The announced IP address and port each follow the listen address only if they were equal to it. If
- * they differed, NAT maps them, so they stay.
+ * Returns the new value of `--p2p-public` (the address announced to peers) when the listen address `--p2p`
+ * changes.
+ *
+ * If the announced port equaled the old listen port, it becomes the new listen port. If the two differed, NAT
+ * is assumed to map one to the other, so the announced port is unchanged. The IP address is treated likewise.
  */
 function followListener({ SOUK_P2P = '', SOUK_P2P_PUBLIC }: Variables, p2p: string | undefined): Changes {
   if (p2p === undefined || !SOUK_P2P_PUBLIC) return {}
@@ -100,8 +102,9 @@ function replacesBackupKey({ stored }: Host, { SOUK_BACKUP_KEY_FILE: key }: Chan
 }
 
 /**
- * Saves a copy of the recovery file before the backup key is replaced, because only the old key decrypts the
- * existing backups. The operator has passed `--yes`, but may have meant to confirm only a restart.
+ * Saves a copy of the recovery file, which contains the backup key, before that key is replaced. Only the old
+ * key decrypts the existing backups. The copy is a safety net: replacing the key requires `--yes`, but the
+ * operator may have passed that flag only to allow a restart.
  */
 async function keepRecoveryFile(host: Host): Promise<void> {
   const path = host.stored['SOUK_RECOVERY_FILE'] ?? null
@@ -156,8 +159,8 @@ async function recover(host: Host): Promise<void> {
   const running = machine.readRunningSettings()
   if (running !== null && !isOutdated(host, running) && (await fetchClusterStatus(url)) !== null)
     await machine.control('reload')
-  // Restart without waiting for the restart lease. This host still holds the lease from the failed attempt,
-  // and the restart releases it.
+  // Force the restart, without waiting for the restart lease (the cluster-wide permission to restart one
+  // node). This host still has the lease from the failed attempt, and releases it after this restart.
   else await machine.restart(settings, settings, true)
 }
 

@@ -3,9 +3,11 @@ import { replicationWaitFlag } from '#cli/client.ts'
 import type { FlagTable, FlagValues, Variables } from '#server/flags/command-line.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 
-/** The preflight checks. */
+/**
+ * The names of the preflight checks, which run before a host is changed. `--skip-checks` takes these names.
+ */
 export const checkNames = ['ports', 'dns', 'clock', 'peers', 'acme', 'backup', 'payments'] as const
-/** A preflight check. */
+/** The name of a preflight check. */
 export type CheckName = (typeof checkNames)[number]
 
 /** The flags of `init`, `join` and `configure` that are not settings of the node. */
@@ -35,8 +37,8 @@ export type HostCall<Flags = unknown> = {
 }
 
 /**
- * The node's flags as the host commands accept them: all optional, and without the flags that those commands
- * set themselves. Commands read their values from `variables`.
+ * The flags of `souk start` as `init`, `join` and `configure` accept them. All are optional, and flags that
+ * these commands set themselves are left out. The commands read the values from `HostCall.variables`.
  */
 export const settingFlags: object = Object.fromEntries(
   Object.entries(nodeFlags)

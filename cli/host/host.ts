@@ -171,8 +171,8 @@ export class Host {
 
   /**
    * Requires an extension's file to exist below /etc/souk/extensions, where only root can write. Another host
-   * can send the `--extension` setting, so it must not be able to name code that the unprivileged service has
-   * written. The service could not read a file in a home directory anyway.
+   * can send the `--extension` setting, and must not be able to make this host load a file that the
+   * unprivileged service has written.
    */
   #checkExtension(file: string): void {
     const directory = join(this.machine.configDirectory, 'extensions')
@@ -251,7 +251,10 @@ export class Host {
     })
   }
 
-  /** Returns the changes that remove all shared settings, so that those of another shop can replace them. */
+  /**
+   * Returns changes that remove all shared settings (those that every host of a shop has in common), so that
+   * another shop's settings can replace them.
+   */
   clearShared(): Changes {
     return Object.fromEntries(Object.keys(filterVariables(this.stored, isShared)).map((name) => [name, '']))
   }

@@ -53,8 +53,10 @@ function findRecoveryFile({ restore, recoveryFile }: InitCall['flags']): string 
 
 /**
  * Returns the settings for the first host of a shop. Stored settings are retained, so repeating `init` never
- * replaces a secret. With `--take-over`, the shared settings come from the recovery file instead. A `--copy`
- * takes no settings from that file.
+ * replaces a secret.
+ *
+ * With `--take-over`, the settings that all hosts share come from the recovery file, which contains the old
+ * shop's settings and secrets. With `--copy`, no settings come from that file.
  */
 async function planSettings(host: Host, { flags, variables }: InitCall): Promise<Changes> {
   const createSecret = (encoding: BufferEncoding): string => randomBytes(32).toString(encoding)
@@ -86,7 +88,7 @@ async function planSettings(host: Host, { flags, variables }: InitCall): Promise
   }
 }
 
-/** Runs the checks, and returns the address at which other hosts will reach this one. */
+/** Runs the preflight checks, and returns the address at which other hosts will reach this host. */
 async function checkHost(
   host: Host,
   { settings, flags }: ReturnType<Host['preview']>,
@@ -117,8 +119,8 @@ async function checkHost(
       )
   }
   await Promise.all([
-    // Check that nothing else serves the domain at its other IP addresses. Skip that if none of the addresses
-    // was recognized as this host's, because one of the "others" may then be this host.
+    // Check that no other server responds at the domain's other IP addresses. Skip this check if no address
+    // was recognized as this host's, because `others` may then include this host.
     ...(own.length === 0 || force ? [] : others.map(checkPeer)),
     preflight.checkAdminName(),
     preflight.checkAcme(flags),
@@ -179,7 +181,7 @@ export async function findOtherNames(
   }
 }
 
-/** Sets up a host without settings or without data, or finishes that after an interruption. */
+/** Sets up a host that lacks settings or data. It also resumes a setup that was interrupted. */
 async function createShop(host: Host, call: InitCall, hasData: boolean): Promise<Outcome> {
   const { flags } = call
   const { stored, machine } = host

@@ -82,8 +82,8 @@ async function enroll(host: Host, token: JoinToken, { flags, variables }: HostCa
       `${name} is a member already, at ${namesake.p2p}. If it has lost its disk, ` +
         `run \`sudo souk replace ${name}\` on another host; otherwise give another --name.`,
     )
-  // Test only this host's addresses of the IP version over which it reached the member. The member connects
-  // back to them, and may not support the other version.
+  // Below, the member tests this host's web ports by connecting to them. Give it only addresses of the IP
+  // version (4 or 6) over which this host reached it, because it may not support the other version.
   const own = domain.own.filter((one) => isIPv6(one) === isIPv6(enrollment.observedHost))
   const [outbound, inbound] = await Promise.all([
     findUnreachable(members.flatMap(({ alive, p2p }) => (alive ? [p2p] : []))),

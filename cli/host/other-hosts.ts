@@ -24,7 +24,10 @@ const beginMsMax = 60_000
 export class OtherHosts {
   readonly #machine: Machine
   readonly #client: ChangeClient
-  /** Returns a member's current record, because a change may move it to another port. */
+  /**
+   * Looks up a member's current status, including its address. A settings change may move the member to
+   * another port.
+   */
   readonly #locate: (member: MemberStatus) => Promise<MemberStatus>
 
   constructor(

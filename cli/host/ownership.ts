@@ -4,7 +4,8 @@ import { chownSync, lchownSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
 /**
- * Gives a directory and its content to `owner`. It follows no link in it, unlike a recursive `readdirSync`.
+ * Recursively changes the owner of a directory and its content. It does not follow symbolic links inside the
+ * directory, as a recursive `readdirSync` would.
  */
 export function changeOwner(directory: string, owner: { readonly uid: number; readonly gid: number }): void {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
@@ -15,7 +16,10 @@ export function changeOwner(directory: string, owner: { readonly uid: number; re
   chownSync(directory, owner.uid, owner.gid)
 }
 
-/** If root runs this process, gives a directory's content to the directory's owner. */
+/**
+ * If this process runs as root, changes the owner of everything in `directory` to the owner of `directory`
+ * itself.
+ */
 export function inheritOwner(directory: string): void {
   if (process.getuid?.() !== 0) return
   const owner = statSync(directory)

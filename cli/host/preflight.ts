@@ -21,7 +21,7 @@ const probeTimeoutMs = 2_500
 const acmeTimeoutMs = 10_000
 const listenFlags = ['http', 'admin-http', 'p2p', 'https', 'http-redirect']
 
-/** Returns `HOST:PORT` with an IP address or name, and the port of another `HOST:PORT`. */
+/** Returns `HOST:PORT`, made of `host` (an IP address or name) and the port of `address`. */
 export function withPortOf(host: string, address = ''): string {
   return joinHostPort(host, splitHostPort(address).port)
 }
@@ -31,7 +31,10 @@ export function findDomain({ SOUK_HTTPS, SOUK_PUBLIC_URL }: Variables): string |
   return SOUK_HTTPS && SOUK_PUBLIC_URL ? new URL(SOUK_PUBLIC_URL).hostname : null
 }
 
-/** The IP addresses of the shop's domain, IPv4 first. */
+/**
+ * The IP addresses of the shop's domain, split into this host's (`own`) and the rest (`others`). IPv4
+ * addresses come first.
+ */
 export type DomainAddresses = { readonly own: readonly string[]; readonly others: readonly string[] }
 
 /**
@@ -158,7 +161,10 @@ export class Preflight {
     return response?.headers.get('souk-preflight') === this.#nonce
   }
 
-  /** Checks this host's clock, which is `aheadMs` ahead of that of `source`. */
+  /**
+   * Fails the `clock` check if this host's clock differs too much from that of `source`. `aheadMs` is this
+   * host's time minus the time of `source`.
+   */
   checkClock(aheadMs: number, source: string): void {
     if (Math.abs(aheadMs) <= clockToleranceMs) return
     const difference = `${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`
@@ -190,9 +196,11 @@ export class Preflight {
   }
 
   /**
-   * Checks that the node can write its backups. For a new shop, it also checks that the bucket does not hold
-   * another shop's backups. The check writes to the bucket, so `mayWrite` must be false if this host may run
-   * a test copy of the shop.
+   * Checks that the node can write its backups. For a new shop, it also checks that the bucket contains no
+   * other shop's backups.
+   *
+   * The check writes to the bucket. Pass `mayWrite: false` to skip it if this host might be running a test
+   * copy of the shop, which must not touch the live shop's bucket.
    */
   async checkBackups(
     flags: NodeFlags,

@@ -20,8 +20,9 @@ import { withPortOf } from './preflight.ts'
 const readTimeoutMs = 10_000
 const progressFilesMax = 20
 /**
- * How long a rollback waits for the host's lock, so that it also succeeds on a busy host. A new change does
- * not wait at all, because two `souk configure` commands on different hosts would deadlock.
+ * How long a rollback waits for the lock that lets only one command change this host at a time. A new change
+ * does not wait at all: two `souk configure` commands on different hosts would otherwise wait for each
+ * other's lock.
  */
 const undoLockWaitMs = 300_000
 
@@ -38,8 +39,8 @@ async function readChange(input: Readable): Promise<Change> {
 }
 
 /**
- * Validates changes that came from another host, and adapts them to this host. Only shared settings are
- * accepted, none of which names a path that root reads or writes.
+ * Validates changes that came from another host, and adapts them to this host. It accepts only the settings
+ * that all hosts share. None of those is a path that root would then read or write.
  */
 function accept({ settings }: Host, changes: Changes): Changes {
   const entries = Object.entries(changes).map(([name, value]) => {

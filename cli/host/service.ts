@@ -144,8 +144,10 @@ export function waitForCertificate({ settings, url }: Host, timeoutMs: number): 
 }
 
 /**
- * Waits until the node serves HTTPS. If there is no certificate yet and some of the domain's IP addresses
- * don't respond, it returns a note at once, because no certificate is issued until those hosts have joined.
+ * Waits until the node serves HTTPS.
+ *
+ * If there is no certificate yet and some of the domain's IP addresses don't respond, it returns a note
+ * without waiting. No certificate is issued until the hosts at those addresses have joined.
  */
 async function waitForHttps(host: Host, timeoutMs: number): Promise<Omit<Outcome, 'view'>> {
   const { machine, settings, url } = host
@@ -176,8 +178,8 @@ export async function activate(host: Host, isConfirmed: boolean): Promise<void> 
   const { machine } = host
   const running = machine.readRunningSettings()
   if (running === null) machine.report('Starting the node.')
-  // Reload a running node even if it will be restarted. The restart request is authenticated with the stored
-  // admin token, which may be new to the node.
+  // Reload a running node even if it will be restarted below. The restart request uses the admin token from
+  // the settings. If that token has just changed, the node accepts it only after a reload.
   else if ((await fetchOwnStatus(host)) !== null) await machine.control('reload')
   if (running !== null && isOutdated(host, running)) {
     machine.report('The settings are saved. Restarting the node to apply them.')

@@ -37,7 +37,7 @@ import { Branding, type Look } from './ui/theme/branding.ts'
 export type HttpOptions = {
   readonly node: NodeApi
   readonly signer: TokenSigner
-  /** The admin token in plain text. Only its hash is stored. */
+  /** The admin token in plain text. The application retains only its hash. */
   readonly adminToken: string
   readonly logger: ProcessLog
   /** Wall clock in milliseconds since 1970, for displayed dates. Sessions expire by cluster time. */
@@ -54,7 +54,10 @@ export type HttpOptions = {
   /** Whether the admin is served only at a port of its own. */
   readonly hasAdminPort?: boolean
   readonly passwordLinks: PasswordLinks
-  /** Returns the code of this host's recovery file, or null if it has none. */
+  /**
+   * Returns the code that identifies this host's recovery file, or null if the host has none. That file
+   * contains the settings and the backup key that are needed to restore the shop.
+   */
   readonly readRecoveryCode?: () => string | null
   /** Proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted. */
   readonly trustedProxies: BlockList
@@ -78,7 +81,10 @@ export type Services = Readonly<ReturnType<typeof createServices>>
 
 /** Hooks that redirect URLs which have no page, such as those of a shop's previous platform. */
 export type OldUrls = {
-  /** Returns whether the query turns a cached page's URL into a legacy URL, such as WordPress's `/?p=12`. */
+  /**
+   * Returns whether the query string makes this a URL of the shop's previous platform, although the path has
+   * a page. An example is WordPress's `/?p=12`.
+   */
   readonly isOld: (shop: SharedContext, context: Context) => boolean
   /** Returns the redirect target for a local URL that has no page, or null if there is none. */
   readonly findLocation: (request: AppRequest, href: string) => Promise<string | null>
@@ -103,9 +109,9 @@ export type AppContext = Services & {
 }
 
 /**
- * The part of `AppContext` that handlers of cached responses may use. Everything in it is constant, or
- * records its reads through `trackReads` (`util/read-set.ts`), so that the cache notices changes. Wrap a
- * method in `trackReads` before you add it here.
+ * The part of `AppContext` that handlers of cached responses may use. Every member is either constant or
+ * wrapped in `trackReads` (`util/read-set.ts`), which tells the response cache what data a response depends
+ * on. Wrap a method in `trackReads` before you add it here, or the cache will serve outdated responses.
  */
 export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | 'fills'> & {
   readonly branding: Look
@@ -125,8 +131,8 @@ export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | '
     readonly settings: Pick<NodeApi['settings'], 'read'>
     readonly quotes: Pick<NodeApi['quotes'], 'settings' | 'homeTaxRate'>
     /**
-     * `collections` and `content` are safe to expose whole, because they read only records and settings,
-     * which are tracked.
+     * `collections` and `content` are safe to expose whole. They read only through `records` and `settings`,
+     * whose reads the response cache tracks.
      */
     readonly collections: NodeApi['collections']
     readonly content: NodeApi['content']
@@ -212,7 +218,7 @@ export function createServices(
     ...createAuthServices(options, clientIps, hosts),
     /** The base URL for absolute links, as in e-mails. */
     shopUrl,
-    /** The base of links to the admin and the console. */
+    /** The base URL for links to the admin and to the cluster console (`/cluster`). */
     adminUrl: hosts.adminUrl ?? shopUrl,
     /**
      * Whether the admin has the same origin as the storefront, where the merchant's HTML snippets

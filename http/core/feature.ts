@@ -51,7 +51,7 @@ export type Feature = {
   readonly stop?: (shop: AppContext) => Promise<void>
 }
 
-/** Routes, and lists of them. */
+/** A list whose entries are routes or lists of routes. */
 type RouteLists = readonly (Page | TaggedEndpoint | Feature['routes'])[]
 
 /**
@@ -115,7 +115,8 @@ function joinParts(features: readonly Feature[]) {
   for (const { path, permission, cost } of routes) {
     assert(cost !== undefined, `${path} has a cost`)
     // Require staff routes to be below an admin path, because the path decides which ports serve a route and
-    // whether browsers send the admin cookie.
+    // whether browsers send the admin cookie. A staff-only route is one that has a `permission` and is not
+    // rate limited.
     if (permission !== undefined && cost === 'free')
       assert(isForOperators(path), `the staff route ${path} is below /admin or /api/admin`)
   }

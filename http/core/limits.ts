@@ -28,15 +28,18 @@ export const defaultTimeouts = {
   headersMs: 10_000,
   /** The timeout for receiving a request body other than an upload. It allows 64 KiB at 52 kbit/s. */
   bodyMs: 10_000,
-  /** An upload's throughput is averaged over this window, so that a short stall is tolerated. */
+  /**
+   * The window over which an upload's throughput is averaged, so that a short stall is tolerated. The average
+   * must reach `importBytesPerSecondMin`.
+   */
   importWindowMs: 30_000,
   importBytesPerSecondMin: 4_000,
   /** The timeout for receiving a whole upload. It allows the largest import file at 2.4 Mbit/s. */
   importMs: 3_600_000,
   /**
-   * How long a client may go without reading a response before it is disconnected. The time to send the
-   * pending bytes at `responseBytesPerSecondMin` is added, because Node.js reports progress only when a whole
-   * write completes.
+   * How long a client may go without reading a response before it is disconnected. Node.js reports progress
+   * only when a whole write completes, so a large write gets extra time: its size divided by
+   * `responseBytesPerSecondMin`.
    */
   responseMs: 30_000,
   responseBytesPerSecondMin: 10_000,

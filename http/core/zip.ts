@@ -6,7 +6,7 @@ export type ZipEntry = {
   readonly input: string | Uint8Array | AsyncIterable<string>
 }
 
-/** The most entries that the classic end record can count. */
+/** The most entries that the end record of a ZIP archive can count without the ZIP64 extension. */
 const classicEntriesMax = 0xffff
 const zip64EndLength = 76
 const chunkLengthMin = 64 * 1024

@@ -156,16 +156,18 @@ async function stop(local: LocalNode): Promise<void> {
       throw new CliError(`${local.name} did not stop within ${stopWaitMs / 1000} s and was killed`)
     }
     progress(`${local.name} stopped`)
-    // Delete the pid file, so the node shows as stopped and not as crashed. Keep it if the node was just
-    // restarted.
+    // Delete the pid file, so that the node shows as stopped and not as crashed. Keep the file if another
+    // launcher has restarted the node meanwhile.
     if (livePid(local) === null) rmSync(local.pidFile, { force: true })
   }
 }
 
 /**
- * Kills a node and empties its directory. If the other voters form a quorum, the cluster is told that an
- * empty node may replace this member. Otherwise the member is removed before it is killed, while its vote can
- * still commit the removal.
+ * Kills a node and empties its data directory, to simulate a lost disk.
+ *
+ * If the cluster has a quorum without this node, it is told that an empty node may replace the member. If the
+ * quorum needs this node, the member is instead removed from the cluster before it is killed, while its vote
+ * can still commit the removal.
  */
 async function wipe(options: Options, { directory, record, local }: Target): Promise<void> {
   const { view, nodes } = await clusterStatus(directory, record)

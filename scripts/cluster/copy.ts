@@ -8,7 +8,8 @@ import { progress } from './progress.ts'
 import { findSoukEntry } from './start.ts'
 
 /**
- * Restores a copy into the first node of a new cluster, which gets its own secrets.
+ * Restores the backup `source` into the first node of a new local cluster. The result is a test copy of the
+ * shop, with its own secrets.
  * @throws CliError if the directory has a cluster, or the restore fails.
  */
 export function createCopy(directory: string, options: Options, source: string): void {

@@ -35,8 +35,8 @@ const recordSchema = z.object({
   /** The index of the next node to add. It only increases, so that a removed node's index is never reused. */
   nextIndex: positive,
   /**
-   * True once the cluster has been bootstrapped. From then on, the launcher refuses to start it without any
-   * data.
+   * True once the cluster has been bootstrapped. From then on, the launcher refuses to start the cluster if
+   * no node has any data.
    */
   initialised: z.boolean(),
   /**
@@ -83,7 +83,8 @@ export function resolveDirectory(data: string): string {
 
 /**
  * Creates the data directory with owner-only access, unless it exists.
- * @throws CliError if it has foreign contents.
+ * @throws CliError if it has no cluster.json, but contains a node's directory or files that the launcher did
+ * not create.
  */
 export function claimDirectory(directory: string): void {
   try {
@@ -91,8 +92,9 @@ export function claimDirectory(directory: string): void {
   } catch (error) {
     throw new CliError(`can't create the directory ${directory}: ${getErrorMessage(error)}`, { cause: error })
   }
-  // List the directory before reading cluster.json. A concurrent launcher writes cluster.json before it
-  // creates node directories, so if the listing has any of those, the read also finds cluster.json.
+  // List the directory before reading cluster.json, in case another launcher is creating a cluster here right
+  // now. That launcher writes cluster.json before any node directory. So if the listing has a node directory,
+  // the read below is sure to find cluster.json.
   const entries = readdirSync(directory)
   if (readRecord(directory) !== null) return
   const foreign = entries.find((entry) => !ownEntry.test(entry) && !merchantEntries.includes(entry))
@@ -160,7 +162,7 @@ export function writeRecord(directory: string, record: ClusterRecord): void {
   renameSync(`${path}.new`, path)
 }
 
-/** Returns the record of a new cluster without nodes. */
+/** Returns the contents of cluster.json for a new cluster that has no nodes yet. */
 export function newRecord(
   options: Pick<Options, 'basePort' | 'eligible' | 'currency' | 'sample'>,
 ): ClusterRecord {
@@ -186,8 +188,9 @@ export function checkCurrency(directory: string, stored: string, given: string |
 }
 
 /**
- * Applies `--base-port` and `--eligible` to the record.
- * @throws CliError if the port differs from the stored port, or an existing node's eligibility would change.
+ * Applies `--base-port` and `--eligible` to the contents of cluster.json.
+ * @throws CliError if the port differs from the stored port, or if an existing node would gain or lose the
+ * right to become a voter.
  */
 export function applyOptions(
   directory: string,
@@ -216,7 +219,7 @@ function isEligible(record: ClusterRecord, index: number): boolean {
 }
 
 /**
- * Returns the record with `count` more nodes.
+ * Returns the contents of cluster.json with `count` more nodes.
  * @throws CliError if that exceeds `nodeIndexMax`.
  */
 export function withMoreNodes(record: ClusterRecord, count: number): ClusterRecord {

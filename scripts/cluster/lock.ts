@@ -5,8 +5,8 @@ import { getClusterFiles } from './directory.ts'
 import { progress } from './progress.ts'
 
 /**
- * How long to wait for another launcher to release the data directory. Starting 25 nodes can take it a
- * minute.
+ * How long to wait for another launcher to release the data directory. That launcher may need a minute to
+ * start 25 nodes.
  */
 const lockWaitMs = 120_000
 

@@ -4,7 +4,7 @@ import type { ClusterClient } from '#cli/client.ts'
 
 const drawing = (name: string) => ({ src: `/drawings/${name}.svg`, alt: '' })
 
-/** The sample's collections by handle, as the bodies of requests. */
+/** The sample shop's collections by handle, as request bodies for the admin API. */
 export const sampleCollections = {
   favorites: {
     title: 'Our favorites',
@@ -46,7 +46,7 @@ export const sampleCollections = {
   },
 }
 
-/** The sample's home page, as the body of a request. */
+/** The sample shop's home page, as a request body for the admin API. */
 export const sampleHome = {
   heading: 'Made by hand, made to last',
   text: '<p>Lamps, rugs, ceramics and spices from small workshops, chosen one piece at a time.</p>',

@@ -12,18 +12,17 @@ async function mark(client: ClusterClient, selection: object): Promise<void> {
   await client.write('/api/admin/sample', { method: 'POST', body: JSON.stringify(selection) })
 }
 
-/**
- * Marks the products. Call it right after their import.
- * @throws CliError
- */
+/** Marks the sample products as sample data. Call it right after their import. @throws CliError */
 export async function markSampleProducts(client: ClusterClient): Promise<void> {
   const rows: { Handle: string }[] = parse(readSampleCatalog(2), { columns: true })
   await mark(client, { products: [...new Set(rows.map((row) => row.Handle))] })
 }
 
 /**
- * Marks the sample's discount code, collections and settings. It skips settings that the merchant entered
- * before an interrupted launch was resumed.
+ * Marks the discount code, collections and settings of the sample shop as sample data.
+ *
+ * Checkout and payment settings are marked only if they contain `sampleName`. If an earlier launch was
+ * interrupted, the merchant may have entered their own settings since.
  * @throws CliError
  */
 export async function markSampleSettings(client: ClusterClient): Promise<void> {

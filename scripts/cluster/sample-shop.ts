@@ -117,9 +117,8 @@ export async function importSampleCatalog(client: ClusterClient, currency: strin
 }
 
 /**
- * Adds the stock, the checkout settings, the payment methods and the code, each only if the shop has none
- * yet.
- * @throws CliError
+ * Adds the sample's stock, checkout settings, payment methods and discount code, each only if the shop has
+ * none yet. @throws CliError
  */
 export async function addSampleCheckout(client: ClusterClient): Promise<void> {
   const admin = { headers: client.adminHeaders() }

@@ -121,7 +121,10 @@ function toMembershipKey({ term, primary, members }: ClusterView): string {
   return JSON.stringify([term, primary?.node, voters.sort(), names.sort()])
 }
 
-/** Describes what a view still lacks (members, voters or a primary). Returns null if it is complete. */
+/**
+ * Describes what a node's view of the cluster still lacks: members, voters or a primary. Returns null if it
+ * is complete.
+ */
 function describeMissing({ members, primary }: ClusterView, nodes: readonly LocalNode[]): string | null {
   const missing = nodes.map(({ name }) => name).filter((name) => !members.some(({ node }) => node === name))
   if (missing.length > 0) return `does not know ${missing.join(', ')} yet`

@@ -16,13 +16,16 @@ import type { LineTable } from './stack-traces.ts'
 export const root = resolve(import.meta.dirname, '../..')
 /** The packages with native code, which are installed next to the bundle. */
 export const nativePackages = ['better-sqlite3', 'sharp']
-/** The files that bundled packages read from beside their own code, with their paths in `lib/`. */
+/**
+ * The files that bundled packages read at run time, relative to their own code. Each is mapped to the path in
+ * `lib/` to which it is copied.
+ */
 const packageFiles = { 'pdfkit/js/data': 'data', 'unicode-properties/data.trie': 'data.trie' }
 
 /**
- * Rewrites each use of `import.meta` in the source file `id` for a chunk in `lib/`, and adds globs for the
- * files that it reads to `assets`. Every line keeps its number.
- * @throws If a use has no rule, because it would fail only in the installed package.
+ * Rewrites each use of `import.meta` in the source file `id`, so that it works from a bundle chunk in `lib/`.
+ * Adds globs for the files that the source reads to `assets`. Line numbers are preserved.
+ * @throws If it can't rewrite a use, which would otherwise fail only in the installed package.
  */
 function relocate(context: PluginContext, code: string, id: string, assets: Set<string>): string {
   const toUrl = (path: string): string => `new URL(\`${path}\`, CHUNK_URL)`
@@ -52,8 +55,9 @@ function relocate(context: PluginContext, code: string, id: string, assets: Set<
 }
 
 /**
- * Escapes all characters beyond ASCII, which the minifier leaves in tagged templates. Only `String.raw` sees
- * the difference, and Souk uses that for regular expressions, in which the escape means the same.
+ * Escapes all non-ASCII characters in source code. The minifier does that too, but skips tagged templates.
+ * The escapes change only the result of `String.raw`. Souk uses that tag for regular expressions, where an
+ * escape matches the same character.
  */
 function toAscii(code: string): string {
   return code.replaceAll(/[\x80-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)

@@ -18,7 +18,10 @@ import { root } from './bundle.ts'
 
 const run = (file: string, ...args: string[]): string => execFileSync(file, args, { encoding: 'utf8' })
 
-/** The system's libraries that `Depends` in deploy/debian/control provides. */
+/**
+ * Matches the shared libraries that need not be copied, because the Debian package depends on them (`Depends`
+ * in deploy/debian/control).
+ */
 const systemLibrary = /^(ld-linux.*|lib(c|m|dl|rt|pthread|stdc\+\+|gcc_s|atomic))\.so/
 
 /**

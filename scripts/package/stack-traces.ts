@@ -1,7 +1,7 @@
 /**
- * Makes the stack traces of the bundle name source files and lines. Every thread imports it first.
- * `--enable-source-maps` would load all maps at startup; this reads a chunk's table only when a stack trace
- * with that chunk is read.
+ * Makes stack traces in the bundle show the original source files and lines. Every thread imports this module
+ * first. `--enable-source-maps` would load all source maps at startup, whereas this module reads a chunk's
+ * line table only when a stack trace needs it.
  */
 
 import { readFileSync } from 'node:fs'

@@ -73,7 +73,10 @@ export class AccessLog {
     this.#record(context, 'login.failed', actor, target?.name ?? '', { method }, target?.id)
   }
 
-  /** Records that a staff member has ended a session of `holder`. */
+  /**
+   * Records in the audit log that `staff` has ended an admin session. `holder` names the person whose session
+   * it was.
+   */
   ended(context: Context, staff: Known, holder: string): void {
     this.#record(context, 'session.ended', staff, holder, {})
   }

@@ -135,7 +135,7 @@ export class Authenticator {
 
   /**
    * Returns the staff identity for an API key or the admin token, or null if `token` is neither. Several
-   * people may share the admin token, so `name` returns the name of the person who uses it.
+   * people may share the admin token, so the callback `name` supplies the name of the person who uses it.
    * @throws `too-many-requests` after too many wrong tokens from this IP address, even if `token` is valid.
    * `behind` if this node may have missed the key's revocation.
    */
@@ -163,8 +163,8 @@ export class Authenticator {
   }
 
   /**
-   * Returns a function that checks whether the request's key or session is still valid with the same role,
-   * for streams.
+   * Returns a function that checks whether the request's API key or staff session is still valid and still
+   * has the same role. Long-lived event streams use it to notice a revocation.
    */
   createStaffCheck(context: Context): () => boolean {
     const token = readBearerToken(context)
@@ -351,7 +351,10 @@ export class Authenticator {
     return this.#deps.cookies.create(context, nameCookie, shortenName(name), options)
   }
 
-  /** Returns whether the request has the cookie for this name, or none if `name` is null. */
+  /**
+   * Returns whether the request's display-name cookie already contains `name`. A null `name` matches a
+   * missing cookie.
+   */
   hasNameCookie(context: Context, name: string | null): boolean {
     return (this.#deps.cookies.read(context, nameCookie) ?? '') === shortenName(name)
   }

@@ -15,7 +15,8 @@ import type { TokenSigner } from './tokens.ts'
 export const staffSessionLifetimeMs = 7 * dayMs
 
 /**
- * For how long after logging in or authenticating again a session may use the routes marked `isSensitive`.
+ * Routes marked `isSensitive` require that the staff member has logged in, or authenticated again, within
+ * this time.
  */
 export const freshLoginMs = 15 * minuteMs
 /**
@@ -65,7 +66,10 @@ export type StaffSession = {
   readonly loggedInAtMs: number
 }
 
-/** A session with its last recorded use, which is up to five minutes older than its last request. */
+/**
+ * A session in the list of active sessions. `usedAtMs` is the time of its last request, but may lag by up to
+ * five minutes.
+ */
 export type ListedSession = StaffSession & {
   readonly usedAtMs: number
   readonly address: string
@@ -111,8 +115,8 @@ export class StaffSessions {
   }
 
   /**
-   * Returns a session token for a person. A token is valid for one `version` of the person. To reissue it for
-   * a new version without extending the login, pass the original `loggedInAtMs`.
+   * Returns a session token for a person. The token is valid only while the person's `version` is unchanged.
+   * To issue a token for a new version without extending the session, pass the original `loggedInAtMs`.
    */
   issueForPerson({ id, version, role }: Person, loggedInAtMs?: number): string {
     return this.#issue({ kind: 'person', id, version }, role, loggedInAtMs)
@@ -125,8 +129,8 @@ export class StaffSessions {
   }
 
   /**
-   * Returns a signature of the current admin token. A token that embeds it becomes invalid when the admin
-   * token is replaced.
+   * Returns signatures of the current admin token. A session token or link that embeds them becomes invalid
+   * when the admin token is replaced.
    */
   proveAdminToken(): readonly string[] {
     return this.#deps.signer.sign('staff', this.#getAdminHash())
@@ -182,12 +186,18 @@ export class StaffSessions {
     return listed.toSorted(descending(({ usedAtMs }) => usedAtMs))
   }
 
-  /** Returns a token that says that the session's holder has just shown their credentials again. */
+  /**
+   * Returns a token which proves that this session's user has just entered their credentials again. See
+   * `isFresh`.
+   */
   issueConfirmation({ id }: StaffSession): string {
     return this.#deps.staffTokens.sign('confirmation', { id, atMs: this.#deps.node.clusterTime.nowMs() })
   }
 
-  /** Returns whether the login, or the `confirmation` of this session, is younger than `freshLoginMs`. */
+  /**
+   * Returns whether the session's user has authenticated within the last `freshLoginMs`: either by logging
+   * in, or again later, as proven by the token `confirmation`.
+   */
   isFresh({ id, loggedInAtMs }: StaffSession, confirmation: string): boolean {
     const { staffTokens, node } = this.#deps
     const confirmed = staffTokens.verify('confirmation', confirmationSchema, confirmation)

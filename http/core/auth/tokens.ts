@@ -44,8 +44,8 @@ export type SessionClaims = {
    */
   readonly cluster: string | null
   /**
-   * The user's home server when the session began. Only a routing hint, and null if the issuing node knew
-   * none.
+   * The node that served the user's cart (their home server) when the session began. It is only a routing
+   * hint, and is null if the issuing node knew of none.
    */
   readonly home: NodeName | null
   readonly issuedAtMs: number
@@ -73,7 +73,8 @@ export function verifyToken(signer: TokenSigner, label: Label, raw: string): unk
 }
 
 /**
- * Returns whether `raw` has the prefix of a session token. A node rejects an admin token with this prefix.
+ * Returns whether `raw` has the prefix of a session token. An admin token can't be mistaken for one, because
+ * a node refuses to use an admin token with this prefix.
  */
 export function isSessionToken(raw: string): boolean {
   return raw.startsWith(`${versions.session}.`)

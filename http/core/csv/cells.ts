@@ -1,12 +1,12 @@
 /**
- * Escapes and parses CSV cells for spreadsheet programs. A leading apostrophe marks a cell as text, which
- * keeps a program from running it as a formula (CSV injection) or rounding it as a number.
+ * Escapes and parses CSV cells for spreadsheet programs. A leading apostrophe marks a cell as text, so that a
+ * spreadsheet program neither runs it as a formula (CSV injection) nor rounds it as a number.
  */
 
 /**
- * Matches text that needs a leading apostrophe: a formula, or digits that would be lost in a number (a
- * leading zero, or 12 or more digits). Such text also matches if it already starts with apostrophes, so that
- * unescaping is unambiguous.
+ * Matches text that needs a leading apostrophe: a formula, or digits that a spreadsheet program would change
+ * (a leading zero, or 12 or more digits). Existing leading apostrophes are skipped, so `'=A1` is escaped as
+ * `''=A1`, and unescaping is unambiguous.
  */
 const unsafeText = /^'*(?:[=+\-@\t\r＝＋－＠]|0\d+$|\d{12,}$)/
 /**

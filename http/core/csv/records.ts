@@ -7,14 +7,22 @@ import { nested, withValues, type Message } from '#util/message.ts'
 import { decodeFile, readHead, type ByteSource, type DecodedFile } from './encoding.ts'
 import { Header, Row, unreadable } from './table.ts'
 
-/** A parsed header and the rows that are not empty, which can be iterated only once. */
+/**
+ * A CSV file that is being read: its parsed header, and its non-empty rows. `rows` can be iterated only once.
+ */
 export type CsvFile = Pick<DecodedFile, 'guess'> & {
   readonly header: Header
   readonly delimiter: string
-  /** True if a spreadsheet program had saved each line as one cell, and the lines were restored. */
+  /**
+   * True if a spreadsheet program had saved each line as a single cell, and the reader has split those cells
+   * into columns again.
+   */
   readonly wasWrapped: boolean
   readonly rows: AsyncIterable<Row>
-  /** Returns whether a row that has been read is the last one, and no line break ends it. */
+  /**
+   * Returns whether the row that begins at `line` is the file's last row and lacks a final line break, which
+   * suggests a truncated file. Call it only for a row that has been read.
+   */
   readonly isUnterminated: (line: number) => boolean
 }
 
@@ -80,7 +88,7 @@ function countLines(cells: readonly string[]): number {
  * heartbeats.
  */
 class RowParser {
-  /** The line of the last record, if no line break ends the file. */
+  /** The line on which the last row begins, if the file does not end with a line break. Otherwise 0. */
   unterminatedLine = 0
   readonly #file: DecodedFile
   readonly #dialect: Dialect

@@ -7,15 +7,18 @@ import { stringify } from 'csv-stringify/sync'
 import { escapeCell } from './cells.ts'
 
 /**
- * A cell to export. A string is escaped. A `value` (a number with a decimal point, or a date) and a `code`
- * are written without escaping.
+ * A cell to export. A plain string is escaped. A `value` (a number with a decimal point, or a date) and a
+ * `code` are written without escaping.
  */
 export type Cell = string | { readonly value: string } | { readonly code: string } | null | undefined
 
 /** An export's columns: for each title, the function that returns a row's cell. */
 export type Columns<Row> = { readonly [title: string]: (row: Row) => Cell }
 
-/** With `comma`, semicolons separate the cells, as spreadsheet programs expect where people write 9,50. */
+/**
+ * The decimal separator of exported numbers. With `comma` (as in 9,50), cells are separated by semicolons, as
+ * spreadsheet programs in such locales expect.
+ */
 export type DecimalMark = 'point' | 'comma'
 
 function formatLines(lines: readonly (readonly Cell[])[], decimalMark: DecimalMark, bom = false): string {
@@ -34,7 +37,10 @@ function formatLines(lines: readonly (readonly Cell[])[], decimalMark: DecimalMa
   )
 }
 
-/** Returns the header row. Without the byte order mark, Excel would not read UTF-8. */
+/**
+ * Returns the header row. It begins with a byte order mark, without which Excel would not read the file as
+ * UTF-8.
+ */
 export function formatHeader<Row>(columns: Columns<Row>, decimalMark: DecimalMark): string {
   return formatLines([Object.keys(columns)], decimalMark, true)
 }

@@ -33,8 +33,8 @@ export class LineError extends Error {
 }
 
 /**
- * Reduces a column title to lowercase letters and digits without accents, so that editions and spellings
- * compare equal.
+ * Reduces a column title to lowercase letters and digits without accents, so that `Variant SKU` and
+ * `variant_sku` compare equal.
  */
 export function normalizeTitle(title: string): string {
   return title
@@ -112,7 +112,7 @@ export class Header {
     return titles.map((title) => this.#columns.get(normalizeTitle(title))).find(Boolean) ?? []
   }
 
-  /** Returns the line as a row, for a file that has no header. */
+  /** Returns the header's cells as a data row. Use it when the file turns out to have no header line. */
   toRow(): Row {
     return new Row(this.line, this.titles)
   }
@@ -160,7 +160,9 @@ export class Row {
 }
 
 /**
- * Returns why a row is malformed, or null. Spreadsheet programs add and omit empty cells at the end of a row.
+ * Returns why a row is malformed, or null if it is fine. Missing cells or extra empty cells at the end of a
+ * row are accepted, because spreadsheet programs produce both. A short last row without a line break counts
+ * as cut off.
  */
 export function checkRow(
   file: { readonly header: Header; readonly isUnterminated: (line: number) => boolean },

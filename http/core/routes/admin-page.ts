@@ -34,8 +34,9 @@ export const profilePath = '/admin/profile'
 /** The cookie that holds the catalog version that the browser last saw, for read-your-writes across nodes. */
 const versionCookie = 'souk_admin_version'
 /**
- * The lifetime of the catalog version cookie. It only has to cover replication lag. It is short because a new
- * cluster at the same URL starts at version 0, and pages would wait in vain for the version in an old cookie.
+ * The lifetime of the catalog version cookie. It only has to cover replication lag. It must be short for the
+ * case that the shop is replaced by a new one at the same URL: the new shop starts at version 0, so its pages
+ * would wait in vain for the version in an old cookie.
  */
 const versionMaxAgeSeconds = 10
 
@@ -118,9 +119,11 @@ export function restrictPage(page: Page): Page {
 const refusedFieldsMax = 50
 
 /**
- * Identifies the form whose submission was rejected, so that unsaved.js can treat it as still unsaved.
- * Returns the names of its non-empty fields, or '' if nothing was rejected. For an upload or a request to log
- * in again, it returns `*`, which means any form that posts to this URL.
+ * Identifies the form whose submission was rejected, so that the browser script unsaved.js can treat that
+ * form as still unsaved. Returns:
+ * - '' if nothing was rejected.
+ * - `*`, meaning any form that posts to this URL, after an upload or if the user must log in again.
+ * - Otherwise the names of the form's non-empty fields, separated by spaces.
  */
 function describeRefused(context: Context, { status = 200 }: View): string {
   if (context.req.method !== 'POST' || status < 400) return ''
@@ -163,9 +166,11 @@ async function runAuthorized(
 }
 
 /**
- * Redirects to the login page. A GET is resumed after login; a form submission is lost, and the login page
- * says so. A request from the admin's service worker gets a 401 instead, so that the browser keeps the
- * filled-in form on the screen.
+ * Redirects to the login page. A GET is resumed after the login. A form submission is lost, and the login
+ * page says so.
+ *
+ * A request with the header `Souk-Keeps-Form`, which the admin's service worker sets, gets a 401 instead. The
+ * browser then keeps the filled-in form on the screen.
  */
 function redirectToLogin(shop: AppContext, context: Context, hadSession: boolean): Response {
   const { method, path } = context.req

@@ -7,7 +7,10 @@ export type Audience = 'everybody' | 'shoppers'
 export type PublicAccess = {
   /** The origin of `--public-url`. Responses show it in place of the nodes' own URLs. */
   readonly origin: string
-  /** The value of `--public-paths`. */
+  /**
+   * The value of `--public-paths`: which of `/cluster`, `/metrics` and `/docs` need no staff credentials at
+   * this port.
+   */
   readonly publicPaths: readonly string[]
 }
 

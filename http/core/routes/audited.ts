@@ -5,8 +5,8 @@ import { hasErrorCode, isSoukError } from '#util/errors.ts'
 import { reportingChanges } from './sensitive.ts'
 
 /**
- * Matches the downloads with personal data: exports, a month's documents, a carrier's addresses, and a
- * backup.
+ * Matches the routes that download personal data: exports, a month's documents, the addresses for a carrier,
+ * and a backup. The group `name` says what is exported, and is undefined for a backup.
  */
 const download = /\/admin\/(?:(?<name>.+)\/(?:export|documents)|.+\/(?<name>addresses)|backup)$/
 

@@ -27,9 +27,9 @@ import type { HeaderList } from './responses.ts'
 import type { Route } from './serve.ts'
 
 /**
- * A handler's JSON result with extra headers, and optionally a status. On shoppers' endpoints it is cheaper
- * than returning a Response, because adding the Souk-Home header to a finished Response converts all its
- * headers to a Headers object and back.
+ * A handler's JSON result with extra headers, and optionally a status. On shoppers' endpoints, prefer it to
+ * returning a Response. Those endpoints add the Souk-Home header afterward, which is slow on a finished
+ * Response, because all its headers are converted to a Headers object and back.
  */
 export class JsonResult {
   readonly value: unknown
@@ -93,7 +93,10 @@ export const tags = [
 /** An endpoint with its section of the API reference. */
 export type TaggedEndpoint = Endpoint & { readonly tag: (typeof tags)[number] }
 
-/** Puts endpoints into a section of the API reference. Those for staff are in `administration` by default. */
+/**
+ * Assigns endpoints to a section of the API reference. Staff endpoints don't need this, because they are in
+ * `administration` by default.
+ */
 export function tagged(tag: TaggedEndpoint['tag'], ...lists: (readonly Endpoint[])[]): TaggedEndpoint[] {
   return lists.flat().map((endpoint) => ({ ...endpoint, tag }))
 }
@@ -220,8 +223,8 @@ function createEndpointBuilder<Identity extends Caller, const Shared extends Pic
 }
 
 /**
- * Runs a shopper's request, and names the shopper's home server in the Souk-Home header, even on an error
- * response.
+ * Runs a shopper's request. The response, even an error response, gets the Souk-Home header, which names the
+ * node that is responsible for the shopper's cart (their home server).
  */
 async function runForShopper(
   shop: AppContext,

@@ -9,14 +9,16 @@ export const heartbeatMs = 15_000
 /** How often streams revalidate their session, so that they close within a second of a logout. */
 export const sessionCheckMs = 500
 /**
- * The limits of open event streams per node, by kind, so that anonymous clients cannot starve accounts and
- * staff.
+ * The limits of open event streams per node, for each kind of client. Separate limits keep anonymous clients
+ * from using up the streams of accounts and staff. A `visitor` is an anonymous client that watches cluster
+ * events.
  */
 export const streamsMax = { guest: 1_500, account: 1_000, visitor: 200, administrator: 100 } as const
 /** The limit of open event streams per user: a few tabs on a few devices. */
 const streamsPerUserMax = 16
 /**
- * The most users without an open event stream whose recent events stay buffered for replay after a reconnect.
+ * After a user's last event stream has closed, their recent events stay buffered for a reconnect. This is the
+ * most users for whom that is done.
  */
 const idleChannelsMax = 2_000
 /** The most events that are buffered for a client that reconnects with Last-Event-ID. */
@@ -191,8 +193,8 @@ export class StreamRegistry {
   }
 
   /**
-   * Counts the stream against every concurrency limit that applies to its client, or against none if one is
-   * reached.
+   * Counts the stream against every concurrency limit that applies to its client. If one of the limits is
+   * reached, it undoes the counting and throws that limit's error.
    */
   #acquireSlots(client: StreamClient): Slot[] {
     const taken: Slot[] = []
@@ -266,7 +268,10 @@ export class Channel {
     return this.#recent
   }
 
-  /** The id of the newest event. An event that gives a client the full current state reuses this id. */
+  /**
+   * The id of the newest event. A snapshot of the current state, which a newly connected client gets, is sent
+   * with this id too.
+   */
   get newest(): string {
     return `${this.#id}-${this.#count}`
   }
@@ -291,7 +296,8 @@ export class Channel {
 }
 
 /**
- * The event channels by subject, such as a user. A channel outlives its last stream, to cover a reconnect.
+ * The event channels by subject, such as a user. A channel is retained for a while after its last stream has
+ * closed, so that a client that reconnects gets the events that it missed.
  */
 export class ChannelRegistry {
   readonly #channels = new Map<string, { channel: Channel; stop: () => void; idleSinceMs: number | null }>()

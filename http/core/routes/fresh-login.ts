@@ -23,32 +23,37 @@ import { readForm, replaceForm, seeOther, type PageResult } from './page.ts'
 import { markSensitive } from './sensitive.ts'
 
 /**
- * The cookie that proves a recent re-authentication. It is separate from the session cookie, so that a stolen
- * session cookie does not become fresh when its owner authenticates again.
+ * The cookie that proves a recent re-authentication. It is separate from the session cookie. A thief who has
+ * copied the session cookie therefore gains nothing when the real user authenticates again.
  */
 const confirmationCookie = 'souk_admin_confirmed'
 /**
- * The cookie that makes the page after the prompt say that an uploaded file was discarded and must be sent
- * again.
+ * The cookie that is set when the password prompt has interrupted a file upload. It makes the next page say
+ * that the file must be sent again.
  */
 const uploadCookie = 'souk_admin_upload'
 const uploadCookieMaxAgeSeconds = 60
 /**
- * The name of both the query parameter and the form field that identify a submitted prompt. The field's value
- * is `form` if the prompt carries the original form, and `page` if it does not.
+ * The name of a query parameter and of a form field, which together mark a request as the submitted password
+ * prompt. The field's value is `form` if the prompt carries the original form in hidden fields, and `page` if
+ * it does not.
  */
 const parameter = 'confirming'
 /** The prefix of the hidden fields in which the prompt carries the original form. */
 const prefix = 'form.'
 /**
- * How long a prompt can be submitted. Without a limit, somebody could leave a prompt on an unattended screen,
- * and the session's owner would later confirm a change that they never saw.
+ * How long the password prompt can be submitted. Without a limit, an attacker could fill in a sensitive form
+ * on an unattended computer and leave the prompt open. The returning user would enter their password, and so
+ * confirm a change that they never saw.
  */
 export const promptLifetimeMs = 3 * minuteMs
 
 /** A request with its staff session. */
 export type SessionRequest = AppRequest & { readonly session: StaffSession }
-/** A form that sends the hidden `fields` to `action`, together with credentials. */
+/**
+ * The content of the password prompt: a form that posts the user's credentials and the hidden `fields` to
+ * `action`.
+ */
 export type Prompt = { readonly action: string; readonly fields: FormValues; readonly message: Content }
 
 /**
@@ -56,7 +61,10 @@ export type Prompt = { readonly action: string; readonly fields: FormValues; rea
  */
 export const loginConfirmation = defineSlot<{
   readonly render: (request: SessionRequest, prompt: Prompt) => View
-  /** Throws a SoukError unless `typed` has the credentials of the session's holder. */
+  /**
+   * Throws a SoukError unless `typed`, the submitted form, contains valid credentials of the logged-in staff
+   * member.
+   */
   readonly verify: (request: SessionRequest, typed: FormValues) => Promise<void>
 }>()
 
@@ -68,9 +76,11 @@ const stale = new WeakMap<Context, { isNeeded: boolean }>()
 const issuedCookies = new WeakMap<Context, string>()
 
 /**
- * Treats this one request as if its route had `isSensitive`. Use it where the body decides whether a change
- * is sensitive, and call it before changing anything. On a page, the prompt replaces the handler's response,
- * even if the handler catches the error.
+ * Requires a recent login for this request, as the option `isSensitive` does for a whole route. Use it where
+ * the body decides whether a change is sensitive, and call it before changing anything.
+ *
+ * On an admin page without a recent login, the user gets the password prompt instead of the handler's
+ * response, even if the handler catches the error.
  * @throws `unauthorized` on a page without a recent login; `forbidden` as `markSensitive` does
  */
 export function requireFreshLogin(visit: AppRequest & { readonly staff: Staff }): void {

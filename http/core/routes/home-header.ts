@@ -4,8 +4,8 @@ import { toVisibleAddress } from './audience.ts'
 import type { HeaderList } from './responses.ts'
 
 /**
- * Returns Souk-Home, which names the shopper's home server, so that clients can call it directly and save a
- * hop.
+ * Returns the Souk-Home header. It names the node that is responsible for the shopper's cart (their home
+ * server), so that clients can call that node directly and save a hop.
  */
 export function homeHeader(shop: AppContext, user: UserId): HeaderList {
   const home = shop.node.getHomeAddress(user)

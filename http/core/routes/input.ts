@@ -50,8 +50,8 @@ export function check<S extends z.ZodType>(schema: S, value: unknown, what: stri
   const parsed = schema.safeParse(value)
   if (parsed.success) return parsed.data
   const errors = listFieldErrors(parsed.error)
-  // If the only problems are violated shop rules, such as a wrong currency, throw the same error that the
-  // node's own validation would.
+  // Some issues only violate a rule of this shop, such as an amount in the wrong currency. If all issues are
+  // of that kind, throw the same error that the node's own validation would.
   if (parsed.error.issues.every((issue) => issue.code === 'custom' && issue.params?.['isShopRule'] === true))
     requireValid(errors)
   const first = errors[0]
@@ -353,8 +353,8 @@ export async function readJson<Body>(
 }
 
 /**
- * Returns the command id `KIND:SHA-256(content)`. Every node computes the same id, so the log deduplicates a
- * retry.
+ * Derives the id of a command for the replicated log from its content, as `KIND:SHA-256(content)`. Every node
+ * computes the same id, so a retry is recognized as a duplicate even at another node.
  */
 export function computeCommandId(kind: string, content: readonly unknown[]): CommandId {
   return parseCommandId(`${kind}:${hash('sha256', JSON.stringify(content))}`)
@@ -385,8 +385,10 @@ export function pathId<T>(context: Context, name: string, parse: (raw: unknown) 
 
 /**
  * Returns a header from Node's parsed request, which is faster than Hono's Headers. `name` must be in lower
- * case. Don't use it for Authorization or Content-Type: Node drops their duplicates, which must make the
- * request invalid.
+ * case.
+ *
+ * Don't use it for Authorization or Content-Type. A request that repeats one of these must be rejected, but
+ * Node silently drops the duplicate.
  */
 export function readHeader(context: Context, name: string): string | undefined {
   const incoming = getIncoming(context)

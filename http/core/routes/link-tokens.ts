@@ -2,9 +2,11 @@
  * Moves the secret token of a link, such as an order link, out of the address bar and into a cookie. A
  * request with `?token=` is redirected to `?link=ID`, where ID names the cookie that holds the token.
  *
- * Opening the page takes both halves. The URL is useless in another browser, and a third-party script on
- * another page sends the cookie but does not know the URL. The token is not consumed, so a mail scanner that
- * follows the link does no harm. Each link has its own cookie, so tabs don't interfere.
+ * Opening the page requires both the URL and the cookie. The URL alone is useless in another browser. A
+ * third-party script on another page of the shop can send the cookie, but does not know the URL.
+ *
+ * The token is not consumed, so a mail scanner that follows the link does no harm. Each link has its own
+ * cookie, so tabs don't interfere.
  */
 
 import { hash } from 'node:crypto'

@@ -21,8 +21,8 @@ const moneySchema = z.object({
 })
 
 /**
- * The schema of a price in a request that keeps its currency instead of being decoded to minor units.
- * Products store prices in this form, and the node checks the currency.
+ * The schema of a price in a request. Unlike `moneyBody`, it yields the object with its currency, and not
+ * just the amount in minor units. Products store prices in this form, and the node checks the currency.
  */
 export const priceBody = z.strictObject({
   amount: z.int().min(0).max(priceAmountMax),

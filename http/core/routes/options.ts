@@ -13,8 +13,9 @@ export type RouteOptions = {
   /** The Cache-Control of successful responses. The default is `no-store`. */
   readonly cacheControl?: string
   /**
-   * How the parameter `q` searches products. An `exact` search waits for the search index, a `nearest` one
-   * accepts partial results, and with `either` the parameter `nearest` decides.
+   * Declares that the route searches products by the query parameter `q`, and whether it must wait while the
+   * search index is built. An `exact` search waits. A `nearest` search accepts partial results. With
+   * `either`, the query parameter `nearest` decides.
    */
   readonly search?: 'exact' | 'nearest' | 'either'
   /**
@@ -29,9 +30,12 @@ export type RouteOptions = {
    */
   readonly hasLinkToken?: boolean
   /**
-   * Whether a staff route grants lasting access, or redirects money or data. If so, a page requires a recent
-   * login, and all owners are notified of the change. After a restore, API keys can't use the route until an
-   * owner has confirmed the staff list.
+   * Whether this staff route makes a sensitive change: it grants lasting access, or changes where money or
+   * data is sent. This has three effects:
+   * - An admin page requires a recent login.
+   * - All owners are notified of the change.
+   * - After a restore from a backup, API keys can't use the route until an owner has confirmed the staff
+   *   list.
    */
   readonly isSensitive?: boolean
   /** Whether an admin page belongs to no menu item. */

@@ -70,8 +70,8 @@ export async function serveVisitor(shop: AppContext, context: Context, handler: 
 export const visitors = createPageBuilder(serveVisitor)
 
 /**
- * Defines the console and API reference pages, which need no login. They use the admin layout, or the
- * storefront layout on a port that serves only shoppers.
+ * Defines the pages of the cluster console and the API reference, which need no login. They use the admin
+ * layout, or the storefront layout on a port that serves only shoppers.
  */
 export const operators = createPageBuilder<Omit<Visit, 'shopper'>>(async (shop, context, handler) => {
   const result = await handler({ shop, context })
@@ -92,8 +92,8 @@ export function movedPage(method: Page['method'], path: string, target: string):
 }
 
 /**
- * Renders a view in the storefront layout, or passes a response through. For a shopper, adds the `Souk-Home`
- * header, which names their home server.
+ * Renders a view in the storefront layout, or passes a response through. For a shopper, it adds the
+ * `Souk-Home` header, which names the node that is responsible for their cart.
  */
 export async function renderStorefront(visit: Visit, result: View | Response): Promise<Response> {
   const { shop, shopper } = visit
@@ -102,8 +102,9 @@ export async function renderStorefront(visit: Visit, result: View | Response): P
 }
 
 /**
- * Renders a view with the visitor's name in the page header. It also updates the cookie that shows the name
- * on cached pages if that is out of date, for example after a logout on another device.
+ * Renders a view with the visitor's name in the page header. Cached pages get the name from a cookie instead,
+ * so this function also updates that cookie if it is out of date, for example after a logout on another
+ * device.
  */
 async function renderForVisitor({ shop, context, shopper }: Visit, view: View): Promise<Response> {
   const profile = hasAccount(shopper)
@@ -145,7 +146,10 @@ export function nameAccount({ i18n }: AppContext, { name, email }: Profile): str
   return name ?? email ?? i18n.t('account.title')
 }
 
-/** Reads the account's profile from a voter. It is empty for a guest, and if it does not load in time. */
+/**
+ * Reads the account's name and e-mail address from a voting member of the cluster. Returns an empty profile
+ * for a guest, and if the read fails or times out.
+ */
 export async function loadProfile(
   { node }: AppContext,
   shopper: Shopper,
@@ -173,7 +177,7 @@ function createPolicy(imageSources: string): string {
   ].join('; ')
 }
 
-/** The headers of a private page of the storefront. */
+/** The security headers of a storefront page that may show private data, such as the cart or an order. */
 export const securityHeaders = {
   // Allow no images from other origins. A theme's CSS could otherwise leak the page's content through the
   // image URLs that it loads.
@@ -181,8 +185,8 @@ export const securityHeaders = {
   'Cross-Origin-Opener-Policy': 'same-origin',
   'Cross-Origin-Resource-Policy': 'same-origin',
   'Origin-Agent-Cluster': '?1',
-  // Don't use `no-referrer` here: browsers would then send `Origin: null`, which can fail the CSRF check.
-  // Only a read-only page may override this with `no-referrer`.
+  // Don't use `no-referrer` here: browsers would then send `Origin: null` with a form, which can fail the
+  // CSRF check. Only a read-only page may override this header with `no-referrer`.
   'Referrer-Policy': 'same-origin',
   'X-DNS-Prefetch-Control': 'off',
   'X-Download-Options': 'noopen',

@@ -298,9 +298,9 @@ export function toProblem({ code, message, source, data, retryAfterSeconds }: So
 const internalMessage = 'The server failed unexpectedly.'
 
 /**
- * Converts any error to a problem. An unexpected error is logged with the fields of `about` and a new request
- * id, and the client sees only that id. An error with `isLogged` in its data is not logged again, and gets no
- * id.
+ * Converts any error to an RFC 9457 problem. An unexpected error is logged with the fields of `about` and a
+ * new request id, and the client sees only that id. If the error's data has `isLogged`, it was logged
+ * already, so it is not logged again and gets no id.
  */
 export function toProblemOrInternal(logger: Logger, error: unknown, about: object): Problem {
   if (isSoukError(error) && error.code !== 'internal') return toProblem(error)

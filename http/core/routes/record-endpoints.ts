@@ -1,6 +1,6 @@
 /**
- * Generates the admin API (list, get, put and delete) for one kind of record. A record's revision is its
- * ETag.
+ * Generates the admin API (list, get, put and delete) for one kind of record. A record is a replicated JSON
+ * document that staff edit, such as a collection or a content page. Its revision is its ETag.
  */
 
 import { z } from '@hono/zod-openapi'
@@ -83,8 +83,9 @@ export function recordEndpoints<Value>(path: string, kind: RecordKind<Value>, op
         const value = { ...inPath, ...body } as Value
         const written = await node.records.write((batch) => {
           const isAbsent = batch.get(kind, previousId) === undefined
-          // Treat the record as new only if neither id exists. If only the id in the body exists, this may be
-          // the retry of a rename that has already succeeded.
+          // This PUT creates a record only if neither the id in the path nor the id in the body exists. If
+          // only the body's id exists, the request may be the retry of a rename that has already succeeded,
+          // so it must not fail here.
           if (isAbsent && batch.get(kind, getId(kind, value)) === undefined) {
             requireSameAsPath(idField, previousId, getId(kind, value))
             if (readHeader(context, 'if-match') !== undefined)

@@ -11,15 +11,21 @@ export function createListSchema(item: z.ZodType, more: z.ZodRawShape = {}): z.Z
   return z.object({ items: z.array(item), next: z.string().nullable(), ...more })
 }
 
-/** The response header that marks a read that no quorum confirmed. */
+/**
+ * The schema of the Souk-Stale response header. It marks data that may be outdated, because the node could
+ * not confirm with a majority of the cluster that it is current.
+ */
 export const staleHeader = z.object({
   'Souk-Stale': z.literal('true').optional().describe('Present if the body has `stale`'),
 })
 
-/** The result of a read. It is `stale` if no quorum confirmed it. */
+/**
+ * The result of a read. `stale` means that it may be outdated, because no majority of the cluster confirmed
+ * it.
+ */
 export type Read = { readonly stale: boolean }
 
-/** Returns the Souk-Stale header if no quorum confirmed the read, otherwise no headers. */
+/** Returns the Souk-Stale header if the read may be outdated (see `Read`), otherwise no headers. */
 export function staleHeaders({ stale }: Read): HeaderList {
   return stale ? { 'Souk-Stale': 'true' } : {}
 }

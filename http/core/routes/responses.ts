@@ -136,8 +136,8 @@ export class ResponseFactory {
 type Page<Item, Cursor> = { readonly items: readonly Item[]; readonly next: Cursor | null }
 
 /**
- * Yields `header`, and the formatted items of all pages of a list. The caller reads `first` before the
- * download starts, so that its failure still gets an error response.
+ * Yields `header`, and then the formatted items of all pages of a paginated list. The caller reads the first
+ * page itself, before the download starts, so that a failure to read it can still produce an error response.
  */
 export async function* formatPages<Item, Cursor>(
   first: Page<Item, Cursor>,

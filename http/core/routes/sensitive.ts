@@ -26,7 +26,10 @@ export type SensitiveChange = Visit & {
   readonly peopleBefore: readonly Person[]
 }
 
-/** The functions that are called after each sensitive change. They must neither throw nor wait. */
+/**
+ * The slot (extension point) for functions that are called after each sensitive change. They must be
+ * synchronous, and must not throw.
+ */
 export const sensitiveChanges = defineSlot<{ readonly report: (change: SensitiveChange) => void }>()
 
 const marked = new WeakSet<Context>()
@@ -40,8 +43,9 @@ const getWrites = defineService(({ node }) => {
 
 /**
  * Marks the request as sensitive, so that its changes are reported to `sensitiveChanges`.
- * @throws `forbidden` if an API key or extension writes after a restore, before the staff list has been
- * confirmed
+ * @throws `forbidden` if an API key or extension tries to write while the staff list awaits confirmation. An
+ * owner must confirm that list after a restore, which may have brought back staff who were removed since the
+ * backup.
  */
 export function markSensitive({ shop, context, staff }: Visit): void {
   const isProgram = staff.kind === 'key' || staff.kind === 'extension'
@@ -71,9 +75,10 @@ export async function reportingChanges<Result>(visit: Visit, run: () => Result):
     hasSucceeded = isSaved || context.req.path.startsWith('/api/')
     return result
   } finally {
-    // Decide whether the request changed anything. If it wrote records, their changes tell. Otherwise go by
-    // success: an API endpoint returned without an error (such as creating a join token), or a form that
-    // called `requireFreshLogin` redirected (such as the seller's details).
+    // Decide whether the request changed anything. If it wrote to `node.records`, check whether those writes
+    // contain changes. Other changes, such as a new join token, are not visible here, so assume that a
+    // successful request made one. An API request has succeeded if it did not throw. A form that called
+    // `requireFreshLogin` has succeeded if it redirected.
     const hasEffect = writes.length === 0 ? hasSucceeded : writes.some(({ changes }) => changes.length > 0)
     if (hasEffect && marked.has(context))
       for (const { report } of sensitiveChanges.list(shop))

@@ -54,8 +54,8 @@ function serve(shop: AppContext, spec: Route): void {
       : withI18n({ ...shop, responses: new ResponseFactory(shop.node, cacheControl) })
   const handler: Handler = (context) => spec.respond(own, context)
   const charged = cost === 'free' ? handler : metered(shop, cost, handler)
-  // Admin routes and routes on the `search` budget might list products, so they wait until the lists are in
-  // memory.
+  // Admin routes and routes on the `search` rate limit might list products. Make them wait until the node has
+  // loaded its product lists into memory.
   const mayList =
     spec.search !== undefined || (cost === 'free' ? permission !== undefined : cost.budget === 'search')
   const prepared = mayList ? afterListsPrepared(shop, spec, charged) : charged
@@ -121,7 +121,8 @@ function afterListsPrepared(shop: AppContext, { search }: Route, handler: Handle
     const prepare = (): Promise<void> | null => shop.node.search.preparingLists(q, isNearest)
     const preparing = prepare()
     if (preparing === null) return handler(context)
-    // Call `prepare` again after waiting for a turn, because products may have changed in the meantime.
+    // `waitForTurn` resumes the waiting requests one per event loop tick. Call `prepare` again after that,
+    // because products may have changed in the meantime.
     const ready = preparing.then(() => waitForTurn(shop)).then(prepare)
     return limitWait(ready).then(() => handler(context))
   }
@@ -130,8 +131,8 @@ function afterListsPrepared(shop: AppContext, { search }: Route, handler: Handle
 const turns = new KeyedMutex<AppContext>()
 
 /**
- * Resolves for one caller per event loop tick. Otherwise all requests that arrived during a load would run in
- * one tick.
+ * Resolves for one caller per event loop tick. Without it, all requests that waited for the product lists or
+ * the search index would resume in the same tick, and block the event loop.
  */
 async function waitForTurn(shop: AppContext): Promise<void> {
   using _lock = await turns.lock(shop)

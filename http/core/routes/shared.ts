@@ -35,8 +35,10 @@ function toVisit(shop: AppContext, { req }: Context): SharedVisit {
 
 /**
  * The headers of a cached page. Any cache may store the page but must revalidate it, so it never shows
- * outdated prices. nginx stores a `no-cache` response only if X-Accel-Expires precedes Cache-Control. `@1` is
- * a time in the past, so nginx revalidates too.
+ * outdated prices.
+ *
+ * X-Accel-Expires is for nginx, which stores a `no-cache` response only if that header precedes
+ * Cache-Control. Its value `@1` is a time in the past, so nginx revalidates too.
  */
 const pageHeaders = { ...remoteImageHeaders, 'X-Accel-Expires': '@1', 'Cache-Control': 'public, no-cache' }
 
@@ -51,8 +53,9 @@ export function toHtmlRepresentation(content: Html, headers: HeaderList): Repres
 
 type SharedPageOptions = PublicRouteOptions & {
   /**
-   * Does slow work asynchronously before the page is rendered. It must return null if there is nothing to do,
-   * because the rate limiter measures only rendering that starts synchronously.
+   * Does slow work asynchronously before the page is rendered. If there is nothing to do, it must return null
+   * instead of a resolved promise. The rate limiter measures only the time up to a handler's first `await`,
+   * and would otherwise miss the rendering.
    */
   readonly prepare?: (visit: SharedVisit) => Promise<void> | null
 }
@@ -131,7 +134,9 @@ export function sharedFile(
   return { method: 'get', path, ...options, respond }
 }
 
-/** A JSON body that is already serialized. Without `etag`, it gets a hash of its text. */
+/**
+ * A JSON body that is already serialized. If `etag` is omitted, the response's ETag is a hash of the text.
+ */
 export class JsonText {
   readonly text: string
   readonly etag: string | undefined

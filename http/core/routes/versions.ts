@@ -47,7 +47,10 @@ export async function requireVersion(shop: AppContext, version: number): Promise
   })
 }
 
-/** Waits briefly for a catalog version. Returns false on a timeout, or if the version cannot exist. */
+/**
+ * Waits briefly until this node has applied the given catalog version. Returns false on a timeout, or if the
+ * version cannot exist.
+ */
 export async function waitForVersion(shop: AppContext, version: number): Promise<boolean> {
   if (!Number.isSafeInteger(version)) return false
   try {

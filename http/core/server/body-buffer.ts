@@ -25,8 +25,8 @@ type PendingBody = {
 }
 
 /**
- * Handles requests once their body has arrived. `isUpload` identifies the requests that must sustain a
- * minimum throughput instead of meeting a fixed timeout.
+ * `handler` serves a request once its body has arrived. `isUpload` returns true for a request with a large
+ * body, which must sustain a minimum throughput instead of meeting a fixed timeout.
  */
 type Receiver = {
   readonly handler: (request: IncomingMessage, response: ServerResponse) => void

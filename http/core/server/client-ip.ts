@@ -16,7 +16,10 @@ const unknownAddress = 'unknown'
 /** The length of a client's id in base64url: 96 bits. */
 const clientIdLength = 16
 
-/** Private IP ranges. Only their requests trigger the untrusted-proxy warning, so internet clients cannot. */
+/**
+ * Private IP ranges. The warning about an untrusted proxy is logged only for requests from these ranges, so
+ * that clients on the internet can't trigger it.
+ */
 const privateRanges = ['loopback', 'private', 'uniqueLocal']
 
 /**
@@ -55,9 +58,9 @@ export function toSite(network: string): string {
 }
 
 /**
- * Returns a pseudonymous id for a client's network, under which the cluster limits things that cost the
- * client nothing, such as unpaid orders. It is a keyed hash of the IPv4 address or IPv6 /48, because an
- * attacker can create any number of sessions, accounts and e-mail addresses.
+ * Returns a pseudonymous id for a client's network: a keyed hash of the IPv4 address or the IPv6 /48. The
+ * cluster uses it to limit actions that are free for the client, such as unpaid orders. A limit per session,
+ * account or e-mail address would not work, because an attacker can create any number of those.
  */
 export function computeClientId(signer: TokenSigner, network: string): string {
   // `sign` returns one signature per cluster key. Take the smallest, so that the id is the same on nodes that

@@ -19,8 +19,8 @@ export const commonHeaderLines = ['X-Content-Type-Options: nosniff', `${policyNa
  * Returns a copy of `headers` with `nosniff`, `frame-ancestors` and, over HTTPS, Strict-Transport-Security.
  * Only this function sets `nosniff` and Strict-Transport-Security.
  *
- * The default Content-Security-Policy forbids only framing, because the policy sent with a service worker's
- * script also restricts that worker.
+ * A response without a Content-Security-Policy gets a policy that only forbids framing. A stricter default
+ * would break service workers, which are bound by the policy that is sent with their script.
  */
 export function withCommonHeaders(
   { clientIps, hosts }: AppContext,

@@ -85,9 +85,9 @@ export class ConnectionLimiter {
     const holder = this.#holders.get(key) ?? { count: 0, closable: new Set() }
     const isAtLimit =
       holder.count >= (isProxy ? connectionsMax - operatorConnectionsMax : this.#perAddressMax)
-    // Give a loopback connection one of the operator's reserved slots. If loopback is also a trusted proxy,
-    // do so only when the proxies' slots are used up. Such a connection may still come from the proxy, which
-    // `admit` detects at its first request.
+    // Decide whether this connection takes one of the slots reserved for operators. A loopback connection
+    // normally does. But if loopback is also a trusted proxy, it takes such a slot only once the proxies'
+    // slots are used up. If it then turns out to come from the proxy, `admit` closes it at its first request.
     const isOperator =
       loopbackAddresses.includes(remoteAddress) &&
       this.#ofOperator.size < operatorConnectionsMax &&

@@ -6,8 +6,8 @@ import { setImmediate as nextTick, setTimeout as sleep } from 'node:timers/promi
 const closeGraceMs = 10_000
 
 /**
- * At shutdown, an event loop iteration shorter than this that accepts nothing means the accept queue is
- * empty.
+ * At shutdown, the TCP accept queue counts as empty after an event loop iteration that accepted no connection
+ * and took less than this.
  */
 const idleIterationMs = 0.05
 /**

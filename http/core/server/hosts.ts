@@ -4,9 +4,9 @@ import type { Context } from 'hono'
 import { getIncoming } from '#http/core/routes/input.ts'
 
 /**
- * Which site a request's host name belongs to. `both` applies to every request if there is no `--admin-url`.
- * It also applies to a node's own address, where operators can still reach the admin if its DNS name or
- * certificate fails.
+ * Which site a request's host name belongs to. `both` means that the storefront and the admin are served.
+ * That applies to every request if there is no `--admin-url`. It also applies to requests for a node's own
+ * address, so that operators can reach the admin even if the admin's DNS name or certificate fails.
  */
 type Side = 'admin' | 'storefront' | 'both'
 
@@ -51,8 +51,9 @@ export class Hosts {
     if (this.#adminName === null) return 'both'
     const name = toName(new URL(context.req.url).host)
     if (name === this.#adminName) return 'admin'
-    // Treat any other name as the storefront if the request came over TLS or through a proxy. Shoppers can
-    // use such a name, so the merchant's third-party scripts run there, and it must not serve the admin.
+    // A request for an unknown host name counts as the storefront if it came over TLS or through a proxy.
+    // Shoppers may be using that name, so the merchant's third-party scripts may run under it. Serving the
+    // admin there would expose it to those scripts.
     const isPublic =
       name === this.#shopName ||
       getIncoming(context)?.socket.encrypted === true ||
@@ -69,8 +70,9 @@ export class Hosts {
     if (side === 'both') return null
     const { path, method, url } = context.req
     const { pathname, search } = new URL(url)
-    // Redirect only reads to the same path. A form submission is redirected to the other host's start page,
-    // so that one host can never trigger an action on the other.
+    // A GET or HEAD request is redirected to the same path on the other host. Any other request, such as a
+    // form submission, is redirected to the other host's start page, so that one host can never trigger an
+    // action on the other.
     const isRead = method === 'GET' || method === 'HEAD'
     if (side === 'storefront') {
       const isConsole = consolePage.test(path) && context.req.header('authorization') === undefined

@@ -15,7 +15,8 @@ import { StaticError, type StaticErrorContext } from './static-errors.ts'
  */
 export const tickBudgetMs = 150
 /**
- * The first this many requests of an event loop tick are served even if the tick has exceeded `tickBudgetMs`.
+ * The number of requests that each event loop tick serves in any case, even if the tick has exceeded
+ * `tickBudgetMs`.
  */
 export const tickRequestsMin = 64
 /**

@@ -27,7 +27,7 @@ export class RequestMetrics {
    * background.
    */
   #process: Registry | null = null
-  /** Requests that match no route. */
+  /** The recorder for requests that match no route. */
   readonly noRoute = this.route('*', '*')
 
   constructor(node: NodeApi) {

@@ -143,7 +143,9 @@ export class PublicPorts {
   readonly #addresses: PublicAddresses
   readonly #log: ThrottledLog
   readonly #open = new Map<Address, Served>()
-  /** The servers that no longer listen, until their requests have finished. */
+  /**
+   * The servers that no longer listen but are still finishing requests, each with a promise for its shutdown.
+   */
   readonly #closing = new Map<Served, Promise<unknown>>()
   /** The addresses whose last attempt to listen has failed. */
   readonly #failed = new Set<Address>()
@@ -188,7 +190,10 @@ export class PublicPorts {
     for (const { shutdown } of this.#open.values()) shutdown.leave()
   }
 
-  /** Aborts the requests in flight, and closes the ports for good. */
+  /**
+   * Called when the node's storage has failed. Aborts the requests in flight, and closes the ports
+   * permanently.
+   */
   fence(fence: Fence): void {
     void this.close()
     for (const { server } of this.#closing.keys()) rejectAll(this.#shop, server, fence)

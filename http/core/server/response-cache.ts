@@ -22,19 +22,24 @@ export const cacheSizeBytesMax = 16 * 1024 * 1024
 const entrySizeBytesMax = 1024 * 1024
 /** The memory that an entry takes besides its body. */
 const entryOverheadBytes = 3_000
-/** The memory that each of an entry's reads adds. */
+/** The memory that an entry takes for each data read that it depends on. */
 const readSizeBytes = 100
 /**
  * Responses for longer URLs are not cached, because such URLs are rarely requested twice. The length includes
- * the host, because a recorded read whose key is a substring of the URL keeps the whole URL string in memory.
+ * the host name, because a cache entry may retain a substring of the URL, and V8 then keeps the whole URL in
+ * memory.
  */
 const urlLengthMax = 512
 /**
- * How many URLs a full cache remembers as requested once, so that it can admit them on their second request.
+ * A full cache stores a response only when its URL is requested a second time. This is how many URLs it
+ * remembers for that purpose.
  */
 const refusedMax = 8_192
 
-/** A successful response that depends only on its URL and on tracked reads (RFC 9110, section 3.2). */
+/**
+ * A successful response that can be cached (a "representation" in RFC 9110, section 3.2). It must depend only
+ * on its URL, and on data whose reads the cache tracks.
+ */
 export type Representation = {
   readonly type: string
   /**
@@ -148,8 +153,8 @@ export class ResponseCache {
   }
 
   /**
-   * Responds from the cache if repeating the entry's recorded reads gives the same results. Otherwise it
-   * renders the response, and caches it.
+   * Responds from the cache if the cached response is still valid, which it checks by repeating the data
+   * reads that were made to render it. Otherwise it renders the response, and caches it.
    */
   respond(context: Context, render: Render): Response | Promise<Response> {
     const encoding = negotiateEncoding(readHeader(context, 'accept-encoding'))
@@ -185,8 +190,8 @@ export class ResponseCache {
   }
 
   /**
-   * Once it is full, the cache admits a response only on its second request, so that a crawler evicts
-   * nothing.
+   * Stores an entry. A full cache does so only when the URL is requested a second time, so that a crawler,
+   * which requests each URL once, evicts nothing.
    */
   #admit(entries: LruMap<string, Entry>, key: string, entry: Entry): void {
     const sizeBytes = Buffer.byteLength(entry.body) + entryOverheadBytes + entry.reads.size * readSizeBytes

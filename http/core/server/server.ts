@@ -253,8 +253,8 @@ export function createServerAt(shop: AppContext, address: Address) {
   let shared: SharedPort | null = null
   let closed: Promise<void> | null = null
   const leave = async (): Promise<void> => {
-    // First leave the port that this machine's nodes share, so that disconnected clients reconnect to another
-    // node.
+    // First stop listening on the port that this machine's nodes share. Clients whose connections are closed
+    // afterward then reconnect to another node.
     await shared?.close()
     shutdown.leave()
   }

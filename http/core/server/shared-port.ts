@@ -20,7 +20,10 @@ type SharedPortOptions = {
 export const pollIntervalMs = 250
 /** How often a node that listens on the shared port checks that it is still ready to serve requests. */
 const listeningPollIntervalMs = 1_000
-/** A node that is no longer ready keeps the shared port open this long, to ride out a brief catalog lag. */
+/**
+ * How long the shared port stays open after the node stops being ready. The delay keeps a brief replication
+ * lag from closing the port.
+ */
 const unreadyMs = 5_000
 const probeTimeoutMs = 1_000
 

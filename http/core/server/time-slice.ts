@@ -6,9 +6,11 @@ const eventLoop: EventLoop = {
 }
 
 /**
- * Returns a time slice, with which a loop that builds a long response yields to the event loop regularly.
- * Concurrent responses take turns. The slice is limited only by time, because an item count would not bound
- * the delay: code that allocates runs ten times slower while V8 marks the heap.
+ * Returns a `TimeSlice`, with which a loop that builds a long response yields to the event loop regularly.
+ * Concurrent responses take turns.
+ *
+ * The loop yields after a certain time, and not after a number of items, because the time per item varies:
+ * code that allocates runs ten times slower during garbage collection.
  */
 export function createTimeSlice(): TimeSlice {
   return new TimeSlice(eventLoop, Infinity)

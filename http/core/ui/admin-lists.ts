@@ -10,7 +10,7 @@ import type { Html } from './layouts/layout.ts'
 
 type SearchOptions = { readonly placeholder: string; readonly label?: string; readonly lengthMax?: number }
 
-/** Renders a notice for a page of results that was read while its index is being built. */
+/** Renders a notice above search results that were read while the search index was still being built. */
 export function indexingNotice({ isIndexing }: { readonly isIndexing?: true | undefined }): Html | '' {
   if (isIndexing === undefined) return ''
   return notice(

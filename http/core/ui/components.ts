@@ -111,8 +111,8 @@ export function definitions(facts: readonly Fact[]): Html[] {
 }
 
 /**
- * Renders a `<dl>` with the CSS class `name` and a row for each fact that is not false, or nothing if there
- * are none.
+ * Renders a `<dl>` with the CSS class `name` and one row per term. Entries that are false are skipped, and
+ * nothing is rendered if no entry is left.
  */
 export function factList(name: string, facts: readonly (Fact | false)[]): Html {
   const rows = definitions(facts.filter((fact) => fact !== false)).map((fact) => html`<div>${fact}</div>`)

@@ -63,8 +63,8 @@ export function formatSourceSet(image: ImageUrlParts): string {
 }
 
 /**
- * Renders a thumbnail for a private page, whose CSP blocks images from other hosts. A remote image that has
- * not yet been copied into the shop is replaced by the placeholder.
+ * Renders a thumbnail for a page with private data, such as the cart. The Content Security Policy of such a
+ * page blocks images from other hosts, so a remote image is replaced by the placeholder.
  */
 export function privateThumbnail(src: string | null | undefined): Html {
   return productImage(imageUrl(src).startsWith('/') ? src : null, '', 'thumbnail')

@@ -17,7 +17,10 @@ const looksLikeHtml = /<\/?[a-z][\w:-]*(\s[^<>]*|\/)?>|&([a-z][a-z\d]*|#\d+|#x[\
 /** What follows `www.` in a link without a scheme. Punctuation at its end belongs to the sentence. */
 const hostAndPath = /[\w-]+\.[\w.-]*\w(\/([^\s<]*[^\s<.,:;!?)])?)?/y
 
-/** Leaves an asterisk as text in "20*30*40 cm", and in the "(*)" of the EU's model withdrawal form. */
+/**
+ * A parser rule that treats an asterisk as text, not as emphasis, in "20*30*40 cm" and in "(*)". The EU's
+ * model withdrawal form uses the latter as a footnote mark.
+ */
 function keepAsterisk(state: StateInline, isSilent: boolean): boolean {
   const { src, pos } = state
   if (pos === 0 || !/^(\w\*\w|\(\*\))/.test(src.slice(pos - 1, pos + 2))) return false

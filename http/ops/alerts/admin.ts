@@ -102,7 +102,7 @@ const editor = new Editor({
   }),
 })
 
-/** Returns what went wrong in a test, or null. */
+/** Returns a message that says why a test alert failed, or null if it succeeded. */
 function describeFailure({ mails, heartbeat, isRecorded }: AlertTest): Html | string | null {
   if (mails.length === 0) return t(noRecipient)
   for (const { to, problem, answer } of mails)

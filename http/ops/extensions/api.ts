@@ -58,9 +58,9 @@ export async function callApi(
   if (status < 400) return { status, body: parsed as never, etag: response.headers.get('etag') }
   const { type: kind, detail } = parsed as { type: string; detail: string }
   const code = kind.split('/').at(-1) as ErrorCode
-  // Throw a SoukError for an outage (503 or 504), which passes through to the client and doesn't count
-  // against the extension. Any other error becomes a plain Error, which counts as the extension's failure and
-  // is never shown to visitors.
+  // For an outage (503 or 504), throw a SoukError. If the extension doesn't catch it, the visitor gets the
+  // same status, and it is not reported as a failure of the extension. Any other error becomes a plain Error,
+  // which is reported as the extension's failure and never shown to visitors.
   const error = status > 500 ? new SoukError(code, detail) : new Error(`shop.api got ${status} ${code}`)
   // Make `problem` non-enumerable. An error's enumerable properties are logged, and the problem may quote
   // personal data.

@@ -19,7 +19,9 @@ export const textSchema: z.ZodType<Text> = z.union(
   'a string, or an object with `en` and further languages',
 )
 
-/** Comments, strings, escapes and unquoted URLs, in which a bracket has no meaning. */
+/**
+ * Matches the parts of CSS in which a bracket has no meaning: comments, strings, escapes and unquoted URLs.
+ */
 const cssLiteral = /\/\*.*?\*\/|(["'])(?:\\.|(?!\1)[^\\\n])*\1|\\.|url\([^"'()]*\)/gis
 
 function isClosedCss(css: string): boolean {
@@ -40,10 +42,7 @@ export const cssSchema = z
   .string()
   .refine(isClosedCss, 'close every bracket, string and comment, and end with a complete rule')
 
-/**
- * Returns `value` as `schema` parses it.
- * @throws Error that names `what` and the first mistake.
- */
+/** Parses `value` with `schema`. @throws Error that names `what` and the first validation issue. */
 export function parse<Output>(what: string, schema: z.ZodType<Output>, value: unknown): Output {
   const { data, error } = schema.safeParse(requireSync(what, value))
   if (error === undefined) return data

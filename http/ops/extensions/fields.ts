@@ -109,8 +109,9 @@ function toSchemas(field: Field): [typed: z.ZodType, limited: z.ZodType] {
       return [z.string(), text().refine((src) => parseImageUrl(src) !== null)]
     case 'boolean':
       return [z.boolean().default(false), z.boolean().default(false)]
-    // The write schemas of these two types have no default. Record lists omit these fields, so with a
-    // default, writing back a listed record would empty them.
+    // For `richText` and `products`, only the read schema has a default. A record that comes from a list
+    // lacks these fields. If the write schema had a default, writing such a record back would silently empty
+    // them.
     case 'richText':
       return [z.string().default(''), text().max(lengthsMax.richText)]
     case 'products':

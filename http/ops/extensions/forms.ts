@@ -47,7 +47,10 @@ function invalidHtml({ node }: AppContext, { typed }: ExtensionRecords, toHref: 
   return [alert(text), itemList(ids.slice(0, listPageLength).map((id) => textLink(toHref(id), id)))]
 }
 
-/** Returns the list of records at `listPath`, and their form. */
+/**
+ * Returns the admin pages for an extension's records: the list at `listPath`, and the form that edits a
+ * record.
+ */
 export function recordsPages(
   listPath: string,
   list: ExtensionRecords,
@@ -107,7 +110,7 @@ export function recordsPages(
   return [adminPage(read).get(listPath, listView), ...form]
 }
 
-/** Returns the routes that show and save a form. */
+/** Returns the routes that show and save a form that an extension has declared with `souk.adminForm`. */
 export function formPages(scope: Scope, path: string, form: AdminForm<Fields>): Page[] {
   const { fields, read, write, isSensitive = false } = form
   const title = toAdminText(form.menu.label)

@@ -19,7 +19,7 @@ function toScoped(scope: Scope, gateway: PaymentGateway): PaymentGateway {
   return new Proxy({}, { get }) as PaymentGateway
 }
 
-/** Returns a definition whose code runs in `scope`. */
+/** Wraps an extension's gateway definition, so that the gateway's code runs in `scope`. */
 export function scopeGateway(scope: Scope, definition: GatewayDefinition): GatewayDefinition {
   const create = (host: GatewayHost): PaymentGateway => {
     const fetch: GatewayHost['fetch'] = (...call) => runOutsideScope(() => host.fetch(...call))

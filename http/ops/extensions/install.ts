@@ -91,7 +91,7 @@ class Declarations {
     this.#eventTypes = eventTypes
   }
 
-  /** Returns the argument of `setup`. */
+  /** Returns the `souk` object that is passed to the extension's `setup` function. */
   toSouk(): Souk {
     const scope = this.#scope
     const declarers: Omit<Souk, 'html'> = {
@@ -226,8 +226,9 @@ export async function installExtension(
     kinds: lists.map(({ typed }) => typed),
     async handleEvent(shop, event, signal) {
       const json = JSON.stringify(shop.events.serialize(event, shop.node.catalog.currency(), null))
-      // Give the handlers their own signal, and abort it in the extension's scope. Its listeners are the
-      // extension's code, so their errors must be attributed to it.
+      // Give the handlers a separate abort signal that follows `signal`, and abort it inside the extension's
+      // scope. The abort listeners are the extension's code, so their errors must be attributed to the
+      // extension.
       const timeout = new AbortController()
       const abort = (): void => runInScope(scope, () => timeout.abort(signal.reason))
       signal.addEventListener('abort', abort)

@@ -36,8 +36,8 @@ const mailSchema = z.strictObject({
 export async function findOrder({ node }: AppContext, given: unknown): Promise<OrderRecord | null> {
   const id = orderIdSchema.safeParse(given).data
   const found = id === undefined ? null : await node.orders.get(id).catch(ignoreNotFound)
-  // Refuse a read that no quorum has confirmed. With outdated data, an extension could grant access that a
-  // refund has revoked, or miss a payment.
+  // Refuse the order if it may be outdated, because no majority of the cluster has confirmed the read. With
+  // outdated data, an extension could miss a payment, or grant access to something that was refunded.
   if (found?.stale) throw noPrimary('no quorum confirmed the order')
   return found?.order ?? null
 }
@@ -48,7 +48,10 @@ async function isBuyer(shop: AppContext, to: string, id: string | undefined): Pr
   return toComparableEmail(order.contact?.email ?? '') === toComparableEmail(to)
 }
 
-/** Queues an e-mail of the extension `name`. `client` identifies the visitor of a public route. */
+/**
+ * Queues an e-mail of the extension `name`. Returns false if it can't be sent. If a visitor's request to a
+ * public route causes the e-mail, `client` is that visitor's id, for the sending limit.
+ */
 export async function queueMail(shop: AppContext, name: string, given: unknown, client?: string) {
   const { key, order, ...mail } = check(mailSchema, given, 'mail')
   // Return false for an invalid address instead of throwing. An order's address may be any text, and an event

@@ -84,8 +84,8 @@ export function toQuoteFill(scope: Scope, hook: QuoteHook, options: unknown): Fi
       }
     } catch (error) {
       shop.node.extensions.reportFailure(scope.name, 'its quote hook', error)
-      // After a failure, offer an empty list of shipping options. With no offer at all, a shop without rates
-      // of its own would ship for free.
+      // If the hook fails, offer an empty list of shipping options. Returning no offer is not the same: a
+      // shop that has no shipping rates of its own would then ship for free.
       return { offer: { shipping: [] }, refusal: refusalOnFailure && translate(refusalOnFailure, locale) }
     }
   }

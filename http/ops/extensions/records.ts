@@ -1,4 +1,4 @@
-/** Stores the lists that an extension declares with `souk.defineRecords`, each as one kind of record. */
+/** Stores the lists of records that an extension declares with `souk.defineRecords`. */
 
 import { z } from 'zod'
 import { currentActor } from '#http/core/auth/actor.ts'
@@ -34,16 +34,18 @@ const definitionSchema = z
     const person = fields[personField ?? '']
     return personField === undefined || (person?.type === 'email' && person.isOptional !== true)
   }, 'personField names a required field of the type email')
-  // Personal data must stay erasable. Erasing a customer removes neither record ids from redirects and logs
-  // nor image files, so personal records may not put data there.
+  // Personal data must stay erasable. Erasing a customer deletes their records, but not image files, and not
+  // the record ids that remain in redirects and logs. So a record with a `personField` may have no images and
+  // no URL, and its id must be a handle instead of free text.
   .refine(({ fields, idField, personField, urlPrefix }) => {
     const hasImages = Object.values(fields).some(({ type }) => type === 'image' || type === 'richText')
     return personField === undefined || (fields[idField]?.type === 'handle' && !urlPrefix && !hasImages)
   }, 'personal records have an id of the type handle, and no urlPrefix, image or richText')
 
 /**
- * Marks a kind of record as personal data of the e-mail address in `personField`. The audit log then omits
- * the extension's own changes, and records those of staff without ids or values.
+ * Marks a kind of record as personal data that belongs to the e-mail address in `personField`. To keep that
+ * data out of the audit log, changes by the extension are not logged, and changes by staff are logged without
+ * ids or values.
  */
 function toPersonal(kind: RecordKind<Row, Row>, personField: string): RecordKind<Row, Row> {
   return {
@@ -62,7 +64,10 @@ export class ExtensionRecords {
   readonly fields: Fields
   readonly idField: string
   readonly urlPrefix: string | undefined
-  /** The record kind that reads only records whose fields have the declared types. */
+  /**
+   * The record kind for normal reads. It skips stored records whose fields don't have the declared types, as
+   * happens after the extension has changed its fields.
+   */
   readonly typed: RecordKind<Row, Row>
   /**
    * The record kind that reads every record, including invalid ones. Writes use it too, so that the audit log

@@ -1,4 +1,7 @@
-/** Serves an extension's routes with Souk's own builders, and so with the same limits and protections. */
+/**
+ * Serves an extension's routes. They are defined with the same functions as Souk's own routes, so they get
+ * the same limits and protections.
+ */
 
 import type { Context } from 'hono'
 import { z } from 'zod'
@@ -29,7 +32,7 @@ const bodySizeBytesMax = 64 * 1024
 
 /**
  * Defines an extension's public routes. If a request has an Authorization header, Souk skips its own
- * authentication and leaves the header to the extension. It would otherwise count the header as a wrong API
+ * authentication and leaves the header to the extension. Souk would otherwise count the header as a wrong API
  * key.
  */
 const publicRoutes = createPageBuilder<AppRequest>(async (shop, context, handler) => {
@@ -153,8 +156,8 @@ export function cachedRoute(scope: Scope, path: string, render: Parameters<Souk[
     }
   }
   const page = sharedPage(path, { cost: costs.local, cacheControl: 'public, no-cache' }, (visit) => {
-    // The cast is safe: `SharedContext` is an `AppContext` whose type hides the data that the cache does not
-    // track, and `createShop` reads none of that data.
+    // The cast is safe. At run time, `visit.shop` is a full `AppContext`. Its type only hides the data that
+    // the response cache does not track, and `createShop` reads none of that data.
     const shop = visit.shop as AppContext
     const { params, query } = visit
     try {
@@ -212,7 +215,10 @@ function toRequest(shop: AppContext, context: Context, signal: AbortSignal): Par
 
 type HandledSpec = { method: 'get' | 'post'; path: string; permission?: Permission; isSensitive?: boolean }
 
-/** Returns a route that is not cached. With a `permission`, it is for staff. */
+/**
+ * Returns an uncached route for `souk.route` or `souk.adminRoute`. With a `permission` it is an admin page,
+ * and otherwise it is public.
+ */
 export function handledRoute(
   scope: Scope,
   { method, path, permission, isSensitive = false }: HandledSpec,

@@ -8,8 +8,8 @@ import type { Role } from '#node/extension.ts'
 import { InvariantError, StorageError } from '#util/errors.ts'
 
 /**
- * Identifies an extension while its code runs. It is created before the import, and gets the name, role and
- * file URL afterward.
+ * Identifies an extension while its code runs. The object is created before the extension's module is
+ * imported, so its fields are filled in only after the import.
  */
 export type Scope = { name: string; url: string; role?: Role | undefined }
 
@@ -34,9 +34,9 @@ export function runOutsideScope<Result>(work: () => Result): Result {
  */
 export function findCulprit(scopes: readonly Scope[], error: unknown): string | null {
   if (error instanceof InvariantError || error instanceof StorageError) return null
-  // Prefer the current scope. An event listener runs in the scope of whoever emits the event, so also check
-  // whether the top stack frame is in an extension's entry file. Other files don't count, because Souk may
-  // use the same packages.
+  // Blame the extension whose scope is current. Outside any scope, blame the extension whose entry file is in
+  // the top stack frame. That covers an extension's event listener, which runs in the scope of the code that
+  // emits the event. Only the entry file counts, because Souk may use the same packages as the extension.
   const top = (error instanceof Error && /^ +at .*file:\/\/.*/m.exec(error.stack ?? '')?.[0]) || ''
   const scope = current.getStore() ?? scopes.find(({ url }) => top.includes(`${url}:`))
   return scope?.name ?? null

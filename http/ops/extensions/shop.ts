@@ -41,12 +41,13 @@ import { createTokens } from './tokens.ts'
 const quarterHourMs = 900_000
 
 /**
- * A write from a public route counts as one more write against the rate limit for every this many characters.
+ * Large writes from a public route cost more: each this many characters count as one additional write against
+ * the rate limit.
  */
 const chargedLength = 1_024
 /**
- * An e-mail counts as this many writes against the rate limit, so that one IP address can't fill the mail
- * queue before its entries expire.
+ * An e-mail counts as this many writes against the rate limit. That keeps one IP address from queueing
+ * e-mails faster than they expire from the mail queue.
  */
 const chargedPerMail = 40
 /** Validates an id or handle from an extension, which may pass on unchecked request input of any type. */
@@ -63,7 +64,10 @@ const getToday = defineService(({ node, branding }) => {
   })
 })
 
-/** Freezes a record, which all requests share. Its only nested value is the list of products. */
+/**
+ * Freezes a record and its fields, because all requests share the same object. One level is enough: the only
+ * nested value is a list of product handles.
+ */
 function freeze<Value extends object>(value: Value): Value {
   if (Object.isFrozen(value)) return value
   for (const field of Object.values(value)) Object.freeze(field)
@@ -197,8 +201,9 @@ function admitWrite({ auth, clientIps, limiter }: AppContext, context: Context):
 }
 
 /**
- * Rejects a visitor's write that mentions a new image path in a field that is not an image field. Every node
- * tries to fetch each image that a record names, and a restore from a bucket fails if one is missing.
+ * Rejects a visitor's write if a field that is not an image field contains a new path of an uploaded image. A
+ * made-up path would do harm: every node tries to fetch each image that a record names, and a restore from a
+ * bucket fails if an image is missing.
  * @throws `invalid-request`
  */
 function refuseNewImages({ fields }: ExtensionRecords, value: Row, stored: Row = {}): void {
@@ -258,8 +263,9 @@ export function createWritableShop(shop: AppContext, scope: Scope, by?: 'staff' 
     async order(id) {
       const order = await runOutsideScope(() => findOrder(shop, id))
       if (order === null) return null
-      // Withhold the e-mail address once the customer's erasure has been requested, even if the order is
-      // still open. A record that the extension wrote with that address would never be erased.
+      // Withhold the e-mail address once the customer has requested the erasure of their data, even if the
+      // order is still open. The extension might store the address in a new record, which that erasure would
+      // miss.
       const email = order.erasure === undefined ? (order.contact?.email ?? null) : null
       return { ...toOrder(shop, name, order), email }
     },

@@ -116,8 +116,8 @@ export function createFieldDeclarers(
       return toDeclared(key, field)
     })
     const guard = new PartGuard(scope, `the condition of ${what}`)
-    // If the extension's condition throws or is skipped, ask for the fields anyway, so that no order lacks a
-    // required field.
+    // If the extension's condition throws, or is skipped for being too slow, treat it as true. The shopper is
+    // then asked for the fields, so that no order lacks a required field.
     const holds = (shared: SharedContext, ask: (shop: Shop, app: AppContext) => unknown): boolean =>
       guard.run(shared, (shop, app) => Boolean(requireSync('appliesTo', ask(shop, app)))) ?? true
     return { fields, holds }

@@ -21,13 +21,16 @@ import { functionSchema, permissionSchema, withDeadline } from './routes.ts'
 import { runInScope, type Scope } from './scope.ts'
 import { createShop, toLines, toOrder, toProduct } from './shop.ts'
 
-/** How long a page waits for a part. */
+/** How long a page waits for the HTML that an extension inserts into it (a "part"). */
 const partTimeoutMs = 500
-/** After this many timeouts in a row, pages leave a part out for `skippedForMs`. */
+/**
+ * After an extension's part has timed out this many times in a row, pages are rendered without it for
+ * `skippedForMs`.
+ */
 export const timeoutsMax = 3
 /** How long a slow part is skipped before one page tries it again. */
 export const skippedForMs = 30_000
-/** The longest time for which a page is cached if it was rendered without a failed part. */
+/** If an extension's part has failed or was skipped, the incomplete page is cached for at most this long. */
 export const degradedForMs = 5_000
 
 const part = functionSchema.optional()
@@ -54,7 +57,10 @@ type Breaker = { timeouts: number; retryAtMs: number }
 
 const getState = defineService(({ node }) => ({
   breakers: new Map<object, Breaker>(),
-  /** Makes the page that is being rendered expire soon. */
+  /**
+   * Makes the cached copy of the page that is being rendered expire within `degradedForMs`. The page then
+   * depends on this value, which changes at that interval.
+   */
   degrade: trackValue(() => Math.floor(node.clusterTime.calendarMs() / degradedForMs)),
 }))
 
@@ -73,8 +79,8 @@ export class PartGuard {
    * slow call can't be interrupted, but counts as a timeout.
    */
   run<Result>(shared: SharedContext, render: (shop: Shop, app: AppContext) => Result): Result | null {
-    // The cast is safe: `SharedContext` is an `AppContext` whose type hides the data that the cache does not
-    // track, and `createShop` reads none of that data.
+    // The cast is safe. At run time, `shared` is a full `AppContext`. Its type only hides the data that the
+    // response cache does not track, and `createShop` reads none of that data.
     const shop = shared as AppContext
     if (this.#admit(shop)) {
       const startedAtMs = performance.now()
@@ -91,7 +97,10 @@ export class PartGuard {
     return null
   }
 
-  /** Returns the HTML of a part of a private page, or nothing if it fails or takes too long. */
+  /**
+   * Renders a part of an uncached page. Returns its HTML, or '' if it fails, takes too long or is being
+   * skipped.
+   */
   async wait(
     shop: AppContext,
     render: (shop: Shop) => Content | Promise<Content>,

@@ -49,11 +49,17 @@ export type Budgets = { readonly [name in Budget]: Rates }
 export const fastRequestMs = 2
 
 /**
- * Returns the rate limits for `shoppers` behind one IP address (--shoppers-per-address). Of 1,000 shoppers,
- * 150 are assumed to open a page every ten seconds: 15 pages or searches a second at up to 10 ms, and 360
- * images at 0.3 ms. The 1,000 change carts 33 times a second, 30 log in and 10 mistype a code per minute, and
- * all order in one minute and again half an hour later. Only the `address` rates grow with `shoppers`, so the
- * other rates always protect the node.
+ * Returns the rate limits, given how many shoppers may share one IP address (--shoppers-per-address).
+ *
+ * The numbers assume this traffic from 1,000 shoppers:
+ * - 150 of them open a page every ten seconds. Per second, that is 15 pages or searches at up to 10 ms each,
+ *   and 360 images at 0.3 ms each.
+ * - Together they change carts 33 times per second.
+ * - Per minute, 30 log in, and 10 mistype a discount code.
+ * - All of them order within one minute, and again half an hour later.
+ *
+ * Only the `address` rates grow with `shoppers`. The other rates are fixed, so they protect the node with any
+ * setting.
  */
 export function computeBudgets(shoppers: number): Budgets {
   const scale = (factor: number, perSecond: number, burst: number): Rate => ({

@@ -26,7 +26,9 @@ const remote = { budget: 'shop', ms: 1 } as const
 export const costs = {
   /** Reads only this node's memory or disk. */
   local: { budget: 'shop', ms: 0.2 },
-  /** Calls the home server or a voter. */
+  /**
+   * Sends a request to another node: the one that is responsible for the shopper's cart, or a voting member.
+   */
   remote,
   /** Lists or searches products. */
   search: { budget: 'search', ms: 0.2 },
@@ -37,7 +39,8 @@ export const costs = {
   orderList: { budget: 'shop', ms: 10 },
   /**
    * Places an order. It has no `counts`, because the number of orders is limited separately, in a way that
-   * exempts retries. It has no `failureMs`, so that shoppers who miss out in a flash sale are not penalized.
+   * exempts retries. It has no `failureMs`, so that shoppers are not penalized for orders that fail because a
+   * product has just sold out.
    */
   order: { budget: 'shop', ms: 3 },
   cartChange: { ...remote, counts: 'cartChanges' },

@@ -13,7 +13,10 @@ export type IpLimits = {
   readonly orderNumbersPerHour: number
   /** Password reset requests. Each commits a log entry and may trigger an email to a third party. */
   readonly passwordLinksPerHour: number
-  /** Confirmed withdrawals. Each is stored, and needs no session. */
+  /**
+   * Submitted withdrawals from a purchase (the consumer's legal right to cancel). Each is stored, and needs
+   * no session.
+   */
   readonly withdrawalsPerHour: number
   /** Requests to join the mailing list. Each is stored, and may trigger an email to a third party. */
   readonly subscriptionsPerHour: number

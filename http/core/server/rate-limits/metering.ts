@@ -11,8 +11,8 @@ import type { Client } from './rate-limiter.ts'
 export type Handler = (context: Context) => Response | Promise<Response>
 
 /**
- * Charges the fixed cost of a request, and returns the client that was charged. A request with an API key is
- * never rejected.
+ * Charges the fixed cost of a request, and returns the client that was charged. A request with an API key or
+ * the admin token is never rejected.
  *
  * @throws `too-many-requests` if the client has used up one of the budgets.
  */

@@ -83,8 +83,9 @@ export class RateLimiter {
     } finally {
       const tookMs = Math.min(this.#nowMs() - beganMs, measuredMsMax)
       this.charge(budget, client, tookMs)
-      // A request faster than `fastRequestMs` refunds tokens, which offsets requests that the OS scheduler
-      // delayed.
+      // Charge the time beyond `fastRequestMs` to the limit for slow requests. For a faster request the
+      // amount is negative, so it is a refund. That makes up for requests that were slow only because the
+      // operating system paused the process.
       this.#buckets.get(budget)?.slowRequests?.charge(client.address, tookMs - fastRequestMs)
     }
   }

@@ -134,7 +134,10 @@ export class Assets {
     this.#basePath = basePath
   }
 
-  /** Reads and minifies the built-in files, which would otherwise block the event loop at the first page. */
+  /**
+   * Reads and minifies the built-in files ahead of time. Without this call, the first page request would do
+   * so, and block the event loop.
+   */
   load(): void {
     builtIn.getOrInsertComputed(this.#sources, readAssets)
   }
@@ -180,8 +183,8 @@ export class Assets {
     const [, stem = '', hash, extension = ''] = /^(.+)-([0-9a-f]{12})(\.\w+)$/.exec(fileName) ?? []
     const asset = this.#files.get(stem + extension)
     if (asset === undefined) return null
-    // Cache forever only if the URL's hash matches this file. In a rolling upgrade, it may be from another
-    // release.
+    // Let browsers cache the file forever only if the hash in the URL matches its content. During a rolling
+    // upgrade, the URL may come from a page that a node with another release has rendered.
     return { asset, cacheControl: asset.hash === hash ? cacheForever : 'no-cache' }
   }
 }

@@ -12,7 +12,7 @@ const unusedSelector = new RegExp(
     String.raw`\[(data-tooltip|aria-busy|aria-invalid=false|role=(switch|group|link))`,
     String.raw`\[type=(range|reset|time)|\[dir=rtl|^(audio|canvas)`,
     String.raw`\.(contrast|dropdown|modal-is|container-fluid)|dialog>article|^:host`,
-    // No supported browser needs these prefixes.
+    // Vendor-prefixed pseudo-elements that no supported browser needs.
     '::-(ms-|moz-(selection|focus-inner)|webkit-input-placeholder)',
   ].join('|'),
 )

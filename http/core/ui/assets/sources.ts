@@ -7,7 +7,10 @@ export type AssetSource = {
   readonly text?: string
 }
 
-/** Every result of `defineAsset`, to find a repeated name, or an asset that no feature lists. */
+/**
+ * Every asset that `defineAsset` has created. Startup uses the list to detect a repeated name, and a test
+ * uses it to find an asset that no feature lists.
+ */
 export const definedAssets: AssetSource[] = []
 
 /** Defines an asset for the `styles` or `scripts` of a view. List it in the feature's `assets`. */
@@ -18,8 +21,8 @@ export function defineAsset(name: string, ...files: AssetSource['files']): Asset
 }
 
 /**
- * Appends files to an asset that every page or every admin page loads. The files are appended in the order of
- * the feature list.
+ * Appends files to one of the bundles that every page, or every admin page, loads. If several features append
+ * files, they do so in the order of the feature list.
  */
 export function appendTo(
   name: 'shop.css' | 'shop.js' | 'admin.css' | 'admin.js',

@@ -3,16 +3,16 @@
  * page would replace its input. Browsers allow service workers only over HTTPS and on localhost.
  */
 /**
- * How long a failed request is retried. It matches how long a node retries when the shopper's home server
- * fails.
+ * How long a failed request is retried. It equals the time for which a node retries when the node that has
+ * the shopper's cart fails.
  */
 const retryWindowMs = 8000
 const firstPauseMs = 100
 const pauseMsMax = 1000
 const retryableStatuses = new Set([502, 503, 504])
 /**
- * The timeout of one fetch attempt, needed because a stalled server keeps its connections open. It exceeds
- * the time that placing an order takes, even if the shopper's home server crashes meanwhile.
+ * The timeout of one fetch attempt, needed because a stalled server keeps its connections open. It is long
+ * enough to place an order, even if the node that has the shopper's cart crashes meanwhile.
  */
 const attemptTimeoutMs = 15000
 /** After this time without a response, the worker checks whether the server is slow or gone. */
@@ -30,7 +30,7 @@ const probeCount = 5
 /** The paths of slow requests. They bypass the service worker, which the browser may stop in mid-request. */
 const longPaths = /^\/admin\/(export|orders\/export|bulk|import)/
 
-/** The part of a response that says why a form failed. */
+/** Matches the part of an HTML response that says why a form submission failed. */
 const reasonPattern = /<article class="problem.*?<\/article>|<div class="notice" role="alert">.*?<\/div>/s
 
 const htmlHeaders = { 'Content-Type': 'text/html; charset=utf-8' }
@@ -49,8 +49,8 @@ let probing = null
  */
 let prefetched = null
 /**
- * The URL of the last form that a page said it is submitting, and that page's client id. Pages send this
- * message because Firefox and Safari don't tell the worker which page a navigation comes from.
+ * The URL of the form that was last submitted, and the client id of its page. Pages send these in a message
+ * before they submit, because Firefox and Safari don't tell the worker which page a navigation comes from.
  * @type {{ url: string, clientId: string } | null}
  */
 let lastForm = null
@@ -96,8 +96,9 @@ async function handleFetch(event) {
   if (request.mode !== 'navigate') return (await fetchResource(event)) ?? Response.error()
   if (request.method === 'POST') return await submitForm(event)
   const response = await fetchWithRetry(event)
-  // Turn navigation preload back on after a 403, because a third-party script may have turned it off. Without
-  // preload, the admin can't recognize the request as a navigation, and rejects it (`isolation.ts`).
+  // After a 403, turn navigation preload back on, because a third-party script may have turned it off.
+  // Without preload, this worker fetches the page itself. The admin then can't recognize the request as a
+  // navigation, and rejects it with 403 (`isolation.ts`).
   if (response?.status === 403) await registration.navigationPreload?.enable()
   // Unregister this worker if the response lacks the Souk-Node header, which means that another application
   // now serves this origin.
@@ -118,8 +119,11 @@ async function lacksForm(response) {
 }
 
 /**
- * Returns the page that has submitted a form. A third-party script can't pose as an admin page here: wherever
- * such scripts share the admin's origin, the URL of an admin form contains a secret page token.
+ * Returns the page that has submitted a form, so that it can be sent the error message. It uses the request's
+ * client id, or else the id that a page announced for the same URL (`lastForm`).
+ *
+ * A third-party script can't announce an admin form's URL to get the admin's messages. If such scripts share
+ * the admin's origin, that URL contains a secret token.
  * @param {FetchEvent} event
  */
 async function findSender({ request, clientId }) {
@@ -129,8 +133,8 @@ async function findSender({ request, clientId }) {
 }
 
 /**
- * Submits a form. If the response is an error page that would discard the input, the browser stays on the
- * form's page, which gets a message with the error.
+ * Submits a form. If the response is an error page, showing it would discard the user's input. The browser
+ * then stays on the form's page, and the worker sends that page the error message.
  * @param {FetchEvent} event
  */
 async function submitForm(event) {
@@ -197,8 +201,9 @@ async function fetchWithRetry({ request, preloadResponse }) {
 }
 
 /**
- * Makes one attempt. A server that loses its power or network closes no connection, and the browser would
- * wait for minutes. So if the server is gone, the request is sent again, and the first response wins.
+ * Fetches a request, and sends it a second time if the server seems to be gone. The first response wins. This
+ * is needed because a server that loses its power or network closes no connection, so the browser would wait
+ * for minutes.
  * @param {Request} request
  * @param {Promise<Response | undefined> | undefined} preloaded
  */
@@ -223,7 +228,8 @@ async function fetchWithFailover(request, preloaded) {
 }
 
 /**
- * Resolves to true once a pending response is unlikely to arrive, or to false when it does.
+ * Resolves to true once the pending `response` is unlikely to ever arrive. Resolves to false if it arrives
+ * first.
  * @param {Promise<Response>} response
  */
 async function seemsLost(response) {
@@ -236,9 +242,9 @@ async function seemsLost(response) {
   if ((await whileWaiting(sleep(probeDelayMs))) === null) return false
   const nodes = await whileWaiting((probing ??= probeConnections().finally(() => (probing = null))))
   if (nodes === null) return false
-  // Treat the request as lost if any probe failed, or if no probe reached the node that responded last. One
-  // response from that node is not enough: after a network change it may respond on a new connection while
-  // the old ones are dead.
+  // Treat the request as lost if any probe failed, or if no probe reached `node`, which served the previous
+  // request. All probes must succeed, because after a network change the node may respond on a new connection
+  // while the old connections are dead.
   if (nodes.length < probeCount || !nodes.some((one) => one === node)) return true
   // All probes succeeded, but the request's own connection may still be dead. Give up after
   // `attemptTimeoutMs`, because a navigation preload has no timeout of its own.
@@ -255,8 +261,8 @@ function canOverlap({ method, url }) {
 }
 
 /**
- * Sends a request over each idle connection, and returns the nodes that respond. The timeout closes the dead
- * connections.
+ * Probes the browser's idle connections by sending `probeCount` parallel requests, and returns the names of
+ * the nodes that respond. Aborting a probe at the timeout also closes its dead connection.
  */
 async function probeConnections() {
   /** @type {RequestInit} */

@@ -24,7 +24,8 @@ function readPixels(attributes: Attributes, side: 'width' | 'height'): number | 
 }
 
 /**
- * Returns the attributes that load an image lazily, at the merchant's size. An uploaded image is responsive.
+ * Returns the attributes that load an image lazily, at the size that the merchant's HTML specifies. An image
+ * that was uploaded to the shop also gets a `srcset`.
  */
 export function toImageAttributes(src: string, attributes: Attributes): Attributes {
   const own = parseImageUrl(src)

@@ -52,8 +52,9 @@ function isHidden(attributes: Attributes): boolean {
 }
 
 /**
- * Visits the content that a browser would show, and closes every element that it opens. Returns false, and
- * stops, if the markup is nested deeper than `depthMax`.
+ * Parses `markup`, and calls `visitor` for the elements and text that a browser would show. Every `open` call
+ * is matched by a `close` call. Returns false, and stops early, if the markup is nested deeper than
+ * `depthMax`.
  */
 export function parseMarkup(markup: string, visitor: Visitor): boolean {
   const open: { readonly isVisited: boolean; readonly showsContent: boolean; readonly showsText: boolean }[] =

@@ -108,8 +108,8 @@ class Rewriter {
   readonly #ends: string[] = []
   #blockDepth = 0
   /**
-   * The line breaks since the last content of the current line. Null at the start of a block, where they are
-   * dropped.
+   * The number of line breaks that are pending since the last content was written. Null at the start of a
+   * block, where line breaks are dropped.
    */
   #lineBreaks: number | null = null
   /**

@@ -1,4 +1,4 @@
-/** Progressive enhancement for rich text: an editor in front of its textarea. */
+/** Progressive enhancement that adds a rich-text editor to each textarea with the class `rich`. */
 
 /** The tags that the editor keeps. None of them runs a script or embeds a page. */
 const allowedTags = new Set(
@@ -24,9 +24,11 @@ const selection = /** @type {Selection} */ (getSelection())
 const keptPrefix = 'data-kept-'
 
 /**
- * Returns HTML that is safe to put into the editor, and whether that lost no elements. Elements outside
- * `allowedTags` are replaced by their content. Unsupported attributes get `keptPrefix`, or are removed if
- * `keepsAttributes` is false. Parsing with DOMParser is safe: it runs no scripts and loads no resources.
+ * Returns HTML that is safe to put into the editor. `isLossless` is false if an element had to be removed.
+ *
+ * Elements outside `allowedTags` are replaced by their content. Unsupported attributes get `keptPrefix`, or
+ * are removed if `keepsAttributes` is false. Parsing with DOMParser is safe: it runs no scripts and loads no
+ * resources.
  * @param {string} html
  */
 function sanitize(html, keepsAttributes = true) {

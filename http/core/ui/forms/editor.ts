@@ -1,4 +1,7 @@
-/** The life cycle of an admin form that edits a setting or a record (Post/Redirect/Get). */
+/**
+ * Implements an admin form that edits a setting or a record: it shows, validates, saves and deletes,
+ * following the Post/Redirect/Get pattern.
+ */
 
 import { html } from 'hono/html'
 import type { Permission } from '#http/core/auth/roles.ts'
@@ -42,7 +45,7 @@ type Paths = {
   readonly donePath?: string
 }
 
-/** Who may see and send the form, and how large it may be. */
+/** The permissions to view and to submit the form, and its size limits. */
 type Access = Pick<RouteOptions, 'isSensitive'> & {
   readonly read: Permission
   readonly write: Permission
@@ -55,12 +58,15 @@ type Access = Pick<RouteOptions, 'isSensitive'> & {
  */
 type Loaded<Value = object> = { readonly value: Value; readonly revision?: number }
 type ValueIn<Stored extends Loaded | null> = NonNullable<Stored>['value']
-/** Inputs whose types fit the fields of the same names. */
+/** Inputs for the fields of `Value`. An input that is named like a field must produce that field's type. */
 type InputsFor<Value> = Inputs & { readonly [key in keyof Value]?: InputFor<Value[key]> }
 
 /** A request to a form. `stored` is null for a new record. */
 export type Edit<Stored> = AdminVisit & { readonly stored: Stored }
-/** A submitted form. `revision` is that of the value when the form was rendered, or 0 if there was none. */
+/**
+ * A submitted form. `revision` is the revision that the stored value had when the form was rendered, or 0 if
+ * it had none.
+ */
 type Submit<Stored> = Edit<Stored> & { readonly revision: number; readonly typed: FormValues }
 
 type Definition<Stored extends Loaded | null, Of extends Inputs, Result> = {
@@ -76,7 +82,7 @@ type Definition<Stored extends Loaded | null, Of extends Inputs, Result> = {
   readonly initial?: (visit: AdminVisit) => Loaded
   readonly inputs: (input: InputTypes, edit: Edit<Stored>) => Of
   /**
-   * Runs if all inputs are valid.
+   * Stores the parsed values. It is called only if all inputs are valid.
    * @throws `precondition-failed` for a stale revision, or an error with field errors
    */
   readonly save: (values: InputValues<Of>, submit: Submit<Stored>) => Promise<Result>
@@ -119,8 +125,8 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
   }
 
   /**
-   * Returns the routes that show and save the form. The form for a new record needs the write permission even
-   * to be shown, unless it is on the list page.
+   * Returns the routes that show and save the form. Viewing it needs the `read` permission, and saving needs
+   * `write`. The form for a new record needs `write` even for viewing, unless it is part of the list page.
    */
   routes({ read, write, limits = {}, isSensitive = false }: Access): Page[] {
     const { path, addPath, listPath } = this.#form.route
@@ -131,7 +137,8 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
   }
 
   /**
-   * Renders the stored values below `message`, by default the confirmation of a change.
+   * Renders the form with the stored values, and `message` above it. By default, the message confirms the
+   * change that was just saved, if any.
    * @throws `not-found`
    */
   readonly show = async (visit: AdminVisit, message?: Content): Promise<View> => {
@@ -178,7 +185,10 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
       return seeOther(visit.shop, this.#doneHref(visit, 'deleted'))
     })
 
-  /** Runs another action of the form's page. If it fails, renders the stored values below the reason. */
+  /**
+   * Runs an action of the form's page other than saving, such as deleting. If the action fails, it renders
+   * the error message above the form with the stored values.
+   */
   act(visit: AdminVisit, action: () => PageResult): Promise<View | Response> {
     return attempt(action, async (message, error) => {
       const edit = await this.#load(visit)
@@ -191,7 +201,9 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     })
   }
 
-  /** Renders the form with the stored values, or else with what was `typed`. */
+  /**
+   * Renders the form. It shows the submitted input `typed` if that is given, and otherwise the stored values.
+   */
   async render(edit: Edit<Stored>, { message, errors = {}, ...shown }: Shown): Promise<View> {
     const { layout } = this.#form
     const noun = t(this.#form.noun)
@@ -227,8 +239,8 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
       ? tHtml('<a>View their changes</a>, or save again to add yours as a new one.', { a })
       : tHtml('<a>View their changes</a>, or save again to overwrite them.', { a })
     const message = html`${t('Not saved.')} ${this.#describeConflict(edit)} ${advice}`
-    // Prefill fields from the path's parameters. If the record was deleted, the form for a new record is
-    // shown, and only the path still has the record's name.
+    // Prefill fields from the path's parameters. This matters if somebody has deleted the record: the form
+    // for a new record is shown then, and its id field would otherwise be empty.
     const typed = {
       ...edit.context.req.param(),
       ...submitted,

@@ -47,19 +47,19 @@ export type Field = {
   readonly inputMode?: 'decimal' | 'numeric' | 'email'
   readonly lengthMax?: number
   readonly isOptional?: boolean
-  /** The text after the label, instead of the form's text for optional fields. */
+  /** The text after the label. By default, an optional field gets `FormState.optional` there. */
   readonly marker?: string
   readonly hint?: string
   readonly placeholder?: string
   /** Values that the browser offers while the user types. */
   readonly suggestions?: readonly string[]
-  /** Renders a textarea. */
+  /** If set, the field is a textarea with this many rows. */
   readonly rows?: number
   /** Lets a script turn the textarea into an editor for HTML. */
   readonly isRich?: boolean
-  /** Renders a select. */
+  /** If set, the field is a select with these choices. */
   readonly choices?: readonly Choice<string, Content>[]
-  /** Renders a select with options that are rendered already. */
+  /** If set, the field is a select with these pre-rendered options. */
   readonly options?: Html
   /** The id of the error's element. The default is `NAME-error`. */
   readonly errorId?: string
@@ -121,7 +121,8 @@ function control(spec: Field, value: string, attributes: Html): Html {
       ${options}
     </select>`
   if (rows !== undefined) return html`<textarea rows="${rows}" ${attributes}>${`\n${value}`}</textarea>`
-  // Show an e-mail address in Unicode, because browsers submit an international domain in Punycode.
+  // Convert an e-mail address back to Unicode for display, because browsers submit an international domain in
+  // Punycode.
   const text = type === 'email' ? formatEmail(value) : value
   // Never echo a password.
   return html`<input type="${type}" value="${type === 'password' ? '' : text}" ${attributes} />`
@@ -251,7 +252,10 @@ export function disclosure(summary: string, content: Content, isOpen = false): H
   </details>`
 }
 
-/** Returns the rest of each name that starts with `prefix`, such as the values of a set of checked boxes. */
+/**
+ * Returns the submitted field names that start with `prefix`, without that prefix. For example, the checked
+ * boxes `pick.a` and `pick.b` give `['a', 'b']`.
+ */
 export function listChecked(typed: FormValues, prefix: string): string[] {
   return Object.keys(typed).flatMap((name) => (name.startsWith(prefix) ? name.slice(prefix.length) : []))
 }

@@ -3,8 +3,9 @@
 import { ascending } from '#util/lists.ts'
 
 /**
- * Returns an input's trimmed text, or exactly the `stored` text if the input is absent or untouched. Browsers
- * normalize the line breaks of a textarea, and strip those of a single-line input.
+ * Returns an input's trimmed text. If the input is absent or was not edited, it returns `stored` exactly. An
+ * input counts as not edited if only its line breaks differ, because browsers normalize those in a textarea,
+ * and strip them in a single-line input.
  */
 export function readText(given: string | undefined, stored: string): string {
   if (given === undefined || given === stored) return stored
@@ -14,7 +15,8 @@ export function readText(given: string | undefined, stored: string): string {
 }
 
 /**
- * Reorders items by the positions, from 1, that were typed for them. An item without a valid position stays.
+ * Reorders items by the 1-based positions that the user typed for them. An item without a valid position
+ * keeps its current one.
  */
 export function moveToPositions<Item>(
   items: readonly Item[],

@@ -73,7 +73,10 @@ export function buttonForm(action: string, label: string, style = '', content: C
   </form>`
 }
 
-/** Renders a button that reveals `warning` and the button that submits. */
+/**
+ * Renders an action with a confirmation step. A button with `labels[0]` reveals `warning` and the submit
+ * button, which has `labels[1]`.
+ */
 export function confirmButton(
   action: string,
   labels: [string, string],

@@ -37,12 +37,15 @@ export class Input<Value> {
     this.definition = definition
   }
 
-  /** Returns an input that may be left empty, and is then null. A group is empty if all of its parts are. */
+  /**
+   * Returns an input that may be left empty, and then has the value null. A group is empty if all of its
+   * parts are.
+   */
   optional(): Input<Value | null> {
     return this.default(null)
   }
 
-  /** Returns an input that may be left empty, and is then `fallback`. */
+  /** Returns an input that may be left empty, and then has the value `fallback`. */
   default<const Fallback>(fallback: Fallback): Input<Value | Fallback> {
     return this.#skipIf((typed, name) => isEmpty(this, typed, name), fallback, {})
   }
@@ -130,7 +133,8 @@ export function formatInputs(inputs: Inputs, values: object): FormValues {
 }
 
 /**
- * Returns the values of a submitted form, or the errors of all its invalid inputs. `undefined` is left out.
+ * Returns the parsed values of a submitted form, or the errors of all its invalid inputs. An input that
+ * parses to `undefined` is left out.
  */
 export function parseInputs<Of extends Inputs>(inputs: Of, typed: FormValues): InputValues<Of> | Invalid {
   const values: { [key: string]: unknown } = {}

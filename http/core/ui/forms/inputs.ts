@@ -93,7 +93,10 @@ function parseNumber(decimal: string, { digits, min, max }: Range): number | Inv
  */
 const numeric = { lengthMax: 20, inputMode: 'decimal' } as const
 
-/** Creates inputs that write numbers in the shop's locale, and money in its currency. */
+/**
+ * Creates the usual kinds of inputs. Numbers are shown and parsed in the shop's locale, and money in the
+ * shop's currency.
+ */
 export class InputTypes {
   readonly #format: AmountFormat
 
@@ -101,7 +104,10 @@ export class InputTypes {
     this.#format = format
   }
 
-  /** Trimmed text. With `choices`, it is a select whose value the caller checks. */
+  /**
+   * An input for trimmed text. With the option `choices` it is rendered as a select, but the caller must
+   * check that the value is one of the choices.
+   */
   text(label: string, options: InputOptions = {}): Input<string> {
     return control(label, options, String)
   }

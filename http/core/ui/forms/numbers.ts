@@ -31,9 +31,9 @@ function clean(typed: string): string {
 }
 
 /**
- * Converts a typed number to decimal text with a point and without grouping. The notation of any locale is
- * read, such as `49,90` or `1,299.50`, and `locale` decides only between the two readings of `1.299`. Returns
- * other text trimmed.
+ * Converts a typed number to decimal text with a point and without grouping. It accepts the notation of any
+ * locale, such as `49,90` or `1,299.50`. `locale` matters only for an ambiguous number such as `1.299`, which
+ * is 1299 in German. Text that is not a number is returned trimmed.
  */
 export function readDecimal(typed: string, locale: string): string {
   const text = clean(typed)
@@ -65,8 +65,11 @@ export function formatDecimal(decimal: string, locale: string): string {
 /**
  * Parses a typed amount of money to minor units. Returns an error message if it is invalid.
  *
- * Misreading `1.299` would be wrong by a factor of 1,000. So it is accepted only if the locale's reading also
- * fits the currency: as 1299 if the currency has fewer than three decimals, and otherwise as a decimal.
+ * An amount such as `1.299` is ambiguous, and misreading it would be wrong by a factor of 1,000. It is
+ * accepted in two cases:
+ * - As 1299, if the locale groups digits with that separator, and the currency has fewer than three decimals.
+ * - As a decimal, if the separator is the locale's decimal mark, and the currency has at least three
+ *   decimals.
  */
 export function readAmount(typed: string, locale: string, digits: number): number | string {
   const text = clean(typed.replace(/^\s*\p{Sc}|\p{Sc}\s*$/u, ''))

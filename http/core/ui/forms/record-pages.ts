@@ -1,4 +1,7 @@
-/** The admin pages of a kind of records: its list, and the form that adds, edits and deletes one. */
+/**
+ * Generates the admin pages for one kind of record, such as size guides: a list, and a form that adds, edits
+ * and deletes a record.
+ */
 
 import { html } from 'hono/html'
 import type { Permission } from '#http/core/auth/roles.ts'
@@ -17,11 +20,12 @@ import { doneNotice } from './form-page.ts'
 import type { InputFields, InputFor, Inputs } from './input.ts'
 import type { InputTypes } from './inputs.ts'
 
-/** The rows on a page of a list of records. */
+/** The number of rows on one page of a list of records. */
 export const listPageLength = 50
 
 /**
- * Returns the items on the page that `?page=` names, the index of its first, and the links to its neighbors.
+ * Paginates `items` by the query parameter `page`. Returns that page's items (`shown`), the index of its
+ * first item, and the links to the previous and next page.
  */
 export function paginate<Item>({ context }: AdminVisit, path: string, items: readonly Item[]) {
   const pages = Math.max(1, Math.ceil(items.length / listPageLength))
@@ -43,7 +47,10 @@ type Options<Value, Summary, Of extends Inputs> = {
   readonly noun: string
   /** The columns of the list, by their headings. The first links to the form. */
   readonly columns: () => readonly (readonly [heading: string, cell: (summary: Summary) => Html | string])[]
-  /** A field without an input keeps its stored value, or gets the default of its schema. */
+  /**
+   * Returns the form's inputs. A field without an input keeps its stored value, or gets the default of its
+   * schema.
+   */
   readonly inputs: (input: InputTypes, edit: Edit<{ readonly value: Value } | null>) => Of
   /** Arranges the rendered inputs. By default they are one section. */
   readonly layout?: (fields: InputFields<Of>) => Content

@@ -30,7 +30,7 @@ type Definition<Request extends Visit, Of extends Inputs> = {
   readonly inputs: (input: InputTypes, i18n: I18n, visit: Request) => Of
   /** The HTTP status if an input is invalid. The default is 400. */
   readonly invalidStatus?: number
-  /** Runs if all inputs are valid. */
+  /** The form's action. It is called only if all inputs are valid. */
   readonly run: (values: InputValues<Of>, visit: Request & { readonly typed: FormValues }) => PageResult
   /**
    * The errors of `run` that the shopper can correct, which are shown in the form. Any other error leads to
@@ -44,8 +44,8 @@ type Definition<Request extends Visit, Of extends Inputs> = {
 }
 
 /**
- * Returns the handlers of a storefront form. `submit` runs it, or shows it again with what was typed and what
- * is wrong.
+ * Returns the handlers of a storefront form. `show` renders the form. `submit` runs the form's action, or
+ * renders the form again with the submitted input and the errors.
  */
 export function shopperForm<Of extends Inputs, Request extends Visit = Visit>(form: Definition<Request, Of>) {
   const getInputs = (visit: Request): Of => form.inputs(createInputs(visit.shop), visit.shop.i18n, visit)

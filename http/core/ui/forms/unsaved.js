@@ -8,8 +8,9 @@
   // Login pages have no admin bar. They have nothing to save either, so `listForms` is empty there.
   const bar = /** @type {WithData<'unsavedPrompt'> | null} */ (document.querySelector('.admin-bar'))
   /**
-   * If the session was last checked longer ago than this, it is checked again before unsaved input is
-   * submitted. That protects the forms whose submission bypasses the service worker.
+   * If the session was last checked longer ago than this, a form with unsaved input is submitted only after a
+   * new check. An expired session would otherwise lose the input of a form whose submission bypasses the
+   * service worker.
    */
   const sessionCheckAgeMs = 60_000
   const sessionCheckTimeoutMs = 3_000
@@ -127,17 +128,17 @@
         cancel(event)
         return void submitIfLoggedIn(event)
       }
-      // Ask before the submission discards input in other forms. If this form was sent back as rejected,
-      // count only actual edits in the others: forms with the same URL may all be marked as rejected,
-      // although only one was.
+      // Ask before this submission discards unsaved input in other forms of the page. If the server had
+      // rejected this form, other forms that post to the same URL may be wrongly marked as rejected too. So
+      // in that case, only actual edits in the other forms count.
       const isLost = rejectedForms.has(form) ? isEdited : isUnsaved
       const losesOthers = listForms().some((other) => other !== form && isLost(other))
       if (losesOthers && !confirm(bar?.dataset.unsavedPrompt)) cancel(event)
     },
     true,
   )
-  // Note whether the submission leaves the page, so that `beforeunload` doesn't ask again. A passkey form
-  // does so despite `defaultPrevented`, because passkeys.js submits it later.
+  // Record whether the submission leaves the page, so that `beforeunload` doesn't ask a second time. A
+  // passkey form leaves the page even though its event is canceled, because passkeys.js submits it later.
   addEventListener('submit', (event) => {
     isLeaving = !opensTab(event) && (!event.defaultPrevented || event.target.dataset.passkey !== undefined)
   })

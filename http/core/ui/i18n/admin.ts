@@ -34,7 +34,7 @@ export function withAdminLanguage<Result>(language: AdminLanguage, work: () => R
   return languages.run(language, work)
 }
 
-/** Returns the language of the current request to the admin, and English for anything else. */
+/** Returns the language of the current admin request. Outside an admin request, it returns English. */
 export function getAdminLanguage(): AdminLanguage {
   return languages.getStore() ?? 'en'
 }
@@ -73,8 +73,9 @@ export function t(text: string, values?: { readonly [name: string]: string | num
 }
 
 /**
- * Like `t`, but values may be HTML, and the text may have `<strong>`, `<code>`, and the tags that `values`
- * has functions for.
+ * Like `t`, but returns HTML, and values may be HTML. The text may contain the tags `<strong>` and `<code>`.
+ * It may also contain any other tag for which `values` has a function of the same name, such as `{ a:
+ * linkTo(href) }`.
  */
 export function tHtml(
   text: string,
@@ -88,7 +89,7 @@ export function tHtml(
   return html`${parts.map(({ value }) => value)}`
 }
 
-/** Returns the tag of a link, for `tHtml`. */
+/** Returns a function that wraps content in a link to `href`. Pass it as a value to `tHtml`. */
 export function linkTo(href: string): Tag {
   return (content) => html`<a href="${href}">${content}</a>`
 }

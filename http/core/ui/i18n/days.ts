@@ -9,17 +9,20 @@ export function toDay(iso: string, timeZone: string): string {
   return Temporal.Instant.from(iso).toZonedDateTimeISO(timeZone).toPlainDate().toString()
 }
 
-/** Returns the last instant of a period that lasts until just before `endsAt`. */
+/** Returns the last instant of a period, given its exclusive end `endsAt`. */
 export function toLastInstant(endsAt: string): string {
   return new Date(Date.parse(endsAt) - 1).toISOString()
 }
 
-/** Returns the last day of a period that lasts until just before `endsAt`. */
+/** Returns the last day of a period, given its exclusive end `endsAt`. */
 export function toLastDay(endsAt: string, timeZone: string): string {
   return toDay(toLastInstant(endsAt), timeZone)
 }
 
-/** Returns the instant at which the day begins that is `daysLater` after `day`. */
+/**
+ * Returns the instant at which `day` begins in `timeZone`. With `daysLater`, that many days are added to
+ * `day` first.
+ */
 export function toStartOfDay(day: string, timeZone: string, daysLater = 0): string {
   const { epochMilliseconds } = Temporal.PlainDate.from(day)
     .add({ days: daysLater })
@@ -35,7 +38,10 @@ export function toLocalTimestamp(iso: string, timeZone: string): string {
   return Temporal.Instant.from(iso).toString({ timeZone, smallestUnit: 'millisecond' })
 }
 
-/** Returns a timestamp, or the start of a day, in the UTC format that the log stores. */
+/**
+ * Converts a timestamp to the UTC format in which the shop stores times. A day without a time is converted to
+ * its start in `timeZone`.
+ */
 function toStoredInstant(dayOrTime: string, timeZone: string): string {
   const ms = dayOrTime.includes('T')
     ? Date.parse(dayOrTime)

@@ -46,8 +46,8 @@ export class I18n {
   /** The IANA time zone of all dates. */
   readonly timeZone: string
   /**
-   * The language of the texts of pages, e-mails and documents: `locale`, or `en` if those texts fall back to
-   * English.
+   * The language in which pages, e-mails and documents are each written. It is `locale`, or `en` if neither
+   * Souk nor the merchant has translated that kind of text.
    */
   readonly languages: { readonly [kind in 'page' | 'mail' | 'document']: string }
   readonly #currencyDigits: () => number

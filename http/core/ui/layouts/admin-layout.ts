@@ -47,8 +47,8 @@ function menuFoot(shop: AppContext, staff: Staff | null, next: string): Html {
 }
 
 /**
- * Renders the hidden notices that unsaved.js shows. The login link has `rel="opener"`, because page-token.js
- * in the new tab passes a new token back to this page.
+ * Renders the hidden notices that unsaved.js shows. The login link has `rel="opener"`, so that the new tab
+ * can reach this page: after the login, page-token.js there passes the new session's page token back.
  */
 function unsavedParts(): Html {
   const a = (content: Html): Html => html`<a href="/admin" target="_blank" rel="opener">${content}</a>`

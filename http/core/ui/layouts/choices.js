@@ -1,6 +1,6 @@
 /*
- * Keeps form controls consistent with the page's content on a slow network. The newest GET request replaces
- * earlier ones (hx-sync), and writes run in order. When no request is pending, the controls are reset to what
+ * Keeps form controls consistent with the page's content on a slow network. A new GET request replaces the
+ * pending one (hx-sync), and writes run in order. When no request is pending, the controls are reset to what
  * the server last rendered.
  */
 
@@ -113,9 +113,9 @@ addEventListener('beforeunload', (event) => {
   for (const { request } of reads) request.abort()
 })
 
-// Reload the page after Back, because htmx's history restore would drop the elements that scripts added to
-// the body. htmx's own `history: 'reload'` option reloads too early, and keeps the scroll position of the
-// page that the visitor left.
+// Reload the page after Back, instead of letting htmx restore it, which would drop the elements that scripts
+// added to the body. htmx's option `history: 'reload'` is no alternative: it reloads too early, and so
+// retains the scroll position of the wrong page.
 document.addEventListener('htmx:before:history:restore', (event) => {
   event.preventDefault()
   setTimeout(() => location.reload())

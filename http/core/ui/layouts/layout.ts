@@ -19,7 +19,10 @@ export type View = ViewParts & {
   readonly cookies?: readonly string[]
   /** The canonical path. A page without one is marked `noindex`. */
   readonly canonical?: string
-  /** The merchant's title for search engines and browser tabs. It replaces the title and the shop's name. */
+  /**
+   * The merchant's title for search engines and browser tabs. It replaces the default, which is `title` plus
+   * the shop's name.
+   */
   readonly seoTitle?: string
   /** The meta description. If it is empty, that of the shop is used. */
   readonly description?: string
@@ -30,11 +33,16 @@ export type View = ViewParts & {
   readonly isProduct?: boolean
   /** The path of the link in the header's menu that the page belongs to. */
   readonly menuPath?: string
-  /** Leaves the menus and the search out, so that nothing leads away from the purchase. */
+  /**
+   * Whether this is a checkout page. Its layout omits the menus and the search, so that nothing leads away
+   * from the purchase.
+   */
   readonly isCheckout?: boolean
   /** The text in the search box. */
   readonly q?: string
-  /** The shopper's profile, if the page has read it. The header then needs no read of its own. */
+  /**
+   * The shopper's profile, if the page's handler has loaded it. The page header then does not load it again.
+   */
   readonly profile?: Profile
 }
 
@@ -61,8 +69,8 @@ function head(shop: SharedContext, view: View, layout: Layout): Html {
     (name) =>
       html`<link rel="preload" href="${assets.url({ name })}" as="font" type="font/woff2" crossorigin />`,
   )
-  // Link the styles before the fonts, because only the first request can reuse the page's open connection,
-  // and styles block rendering.
+  // Link the stylesheets before the fonts. Only the first request can reuse the page's open connection, and
+  // the stylesheets need it more, because they block rendering.
   return html`<head>
     <meta charset="utf-8" />
     <meta name="viewport" content="width=device-width, initial-scale=1" />
@@ -84,7 +92,7 @@ export type Layout = {
   readonly language: string
   /** The class of the root element. */
   readonly kind: 'storefront' | 'admin'
-  /** Null follows the visitor's device. */
+  /** The color scheme, or null to follow the visitor's device. */
   readonly colorScheme: 'light' | 'dark' | null
   /** The names of the font assets to preload. */
   readonly fonts: readonly string[]

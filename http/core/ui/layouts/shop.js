@@ -30,8 +30,8 @@ export function showProblem(text) {
   const page = parseHtml(text)
   /** @param {string} selector */
   const read = (selector) => page.querySelector(selector)?.textContent
-  // In the admin, prefix the message with the error page's heading. If the response is a re-rendered form
-  // instead of an error page, take the message from its alert.
+  // In the admin, prefix the message with the error page's heading. The admin may also respond with a
+  // re-rendered form instead of an error page. The message then comes from the form's alert.
   const parts = document.documentElement.matches('.admin')
     ? [read('.problem > h1'), read('.problem > p') ?? read('.notice[role=alert]')]
     : [read('.problem > p')]
@@ -95,8 +95,9 @@ document.addEventListener('htmx:config:request', ({ detail }) => {
   if (body?.has('key')) body.set('key', `${/** @type {string} */ (body.get('key'))}.${performance.now()}`)
 })
 
-// A page restored from the back/forward cache holds idempotency keys that may already be used. Renew them,
-// except in the checkout form, where resubmitting must not place a second order.
+// A page that is restored from the back/forward cache contains idempotency keys that may have been used
+// already. Renew them, so that the server doesn't ignore the next submission as a duplicate. The checkout
+// form keeps its key, because resubmitting it must not place a second order.
 addEventListener('pageshow', ({ persisted }) => {
   if (!persisted) return
   const keys = document.querySelectorAll('form:not([action="/checkout"]) input[name=key]')

@@ -27,7 +27,10 @@ export type Row = {
 export type Block =
   | { readonly kind: 'heading' | 'paragraph' | 'small'; readonly text: string }
   | ({ readonly kind: 'button' | 'link' } & Link)
-  /** `items` and `amounts` have their values on the right, and `facts` below the label. */
+  /**
+   * A table. In `items` and `amounts`, each value is to the right of its label. In `facts`, it is below the
+   * label.
+   */
   | { readonly kind: 'items' | 'amounts' | 'facts'; readonly rows: readonly Row[] }
   /**
    * A square PNG file, `size` CSS pixels wide. It is attached under its `name`, and the plain text leaves it
@@ -81,7 +84,10 @@ export function table(kind: 'items' | 'amounts' | 'facts', all: readonly Row[]):
   return rows.length === 0 ? [] : [{ kind, rows }]
 }
 
-/** An e-mail with the customer's address, if it is known. The merchant's e-mails have it as Reply-To. */
+/**
+ * An e-mail before it is addressed. `customer` is the customer's address, if it is known. An e-mail to the
+ * merchant uses that address as Reply-To.
+ */
 export type MailDraft = Content & {
   readonly customer: string | undefined
   readonly documents?: readonly MailDocument[]

@@ -35,8 +35,8 @@ export type Look = Pick<Branding, 'revision' | 'brand' | 'theme' | 'i18n'>
  */
 export class Branding {
   /**
-   * Returns a number that changes with the brand, the theme or the messages. Their getters call it, so that
-   * the response cache records the dependency.
+   * Returns a number that changes whenever the brand, the theme or the messages change. The getters `brand`,
+   * `theme` and `i18n` call it, which tells the response cache that the page being rendered depends on them.
    */
   readonly revision = trackValue(() => this.#revision)
   #revision = 0
@@ -108,8 +108,8 @@ export class Branding {
   }
 
   /**
-   * Returns the messages of a language, with the merchant's overrides. It skips overrides that are invalid in
-   * this release, which another release may have stored.
+   * Returns the messages of a language, with the merchant's overrides. An override that is invalid is
+   * skipped. Another release of Souk, with different messages, may have stored it.
    */
   getI18n({ locale, texts, timeZone }: Language): I18n {
     const key = JSON.stringify([locale, texts, timeZone])

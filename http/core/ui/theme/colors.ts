@@ -127,7 +127,10 @@ export type Adjustment = {
   readonly use: 'paper' | 'ink' | 'accent' | 'fill'
   readonly given: string
   readonly shown: string
-  /** The given color's contrast ratio to the background or, for the background, to black or white text. */
+  /**
+   * The contrast ratio of the given color to the background. If the given color is itself the background
+   * (`paper`), it is the ratio to black or white text.
+   */
   readonly contrast: number
 }
 

@@ -14,7 +14,10 @@ export type Font = {
   readonly headingWeight: number
   /** Enlarges the headings of a font with narrow letters. */
   readonly headingScale?: number
-  /** Whether it has one weight only, and so no bold for body text. */
+  /**
+   * Whether the font is only for headings. Such a font has a single weight, so it can't show bold words in
+   * body text.
+   */
   readonly isForHeadings?: boolean
   /** The font's files for Western European and for other Latin letters. A system font has none. */
   readonly files?: readonly [latin: AssetSource, extended: AssetSource]
@@ -86,7 +89,7 @@ export const fontAssets = [...builtInFonts.values()].flatMap(({ files = [] }) =>
 /** The fallback families and heading weight for fonts that the merchant has uploaded. */
 export const uploadedFont: Font = { fallback: sans, headingWeight: 600 }
 
-/** The characters of each file of a built-in font. */
+/** The CSS `unicode-range` of each of the two files of a built-in font. */
 export const unicodeRanges = [
   'U+0-FF,U+131,U+152-153,U+2BB-2BC,U+2C6,U+2DA,U+2DC,U+304,U+308,U+329,U+2000-206F,U+20AC,U+2122,' +
     'U+2191,U+2193,U+2212,U+2215,U+FEFF,U+FFFD',

@@ -6,7 +6,7 @@ import type { Theme } from '#node/shop/theme/schema/theme.ts'
 import { computePalette, computePalettes, darkPaper, formatPalette, isDark } from './colors.ts'
 import { builtInFonts, unicodeRanges, uploadedFont } from './fonts.ts'
 
-/** The radii of photos and cards, of fields, and of buttons. */
+/** The border radii for each corner style, in this order: photos and cards, fields, buttons. */
 const radii = {
   square: ['0px', '0px', '0px'],
   rounded: ['.75rem', '.5rem', '.5rem'],
@@ -47,7 +47,8 @@ export function getColorScheme({ paper, darkMode }: Theme): 'light' | 'dark' | n
 }
 
 /**
- * Returns the rules that apply a theme. They have no specificity, so `:root` in `theme.css` overrides them.
+ * Returns the CSS rules that apply a theme. They have no specificity, so the merchant's own stylesheet
+ * (`theme.css`) can override them with `:root`.
  */
 export function themeStyles(theme: Theme): string {
   const { headingFont, bodyFont } = theme
@@ -89,7 +90,10 @@ export function logoPreviewStyles(theme: Theme): string {
   return `${backgrounds}${theme.darkLogo === undefined ? plate : ''}`
 }
 
-/** Returns the favicon of a shop that has none: its initial on the color of its buttons. */
+/**
+ * Returns the SVG favicon for a shop that has not uploaded one: the first letter of the shop's name, on the
+ * color of its buttons.
+ */
 export function drawFavicon({ name }: ResolvedBrand, theme: Theme): string {
   const palette = computePalette(theme)
   const initial = escapeHtml(/[\p{L}\p{N}]\p{M}*/u.exec(name)?.[0].toUpperCase() ?? '')

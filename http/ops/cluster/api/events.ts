@@ -8,7 +8,10 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import type { ClusterEvent } from '#node/ops/monitoring/event.ts'
 import { clusterEventsResponse } from './schemas.ts'
 
-/** A date (midnight UTC) or a timestamp, normalized to the ISO format that the log stores. */
+/**
+ * A date (midnight UTC) or a timestamp, normalized to the ISO format in which cluster events store their
+ * time.
+ */
 const timestampSchema = z
   .union([z.iso.date(), z.iso.datetime({ offset: true })])
   .transform((text) => new Date(text).toISOString())
@@ -40,7 +43,8 @@ export const clusterEvents: Endpoint = anybody.get('/api/cluster/events', {
     const since =
       (isStream ? timestampSchema.safeParse(context.req.header('last-event-id')).data : undefined) ?? after
     const known = events.after(since)
-    // Without a cursor, return the newest events. With one, return the oldest events after it.
+    // Without `since`, return the newest `limit` events. With `since`, return the first `limit` events after
+    // that time.
     const items = since === undefined ? known.slice(-limit) : known.slice(0, limit)
     if (!isStream) return shop.responses.json({ items })
     const kind = isRestricted(shop, '/cluster') ? 'administrator' : 'visitor'

@@ -19,7 +19,7 @@ type Chart = {
   readonly alertFrom: number
 }
 
-/** Returns the rolling sum over the minute that ends at each value. */
+/** Replaces each value with the sum of the values in the preceding minute, including itself. */
 function perMinute(series: Series, intervalMs: number): Series {
   const count = minuteMs / intervalMs
   return series.map((value, end) => {

@@ -2,7 +2,7 @@
  * Refreshes the cluster status page on events. If the serving node fails, redirects to another node's page.
  */
 const refreshMs = 5000
-/** Coalesces a burst of events into one refresh. */
+/** How long a refresh is delayed, so that a burst of events causes only one refresh. */
 const coalesceMs = 300
 const reconnectDelayMs = 500
 /**
@@ -40,8 +40,8 @@ function listen() {
 }
 
 /**
- * Resolves to `url` if a node responds there. It probes with an image, the only cross-origin request that the
- * CSP allows.
+ * Resolves to `url` if a node responds there. It probes by loading an image, because the Content Security
+ * Policy allows no other cross-origin request.
  * @param {string} url
  * @returns {Promise<string>}
  */

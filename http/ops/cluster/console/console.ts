@@ -15,8 +15,8 @@ export const consoleScript = defineAsset('cluster.js', new URL('./cluster.js', i
 
 const eventsMax = 50
 /**
- * The console reports unreplicated carts only after this long, because a shorter delay is normal in a
- * restart.
+ * The console reports carts that wait for replication only after they have waited this long. A shorter wait
+ * is normal while a node restarts.
  */
 const backlogNoticeMs = 60_000
 const downKinds = new Set(['dead', 'silent', 'stopped'])
@@ -125,8 +125,8 @@ function renderActions(member: MemberStatus): Html[] {
   const actions: [boolean, string, string][] = [
     [alive && voter && !primary && !draining, 'primary', 'Make primary'],
     [alive && !draining, 'drain', 'Drain'],
-    // No Undrain button for a member that stopped taking shoppers because of a health problem: it resumes
-    // automatically.
+    // Offer "Undrain" only if an operator has drained the member. A member that drains because of a health
+    // problem, such as a full disk, resumes automatically.
     [draining && troubles.every(({ kind }) => kind === 'replicating'), 'take', 'Undrain'],
     [!alive && !replaceable, 'succeed', 'Replace'],
     [true, 'remove', 'Remove'],

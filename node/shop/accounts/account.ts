@@ -25,9 +25,9 @@ export type AccountRecord = z.infer<typeof accountRecordSchema>
 /**
  * The types of events about an account. An event's subject is the account's id.
  *
- * For `account.email-changed`, the event's subject version is the number of the change. For an event that
- * causes a link to be mailed, the subject version is the account's `sessionsSince`, so that revoking the
- * account's sessions later also invalidates the link.
+ * The event's `subjectVersion` depends on the type. For `account.email-changed`, it counts the account's
+ * changes of address. For an event that mails a link, it is the account's `sessionsSince` at that time.
+ * Revoking the account's sessions raises `sessionsSince`, and so invalidates the link.
  */
 export const accountEventTypes = [
   'account.created',

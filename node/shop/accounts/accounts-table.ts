@@ -36,8 +36,8 @@ type RevokedTokens = { readonly index: LogIndex; readonly tokens: readonly Revok
 const sessionsSince = `json_extract(json, '$.sessionsSince')`
 
 /**
- * Expired `revoked_tokens` rows deleted per token revocation command. Each command adds only one row, so
- * expired rows can't pile up.
+ * Most expired rows of `revoked_tokens` that one `tokens.revoke` command deletes. Each command adds only one
+ * row, so expired rows can't pile up.
  */
 const purgeBatchSize = 4
 

@@ -43,7 +43,7 @@ import { Revocations } from './revocations.ts'
 const pendingMergesMax = 1_000
 /**
  * Most attempts to merge a guest's cart into the account's cart after a login. With backoff they take about
- * ten minutes, after which the guest's cart stays unmerged.
+ * ten minutes, after which this node stops retrying.
  */
 const mergeAttemptsMax = 120
 /** Timeout of the linearizable read of a profile, after which a stale read is tried. */
@@ -114,7 +114,7 @@ export class UserService {
   }
 
   /**
-   * Creates a guest and assigns its home server.
+   * Creates a guest and assigns its home server (the node that serves its cart).
    * @throws `no-home`
    */
   async createGuest(): Promise<AuthenticatedUser> {
@@ -324,8 +324,9 @@ export class UserService {
   }
 
   /**
-   * Proposes a command that revokes an account's sessions. This node rejects those sessions by the time it
-   * responds; other nodes do once they have pulled the change.
+   * Proposes a command that revokes an account's sessions, and returns the account's new `sessionsSince`.
+   * This node rejects those sessions as soon as the promise resolves. Other nodes reject them once they have
+   * fetched the revocation from the replicated log.
    */
   async endSessions<Body extends { readonly user: UserId }>(
     command: CommandDefinition<never, Body, { sessionsSince: LogIndex }>,
@@ -418,8 +419,9 @@ export class UserService {
   }
 
   /**
-   * Returns whether session tokens issued by `cluster` are valid. They survive `souk recover`, but not a
-   * restore, which loses the revocations made after the backup.
+   * Returns whether session tokens issued under the cluster id `cluster` are valid. `souk recover` and `souk
+   * restore` both give the shop a new cluster id. Older tokens stay valid after a recovery. They are invalid
+   * after a restore, which loses the logouts made after the backup.
    */
   #acceptsTokensFrom(cluster: string): boolean {
     if (cluster === this.cluster()) return true

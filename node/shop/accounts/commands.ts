@@ -22,8 +22,9 @@ import { accountText, addressText, guestLinkText } from './digest.ts'
 const resetRequestsMax = 3
 const resetRequestWindowMs = 3_600_000
 /**
- * Most e-mail changes per account and sliding window. The limit is below `previousEmailsMax`, so each
- * previous address stays stored long enough to be notified of the change.
+ * Most e-mail changes per account and sliding window. Each change sends a notification to the previous
+ * address. The limit is below `previousEmailsMax`, so rapid further changes can't delete that address before
+ * it is notified.
  */
 const emailChangesMax = 3
 const emailChangeWindowMs = 86_400_000
@@ -181,9 +182,9 @@ export const revokeSessions = command('account.revoke-sessions', {
 })
 
 /**
- * Records the request for a password reset, or for the link that verifies the address, rate-limited per
- * account. The result is always null, so it reveals neither whether the account exists nor whether the limit
- * was hit.
+ * Records a request for a password reset link, or for a link that verifies the e-mail address. Requests
+ * beyond `resetRequestsMax` per account and hour are ignored. The result is always null, so it reveals
+ * neither whether the account exists nor whether the limit was hit.
  */
 export const recordPasswordReset = command('account.record-password-reset', {
   level: 1,
@@ -243,7 +244,10 @@ export function deleteAccount(tables: AccountRows, account: AccountRecord, index
   tables.accounts.delete(account.id, index)
 }
 
-/** Stores revoked tokens for all members to pull, and purges expired ones. */
+/**
+ * Stores revoked session tokens on the voters, from which every member fetches them. Also deletes a few
+ * expired ones.
+ */
 export const revokeTokens = command('tokens.revoke', {
   level: 1,
   body: z.object({ tokens: z.array(revokedTokenSchema).min(1).max(revokedTokensMax) }),

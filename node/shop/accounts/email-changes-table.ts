@@ -7,7 +7,7 @@ import { previousEmailsMax, type accountEventTypes } from './account.ts'
 /** Identifies a change of an e-mail address. `number` counts the account's changes, and is never reused. */
 export type EmailChangeId = { readonly account: UserId; readonly number: number }
 
-/** Table `email_changes`: the addresses that an account had before its newest changes. */
+/** Table `email_changes`: each account's most recent previous e-mail addresses. */
 export class EmailChangeTable {
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof accountEventTypes>

@@ -21,7 +21,10 @@ export class ErasureTable {
     this.#newest = new CachedMax(connection, 'SELECT max("index") AS max FROM erasures')
   }
 
-  /** Records an erasure permanently, so that a member learns of it after any downtime. */
+  /**
+   * Stores which guests and orders a log entry erased. The row is never deleted, so that a member still
+   * learns of the erasure however long it was offline.
+   */
   append({ index, guests, orders }: Erasure): void {
     const sql = 'INSERT INTO erasures ("index", guests, orders) VALUES (?, ?, ?)'
     this.#connection.run(sql, index, JSON.stringify(guests), JSON.stringify(orders))

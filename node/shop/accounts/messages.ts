@@ -16,8 +16,8 @@ const revocationsRpc = rpc('revocation-changes', {
     loggedOut: z.array(z.object({ index, user: userIdSchema })),
     erased: z.array(z.object({ index, user: userIdSchema })),
     /**
-     * Log entries that erased personal data, with the orders that staff selected for erasure. The guests that
-     * these entries erased are in the response's `erased` field.
+     * The log entries that erased personal data, each with the orders that staff selected for erasure. Guests
+     * erased by the same entries are listed in `erased` instead.
      */
     erasures: z.array(z.object({ index, orders: z.array(orderIdSchema) })),
     revoked: z.array(z.object({ index, tokens: z.array(revokedTokenSchema) })),
@@ -39,7 +39,7 @@ export const revocationChanges = changes({
 })
 
 /**
- * Adds to the member list message the log index through which the sender has session revocations, so that a
- * starting node knows how far it must catch up.
+ * Adds `revocationsIndex` to the member list message. The sender has all session revocations through that log
+ * index, which tells a starting node how far it must catch up.
  */
 export const revocationsMemberList = fields(memberListSchema, { revocationsIndex: index })

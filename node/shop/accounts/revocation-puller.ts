@@ -11,8 +11,8 @@ import { revocationsMemberList, revocationChanges } from './messages.ts'
  */
 const accountsPerPageMax = 500
 /**
- * Most linked guests that a page of revocations lists along with their erased account, newest first. Any
- * further guests are listed later, as the account's erasure job reaches them.
+ * Most linked guests that a page of revocations lists per erased account, newest first. Further guests appear
+ * in later pages, once the background job that erases the account's orders reaches them.
  */
 const guestsPerAccountMax = 50
 /** Most token revocation entries in one page of revocations. With up to 100 tokens each, that is 350 kB. */
@@ -29,7 +29,10 @@ type Eraser = {
   erase(user: UserId): Promise<void>
 }
 
-/** Pulls session revocations and erasures to every member, including non-voters, which store no accounts. */
+/**
+ * Makes this node fetch session revocations and erasures continuously, and apply them to its local database.
+ * Every member needs them, including non-voters, which store no accounts.
+ */
 export function followRevocations(context: AccountContext, eraser: Eraser): void {
   const { changes, clock, fields, members, readiness, stores } = context
   const puller = changes.follow(revocationChanges, {

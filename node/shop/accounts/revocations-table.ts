@@ -46,7 +46,10 @@ export class RevocationTable {
     this.#write(sql, user, index)
   }
 
-  /** Deletes the revocations of an erased user. The user's tombstone revokes all sessions from now on. */
+  /**
+   * Deletes an erased user's row in `sessions_since`. The row is no longer needed, because `has` rejects
+   * every session of a user in `erased_users`.
+   */
   erase(user: UserId): void {
     this.#write('DELETE FROM sessions_since WHERE user = ?', user)
   }

@@ -20,8 +20,9 @@ const purgeBatchDelayMs = 1_000
 const lifetimeMaxMs = 400 * 86_400_000
 
 /**
- * Spreads the revocation of single sessions by gossip and through the log. The number of revoked tokens is
- * not limited: each takes 100 bytes until it expires, and creating a session costs more than that.
+ * Spreads single logouts (revoked session tokens) to all nodes, by gossip and through the replicated log. The
+ * number of revoked tokens is not limited: each takes 100 bytes until it expires, and creating a session
+ * costs more than that.
  */
 export class Revocations {
   readonly #context: AccountContext
@@ -46,8 +47,8 @@ export class Revocations {
   /** Resolves once the revocation is durable on this node, then spreads it in the background. */
   async revoke(token: RevokedToken): Promise<void> {
     const { clock, clusterTime, homes, stores } = this.#context
-    // Use the stored cluster time: before a node has joined, `nowMs` is only its wall clock, which may be
-    // wrong.
+    // An expired token needs no revocation. Compare with the stored cluster time, because `nowMs` is only the
+    // wall clock, which may be wrong, until this node has joined the cluster.
     if (token.expiresAtMs <= clusterTime.persistedMs()) return
     await homes.commit.write(() => stores.local.revocations.revoke([token], { isInLog: false }))
     if (!clock.isStopped) this.#proposeBatch()

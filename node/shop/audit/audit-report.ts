@@ -11,7 +11,10 @@ import type { AuditEntry, AuditPage, AuditQuery } from './entry.ts'
 
 /** One step examines at most this many summaries (about 10 ms). */
 const rangesPerStep = 250
-/** If more entries than this are not yet in a range, the response reports that the index is being built. */
+/**
+ * If more entries than this are not yet summarized in `audit_ranges`, the response reports that the search
+ * index is still being built.
+ */
 const tailLengthMax = 10_000
 /**
  * A page ends at this size, so that it fits into one RPC response. A step of the search also yields after it

@@ -14,7 +14,7 @@ import { auditPageSchema, auditQuerySchema, type AuditPage, type AuditQuery } fr
 type AuditRows = { readonly audit: AuditTable }
 
 const pageQuery = query('audit-log', { level: 1, request: auditQuerySchema, response: auditPageSchema })
-/** Records an action that changes nothing else. */
+/** Adds an audit entry for an action that changes no shop data, such as an export. */
 const recordAction = command('audit.record', {
   level: 1,
   body: z.object({
@@ -22,8 +22,8 @@ const recordAction = command('audit.record', {
     subject: text().max(200),
     changes: z.array(fieldChangeSchema).max(10).optional(),
   }),
-  // Mark the command as housekeeping, so that it does not make a backup count as outdated. Otherwise
-  // recording that a backup was taken would itself make that backup outdated.
+  // Mark the command as housekeeping, so that it does not make the latest backup count as outdated. Taking a
+  // backup is itself audited with this command, so every backup would otherwise be outdated at once.
   isHousekeeping: () => true,
   apply: () => succeeded(null),
   audit:

@@ -4,8 +4,8 @@ import { LruMap } from '#util/lru.ts'
 import type { CartContext } from './carts-table.ts'
 
 /**
- * Most carts that a home server remembers as read from a quorum. An evicted cart needs another quorum read at
- * its next use.
+ * Most carts for which a home server remembers that it has read them from a quorum of replicas. A cart that
+ * is evicted from this cache needs another quorum read at its next use.
  */
 export const activeCartsMax = 20_000
 const retriesPerTickMax = 100

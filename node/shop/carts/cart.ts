@@ -44,7 +44,10 @@ export const cartViewSchema = z.object({
       unitPrice: z.number(),
       lineTotal: z.number(),
       forSale: z.boolean(),
-      /** The unit price that the shopper agreed to in a refused order, if it has changed since. */
+      /**
+       * Set if an order was refused because this line's price had changed: the old unit price, which the
+       * shopper had agreed to.
+       */
       previousPrice: z.number().optional(),
     }),
   ),

@@ -68,14 +68,14 @@ export class CartService {
    * when a new home server finds it.
    */
   readonly intentPending = new Emitter<[intent: OrderIntent]>()
-  /** Emitted when a member subscribes to a cart whose home server is this node. */
+  /** Emitted on a cart's home server when a member subscribes to the cart's updates. */
   readonly subscribed = new Emitter<[user: UserId, subscriber: MemberId]>()
   readonly #callView
   readonly #callChange
   readonly #merged: MergedNotices
   /**
-   * Pending order → the users whose carts hold its intent. Login copies a guest's intents to the account's
-   * cart.
+   * Maps each pending order to the users whose carts contain its intent (the snapshot taken at checkout).
+   * There can be several, because a login copies a guest's intents to the account's cart.
    */
   readonly #intentCarts = new Map<OrderId, Set<UserId>>()
 
@@ -196,8 +196,8 @@ export class CartService {
   }
 
   /**
-   * Returns the priced cart. Runs on the home server. `isShown` means that the shopper sees the result, which
-   * starts the expiry of the notice about items that a merge added.
+   * Returns the priced cart. Runs on the home server. `isShown` means that the shopper sees the result. The
+   * cart then stops listing `merged` items (those that a merge added) shortly afterwards.
    * @throws `no-home`
    */
   async viewAtHome(user: UserId, isShown = true): Promise<CartView> {
@@ -255,7 +255,8 @@ export class CartService {
     // Check that the variant is for sale only if the edit changed the cart, so that a retry of an applied
     // change never fails. Throwing rolls the edit back.
     if (raises && update !== null) checkForSale(edit.variant, stores.shop.variants.get(edit.variant))
-    // Report the cart as incomplete if a retried change is not reflected in it. The first attempt may have
+    // A retry of an applied change leaves the cart unchanged (`update` is null). If the cart then doesn't
+    // show the change's effect, report it as incomplete. For example, the first attempt of a removal may have
     // run on a home server that lacked some of the entries to remove.
     const wasComplete = this.isComplete(user) && (update !== null || hasEffect(document, edit))
     const committed = await transaction.commit()
@@ -356,9 +357,9 @@ export class CartService {
       // Tell the shopper about merged items, except during a new home server's first quorum read, in which
       // the whole cart arrives by merges.
       if (this.#activation.isActive(user)) this.#merged.add(user, merged)
-      // If the merge added items on a non-voter, mark the cart as incomplete, which triggers a check with the
-      // voters. The items may already have been ordered, and a non-voter knows only the sales made since it
-      // began storing the cart.
+      // If the merge added items and this node is not a voter, mark the cart as incomplete, so that the node
+      // asks the voters whether those items were already ordered. A non-voter does not apply the log, and
+      // knows only the sales made since it began storing the cart.
       if (merged.length > 0 && !this.sold.appliesLog()) this.#activation.markIncomplete(user)
     }
     this.changed.emit(user, () => this.#buildHomeView(user, false))
@@ -391,7 +392,10 @@ export class CartService {
     return prefetch(this.#context, users)
   }
 
-  /** Records that entries of the user's cart are sold, if this node stores it. Writes no cart. */
+  /**
+   * Records that orders have bought some entries of the user's cart, if this node stores the cart. The sales
+   * go into a separate table, and the cart's document is not written.
+   */
   recordSales(user: UserId, sales: readonly Sale[]): void {
     this.sold.record(user, sales)
     this.#unfinished.check(user)

@@ -20,7 +20,8 @@ const mergeTimeoutMs = 3_000
  */
 const lateIntervalMs = 2_000
 /**
- * Maximum guest carts queued to merge again after a post-login change. Others are found again in the table.
+ * Most guest carts that are queued to be merged again because they changed after the login. Carts that don't
+ * fit are found later by a scan of the table.
  */
 const lateGuestsMax = 10_000
 /** Unfinished carts examined per interval after the queue has overflowed. */
@@ -65,8 +66,8 @@ export class GuestMerger {
   #overflow: Generator<UserId, void> | null = null
   readonly #marks: MergeMarks
   /**
-   * Per account served here: the guests whose carts were unreachable at login, and when to stop waiting for
-   * each.
+   * For each account whose home server is this node: the guests whose carts were unreachable at login, and
+   * when to stop waiting for each.
    */
   readonly #awaited = new Map<UserId, Map<UserId, number>>()
 
@@ -140,8 +141,9 @@ export class GuestMerger {
   }
 
   /**
-   * Sends the local copy of a guest's cart to the account's home server, because the guest's home server may
-   * be behind. Returns whether the merge is replicated.
+   * Sends this node's replica of a guest's cart to the account's home server, to be merged there. The replica
+   * may have changes that the guest's own home server lacks. Returns whether enough replicas of the account's
+   * cart have the result.
    */
   async #pushReplica(guest: UserId, account: UserId, copy: Uint8Array): Promise<boolean> {
     const { home } = await this.#context.homes.find(account, { mustConfirm: true })
@@ -236,8 +238,8 @@ export class GuestMerger {
   }
 
   /**
-   * Queues a guest's cart to be merged again if the guest has logged in. It is called for carts whose current
-   * content is not yet marked as merged.
+   * Queues a guest's cart to be merged into the account's cart again, if the guest has logged in. The caller
+   * passes only carts whose current content is not yet marked as merged.
    */
   check({ user, document }: StoredCart): void {
     if (!isGuest(user) || document.forwardedTo === null || this.#late.has(user)) return
@@ -292,8 +294,9 @@ export class GuestMerger {
     const document = this.#carts.peek(guest) ?? cart.document
     const { hash } = cart
     const copy = document.encode()
-    // Don't mark a cart as merged while it holds order intents, because background scans skip marked carts.
-    // An intent may still have to be proposed to the primary, or have its contact data removed.
+    // Don't mark a cart as merged while it contains order intents (snapshots taken at checkout), because
+    // background scans skip marked carts. An intent may still have to be proposed to the primary, or have its
+    // contact data removed.
     const hasIntents = document.intents().length > 0
     lock.release()
     const isReplicated = await this.#attempt(() => this.#pushReplica(guest, account, copy))

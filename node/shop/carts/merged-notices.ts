@@ -5,8 +5,8 @@ import { LruMap } from '#util/lru.ts'
 
 const cartsMax = 10_000
 /**
- * How long the notice that a merge added items to a cart is repeated after it was first shown, in case that
- * response was lost.
+ * After a merge has added items to a cart, cart responses list them so that the shopper can be told. This is
+ * how long they stay listed after the first such response, in case that response was lost.
  */
 const shownForMs = 10_000
 

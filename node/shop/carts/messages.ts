@@ -23,7 +23,7 @@ export const cartsPerCopyMax = 400
 /** Most members that a message can list as holding a cart, which is more than any server set has. */
 const holdersMax = 32
 
-/** Most deltas in a stored row. It is more than the row's size limit allows in practice. */
+/** Most deltas in one stored cart row. In practice, a row reaches its size limit before it has this many. */
 const editsMax = 1_000
 
 const index = z.int().min(0)
@@ -58,8 +58,8 @@ const cartTransferSchema = z.object({
   /** Members known to have this content. The first is the member that created this item. */
   holders: z.array(memberIdSchema).max(holdersMax),
   /**
-   * The sender's sequence number for this edit. It is set only if the sender's heartbeat will later confirm
-   * that all replicas have the edit (see `CartWatermark`).
+   * The sender's sequence number for this edit. It is set only if the sender will later announce in its
+   * heartbeat that all replicas have the edit (see `CartWatermark`).
    */
   sequence: index.optional(),
 })
@@ -153,8 +153,8 @@ export type CopyReceipt = z.infer<typeof copyReceiptSchema>
  * Copies stored rows in bulk to a member that has no replica of them. It never changes an existing replica.
  * `results` are in the order of `carts`.
  *
- * The response has a `receipt` if other members may still lack some of the rows. The receiver then sends
- * those rows on itself, unless `carts-copied` confirms that there is no need.
+ * The response has a `receipt` if other members may still lack some of the rows. The receiver then forwards
+ * the rows to those members, unless the sender first reports with `carts-copied` that they have them.
  */
 export const cartCopyRpc = rpc('cart-copy', {
   request: z.object({ carts: z.array(cartCopySchema).max(cartsPerCopyMax), membersVersion: index }),
@@ -167,8 +167,9 @@ export const cartCopyRpc = rpc('cart-copy', {
 })
 
 /**
- * Tells the receiver of a `cart-copy` that all members of the carts' server sets (under `placement`) now have
- * the rows in these receipts, so that it need not send them on.
+ * Tells the receiver of a `cart-copy` that it need not forward the rows named in `receipts`, because every
+ * member of the carts' server sets now has them. `placement` is the version of the member list from which the
+ * sender computed those sets.
  */
 export const cartsCopiedRpc = rpc('carts-copied', {
   request: z.object({ receipts: z.array(copyReceiptSchema).max(cartsPerCopyMax), placement: index }),

@@ -25,8 +25,8 @@ export function cartHash(lines: readonly HashedLine[], currency: string): string
 }
 
 /**
- * Like `cartHash`, but ignores the prices. A changed price is refused with a different error than a changed
- * cart.
+ * Like `cartHash`, but ignores the prices. Checkout uses it to tell changed contents from changed prices,
+ * which it reports with different errors.
  */
 export function hashContents(lines: readonly Omit<HashedLine, 'unitPrice'>[]): string {
   return cartHash(
@@ -48,8 +48,8 @@ function sortByVariant<Line extends HashedLine>(lines: readonly Line[]): Line[] 
 
 /**
  * Returns the `hash` that clients see: `cartHash`, a dot, and the displayed unit prices in id order. The
- * prices let checkout distinguish a price change from a cart change. They are not trusted: they must match
- * the hash, and the state machine compares them with the catalog.
+ * prices let checkout distinguish a price change from a cart change. When a client sends them back, they are
+ * not trusted: they must match the hash, and the state machine compares them with the catalog.
  */
 export function encodeCartToken(lines: readonly HashedLine[], currency: string): string {
   const sorted = sortByVariant(lines)

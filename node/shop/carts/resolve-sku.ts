@@ -59,8 +59,9 @@ function findItem(scope: Scope, item: string, isRemoval: boolean): VariantId {
   if (line !== undefined) return line
   if (variants.get(asId) !== null) return asId
   if (!isRemoval) return findInCatalog(scope, sku)
-  // The cart shows no such line, but a pending order may have reserved it, so look the SKU up in the catalog.
-  // If that gives no unique variant, use the text as an id: removing a missing line must not fail.
+  // This is a removal, and the cart shows no such line. The line may be hidden because a pending order has
+  // reserved it, so look the SKU up in the catalog. If that gives no unique variant, use `item` as a variant
+  // id, because removing a missing line must not fail.
   const [only, other] = variants.findBySku(sku, 2)
   return only !== undefined && other === undefined ? only.id : asId
 }
@@ -109,14 +110,15 @@ export function resolveChange(
   const toEdit = (variant: VariantId): CartEdit =>
     toLineEdit({ variant, metadata: change.kind === 'add' ? change.metadata : undefined })
   const checkKey = (edit: CartEdit) => (toKey === null ? 'unused' : scope.document.checkKey(toKey(edit)))
-  // Check whether the idempotency key was used before, with the request's text taken as a line id. An edit's
-  // hash covers only its line's id, so this also recognizes a retry that refers to a line that no longer
-  // exists.
+  // Check whether the request's idempotency key was used before. For this check, take `name` literally as a
+  // line id. An edit's hash covers only its line's id, so this also recognizes a retry that refers to a line
+  // that no longer exists.
   const literal = toEdit(name as VariantId)
   if (checkKey(literal) !== 'unused') {
     const edits = listEarlierMeanings(scope, name as Sku).map(toEdit)
-    // This is a retry, so find the variant that the first attempt used. If none matches, return the literal
-    // edit, which the cart rejects as a reused idempotency key unless it is the original edit.
+    // The key was used before, so find the variant that `name` meant in the first attempt. If none matches,
+    // return the literal edit. The cart then rejects it for reusing an idempotency key, unless it is the
+    // first attempt's edit.
     return edits.find((edit) => checkKey(edit) === 'same-edit') ?? literal
   }
   if (change.kind === 'add') return toEdit(findInCatalog(scope, change.sku))

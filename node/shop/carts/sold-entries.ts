@@ -24,8 +24,8 @@ import type { CartStore } from './store.ts'
  */
 const timeoutMaxMs = 500
 /**
- * Most sales per cart that are cached in memory. A cart normally needs only one, because each edit stores the
- * earlier sales in the document.
+ * Most sales per cart that are cached in memory. A cart normally needs only one, because each edit of the
+ * cart writes the earlier sales into its document.
  */
 const recentSalesMax = 10
 
@@ -57,7 +57,10 @@ export class SoldEntries {
   readonly #store: CartStore
   /** Sales that this node learned from another node, and that its own tables may not have yet. */
   readonly #recent = new LruMap<UserId, readonly Sale[]>(activeCartsMax)
-  /** Per loaded document, the entries that were found unsold. Any sale or applied log entry resets it. */
+  /**
+   * Caches, for each loaded document, the entries that were found unsold. Any sale or applied log entry
+   * clears the cache.
+   */
   #unsold = new WeakMap<CartDocument, ReadonlySet<Tag>>()
   #invalidations = 0
   /**
@@ -123,7 +126,8 @@ export class SoldEntries {
    */
   record(user: UserId, sales: readonly Sale[]): void {
     if (sales.length === 0) return
-    // The entries may also be in another user's cart, because a login copies them.
+    // Clear the cache of unsold entries for all carts, not just this user's. A login copies a guest's
+    // entries, so they may also be in another user's cart.
     this.#unsold = new WeakMap()
     if (this.#store.get(user) === null) return
     const { homes, stores } = this.#context
@@ -134,7 +138,10 @@ export class SoldEntries {
     if (!this.appliesLog()) void homes.commit.writeLater(() => stores.local.sales.put(user, sales))
   }
 
-  /** Resolves when the recorded sales are durable on a non-voter. A voter gets them back from the log. */
+  /**
+   * On a non-voter, resolves once the sales passed to `record` are on disk. On a voter it resolves at once,
+   * because the replicated log already has the sales.
+   */
   async flush(): Promise<void> {
     if (!this.appliesLog()) await this.#context.homes.commit.write(() => undefined)
   }

@@ -16,17 +16,21 @@ const recentHashesMax = 8
  */
 const editsSizeBytesMax = 4_096
 
-/** Returns whether an intent has any of the details that the shopper entered. */
+/**
+ * Returns whether an order intent (the snapshot taken at checkout) contains details that the shopper entered,
+ * such as an address or line metadata.
+ */
 export function hasPersonalData(intent: OrderIntent): boolean {
   return intent.lineMetadata !== undefined || orderDetailFields.some((field) => intent[field] !== undefined)
 }
 
 /**
  * Returns whether a cart needs background work: it is a guest's cart that must be merged into an account's,
- * has a pending order, or has personal data to remove after an order.
+ * has a pending order, or has personal data to remove after an order. The result is stored as the cart's
+ * `isUnfinished` flag.
  *
- * A merged guest's cart keeps this flag permanently. Replicas append later edits without loading the cart, so
- * they could not set the flag again.
+ * A guest's cart keeps the flag even after the merge, because a later edit must be merged too. Replicas
+ * append such edits without loading the cart, so they could not set the flag again.
  */
 export function needsMoreWork(document: CartDocument): boolean {
   return (

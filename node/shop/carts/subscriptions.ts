@@ -38,7 +38,10 @@ export class CartSubscriptions {
   readonly #carts: CartService
   /** Carts that have a listener on this node. */
   readonly #subscriptions = new Map<UserId, Subscription>()
-  /** Cart served here → subscribed member → expiry of its subscription. */
+  /**
+   * The other nodes that subscribe to carts whose home server is this node. Maps the cart's user to each
+   * subscribed member and the time at which its subscription expires.
+   */
   readonly #subscribers = new Map<UserId, Map<MemberId, number>>()
 
   constructor(context: CartContext, carts: CartService) {

@@ -19,7 +19,10 @@ const pendingIntervals = 2
 export class UnfinishedCarts {
   readonly #context: CartContext
   readonly #store: CartStore
-  /** User whose cart has a pending order intent → monotonic time at which this node first saw one there. */
+  /**
+   * For each user whose cart has a pending order: the monotonic time at which this node first saw a pending
+   * order in that cart.
+   */
   readonly #pendingSinceMs = new Map<UserId, number>()
   #hasScanned = false
   /** Emitted for an unfinished cart that this node is responsible for. */

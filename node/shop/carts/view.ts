@@ -12,8 +12,9 @@ const noContents: CartContents = { lines: [], ordering: [] }
 const noPrices: ReadonlyMap<VariantId, number> = new Map()
 
 /**
- * Returns the prices that the shopper agreed to in the latest order that was refused for a price or
- * availability change, unless an order has been placed since.
+ * Returns the unit prices that the shopper agreed to in the latest order that was refused because a price or
+ * availability had changed. Returns an empty map if there is no such order, or if another order has been
+ * placed since.
  */
 function findRefusedPrices(document: CartDocument): ReadonlyMap<VariantId, number> {
   const candidates = document.intents().flatMap((intent) => {

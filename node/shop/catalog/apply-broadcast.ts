@@ -17,8 +17,8 @@ import type { CatalogRows } from './rows.ts'
 export type VersionAction = 'apply' | 'stale' | 'gap' | 'agrees' | 'diverged'
 
 /**
- * Compares a received version with the local catalog and returns the action to take. `feed` is how this node
- * gets versions.
+ * Compares a received version with the local catalog and returns the action to take. `feed` says whether this
+ * node gets its catalog versions from the replicated log or from broadcasts.
  */
 export function classifyVersion(input: {
   readonly own: CatalogState

@@ -67,8 +67,8 @@ type Batch = {
   readonly version: CatalogVersion
   readonly atMs: number
   /**
-   * The time that decides whether sales have ended and how old past prices are. It is the calendar time
-   * without any forward jump of the clock that an operator has yet to confirm.
+   * The current time, for deciding whether sales have ended and how old past prices are. If the clock has
+   * jumped forward, this time excludes the jump until an operator confirms it.
    */
   readonly trustedMs: number
   readonly updatedAt: string

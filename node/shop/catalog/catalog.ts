@@ -28,8 +28,8 @@ const behindWaitMs = 1_500
 /** Maximum requests that may wait for a catalog version at once, because each holds a connection. */
 const behindWaitersMax = 1_000
 /**
- * A request for a catalog version more than this far beyond the highest known one is rejected as not from
- * this cluster.
+ * A request may ask for a catalog version that this node does not have yet. If that version is more than this
+ * far beyond the highest known one, it can't be from this cluster, and the request is rejected.
  */
 const versionsAheadMax = 10_000
 /**

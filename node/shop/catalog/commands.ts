@@ -33,7 +33,7 @@ function encodeRuns(outcomes: readonly ProductOutcome[]): Run[] {
 export const catalogOptionsShape = {
   copiesImages: z.literal(true).optional(),
   by: text().max(100),
-  /** The node that received the request, for the history. */
+  /** The node that received the request. It is shown in the catalog's change history. */
   node: nodeNameSchema.optional(),
 }
 

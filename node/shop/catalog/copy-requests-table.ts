@@ -5,8 +5,8 @@ import type { Handle } from '#util/ids.ts'
 export type CopyRequest = { readonly id: number; readonly atMs: number; readonly handles: readonly Handle[] }
 
 /**
- * The `image_copy_requests` table, a queue that the remote images module drains. A batch adds only one row to
- * it.
+ * The `image_copy_requests` table: a queue of products whose remote images are to be copied into the cluster.
+ * Each import batch adds one row, and the remote images module works through the rows.
  */
 export class CopyRequestTable {
   readonly #connection: Connection
@@ -26,7 +26,7 @@ export class CopyRequestTable {
     return row === undefined ? null : { ...row, handles: JSON.parse(row.handles) as Handle[] }
   }
 
-  /** Returns the cluster time of the newest request, or 0 if there is none. */
+  /** Returns the cluster time of the newest queued request to copy images, or 0 if there is none. */
   newestAtMs(): number {
     return this.#connection.numbers('SELECT at_ms FROM image_copy_requests ORDER BY id DESC LIMIT 1')[0] ?? 0
   }

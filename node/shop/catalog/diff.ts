@@ -29,8 +29,8 @@ function formatValue(value: Money | Measurement | string | number | boolean | nu
 }
 
 /**
- * Yields a change for each key, with a field such as `metadata[erp_id]`. No key has brackets, so that is
- * unambiguous.
+ * Yields a change for each metadata key whose value differs, with a field name such as `metadata[erp_id]`.
+ * Keys can't contain brackets, so the name is unambiguous.
  */
 function* metadataChanges(
   prefix: string,

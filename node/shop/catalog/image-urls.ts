@@ -145,9 +145,9 @@ export function applyImageCopies(
   const known = new Map([...remembered, ...added])
   const findCopy = createLookup(known)
   const findRemembered = createLookup(new Map(remembered))
-  // Drop a remote URL if the product already has the copy of that image. An API client may add a URL whenever
-  // it is missing from the product, without knowing that we replaced the URL with its copy. The image would
-  // then appear twice.
+  // Drop an image's remote URL if the product already lists the local copy of that image. Example: an API
+  // client adds a URL, and we replace it with the copy's URL. The client then finds its URL missing and adds
+  // it again, so the image would appear twice.
   const present = new Set<string | undefined>(before.images.map(({ src }) => src))
   const images = before.images.filter(({ src }) => !present.has(findRemembered(src)))
   const fields = {

@@ -26,12 +26,12 @@ export const catalogModule = defineModule({
   topics: [catalogTopic],
   commands: [writeCatalog],
   tables: {
-    // The scrubber compares only these columns. A non-voter numbers its rows and computes their sort keys
-    // itself, so the other columns may differ from the voters'.
+    // The scrubber, which detects damaged rows by comparing nodes, compares only these columns. A non-voter
+    // numbers its rows and computes their sort keys itself, so the other columns may differ from the voters'.
     products: { scope: 'every-node', catalog: 'source', scrub: ['handle', 'json'] },
     variants: { scope: 'every-node', catalog: 'derived' },
-    // The scrubber skips this table. It only holds labels that no command reads, so a damaged row is no
-    // reason to halt a node.
+    // The scrubber (the background check for damaged rows) skips this table. It only holds labels that no
+    // command reads, so a damaged row is no reason to halt a node.
     former_variants: { scope: 'every-node', catalog: 'derived', scrub: false },
     catalog_history: 'voters',
     image_copy_requests: 'voters',
@@ -107,8 +107,8 @@ export const catalogModule = defineModule({
     catalog_pulls_total: 'Times that this node pulled missing catalog versions.',
     catalog_divergences_total: 'Catalog digest mismatches.',
   },
-  // When a product's handle changes, keep the id by which records refer to the product. That way a renamed
-  // product stays in its collections.
+  // When a product's handle changes, move the product's internal id to the new handle. Stored lists such as
+  // collections refer to products by that id, so a renamed product stays in them.
   observe: ({ records }, command) =>
     observeProductRenames(command, (from, to, index) => keepProductId(records, from, to, index)),
   create: (core, { currency }) => {

@@ -28,8 +28,8 @@ export const descriptionLengthMax = 100_000
  */
 export const productMetadataSizeBytesMax = 512 * 1024
 /**
- * Maximum image copies that are stored with one product. The limit is higher than the number of images that
- * fit in a product.
+ * Most entries in a product's `imageCopies`, the list of its remote images that were copied into the cluster.
+ * The limit is higher than the number of images that fit in a product.
  */
 export const imageCopiesMax = 5_000
 
@@ -86,8 +86,9 @@ const storedVariantSchema = variantSchema
 const storedProductSchema = productFieldsSchema.partial({ seoTitle: true, seoDescription: true }).extend({
   variants: z.array(storedVariantSchema).min(1).max(variantsMax),
   /**
-   * The remote images of this product that were copied into the cluster. Every later change has its remote
-   * URLs replaced by these copies, so importing the same file again does not bring the remote URLs back.
+   * The remote images of this product that were copied into the cluster. If a later change contains one of
+   * those remote URLs, the URL is replaced by that of the copy. So importing the same file again does not
+   * bring the remote URLs back.
    */
   imageCopies: z.array(imageCopySchema).max(imageCopiesMax).optional(),
   handle: handleSchema,
@@ -187,15 +188,16 @@ export const catalogHistoryEntrySchema = z.object({
   change: z.enum(['created', 'updated', 'deleted']),
   fields: z.array(fieldChangeSchema).max(fieldChangesMax),
 })
-/** A history entry: one change to one product. */
+/** An entry of the catalog's change history: one change to one product. */
 export type CatalogHistoryEntry = z.infer<typeof catalogHistoryEntrySchema>
 
 /** The author of the history entries that replace the URL of a remote image with that of its copy. */
 export const imageCopyAuthor = 'image copy'
 
 /**
- * Returns whether a history entry only replaces remote images with their copies. An administrator may have
- * the same name as `imageCopyAuthor`, but an administrator's changes name a node.
+ * Returns whether an entry of the change history only replaces remote images with their copies. An
+ * administrator could be named like `imageCopyAuthor`, so `node` is checked too: it is always set for an
+ * administrator's change.
  */
 export function isImageCopy({ by, node }: CatalogHistoryEntry): boolean {
   return by === imageCopyAuthor && node === null

@@ -18,7 +18,7 @@ const textsPageSize = 10
 export const needsNoShipping = `instr(json, '"requiresShipping":false') > 0`
 
 /**
- * The columns of a product's row that a change rewrites, and its handle. `title` is the column `title_key`.
+ * The columns of a product's row that an update rewrites, plus its handle. `title` is the column `title_key`.
  */
 export type ProductRow = Pick<Product, 'category' | 'vendor' | 'status'> &
   Readonly<Record<'handle' | 'title' | 'tags' | 'json', string>> & { readonly price: number }

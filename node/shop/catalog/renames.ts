@@ -3,8 +3,8 @@ import type { LogIndex } from '#util/ids.ts'
 import type { CatalogChangeResult } from './product.ts'
 
 /**
- * Helps a module follow products to their new handles: return the result from the module's `observe` hook. If
- * the command succeeds, `onRename` is called for each changed handle, within the same log entry.
+ * Lets a module react when a product's handle changes. Call it in the module's `observe` hook and return its
+ * result. If the command succeeds, `onRename` is called for each changed handle, within the same log entry.
  */
 export function observeProductRenames(
   { body }: Command,

@@ -58,7 +58,8 @@ const smallCatalogVersionsMax = 10
 export const fullSnapshotWaitMsMax = 60_000
 
 /**
- * Keeps the local catalog up to date: voters and learners from the log, other members by broadcast and pull.
+ * Keeps the local catalog up to date. Voters and learners get catalog versions from the replicated log. Other
+ * members get them from the primary's broadcasts, and fetch (pull) missed versions from a peer.
  */
 export class CatalogReplicator {
   readonly #options: Core<CatalogRows>
@@ -138,8 +139,8 @@ export class CatalogReplicator {
         this.#options.metrics.add('catalog_broadcasts_total')
         for (const record of this.#options.shop.versions.after<CatalogVersionRecord>(version - 1, 1) ?? [])
           this.#options.rpc.publish(catalogTopic, record)
-        // A newly connected member may miss the broadcast, so also announce the version number, which makes
-        // it pull.
+        // A newly connected member may miss the broadcast, so also announce the version number. The member
+        // then fetches the version itself.
         this.#options.announcer.announceSoon()
       }
     }
@@ -155,8 +156,8 @@ export class CatalogReplicator {
   }
 
   /**
-   * Handles a broadcast catalog version. Returns `reject` only for removed senders, as gossipsub penalizes
-   * it.
+   * Handles a broadcast catalog version. Returns `reject` only if the sender was removed from the cluster,
+   * because gossipsub penalizes the sender of a rejected message.
    */
   #onBroadcast(record: CatalogVersionRecord, from: MemberId): GossipVerdict {
     const { members } = this.#options
@@ -205,10 +206,10 @@ export class CatalogReplicator {
   /**
    * Stores the next catalog version, and returns whether that succeeded.
    *
-   * If a broadcast version does not match the local catalog's digest, it is dropped and pulled later. If the
-   * pulled version does not match either, the local catalog is considered damaged and is replaced. The
-   * scrubber would not find this damage on its own, because it can't compare a catalog that is stuck at an
-   * older version than the voters'.
+   * If a broadcast version does not match the local catalog's digest, it is dropped and later fetched from a
+   * peer. If the fetched version does not match either, the local catalog is considered damaged and is
+   * replaced. The scrubber (the background check for damaged data) would miss this damage, because it can't
+   * compare a catalog that is stuck at an older version than the voters'.
    */
   #apply(record: CatalogVersionRecord, via: 'broadcast' | 'pull'): boolean {
     const { shop, logger, metrics, scrubber, fatal } = this.#options

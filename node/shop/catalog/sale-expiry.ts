@@ -24,8 +24,9 @@ export function endDueSales(context: Core<CatalogRows>): void {
       const due = shop.products.listDueSales(formatInstant(getTrustedMs(clusterTime)), batchLimits)
       if (due.length === 0) return
       const changes = due.map((handle) => ({ op: 'merge', handle, fields: {}, ifMatch: '*' }) as const)
-      // Leave this node's name out of the command, so that the command is identical on every primary. If it
-      // crashes the process, `CrashGuard` can then recognize it on the next primary and refuse it.
+      // Leave this node's name out of the command, so that every primary proposes an identical command. If
+      // the command crashes this process, `CrashGuard` can then recognize and refuse it when the next primary
+      // proposes it.
       const { outcomes } = await log.submit(writeCatalog, { changes, by: author })
       if (!outcomes.some(({ outcome }) => outcome === 'updated')) return
     }

@@ -69,8 +69,9 @@ function startSale(variant: Variant, before: Variant | undefined, nowMs: number)
 }
 
 /**
- * Ends the variant's sale if its end date has passed, by restoring the regular price. If the price is no
- * longer reduced, removes the leftover end date, or rejects the change if it sets a new end date.
+ * Ends the variant's sale if its end date has passed, by restoring the regular price. An end date makes no
+ * sense on a variant whose price is not reduced. Such a date is removed if it is left over from an earlier
+ * sale or has passed, and is rejected otherwise.
  */
 function settleSale(variant: Variant, before: Variant | undefined, nowMs: number): Variant | Rejection {
   const { saleEndsAt } = variant

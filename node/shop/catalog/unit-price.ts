@@ -54,7 +54,7 @@ function toSize(value: number, unit: Unit): bigint {
   return BigInt(Math.round(value * 1_000)) * units[unit][1]
 }
 
-/** The fields of a measurement. A schema made of them needs `checkMeasurement`. */
+/** The fields of a measurement. A schema built from them must also be refined with `checkMeasurement`. */
 export const measurementShape = {
   quantityValue: z
     .number()

@@ -25,7 +25,10 @@ export const taxClassSchema = text().min(1).max(60)
 
 const instantSchema = z.iso.datetime({ precision: 3 })
 
-/** A sale that has not begun. At `startsAt`, its price and its end replace the variant's. */
+/**
+ * A sale that has not begun. At `startsAt`, the sale's `price` becomes the variant's price, and `endsAt`
+ * becomes its `saleEndsAt`.
+ */
 const scheduledSaleSchema = z.object({
   price: priceSchema,
   startsAt: instantSchema,
@@ -87,7 +90,7 @@ export const variantDefaults = {
 /** The names of a variant's optional attributes. */
 export const variantAttributes = Object.keys(variantDefaults) as (keyof typeof variantDefaults)[]
 
-/** Returns a variant's compare-at price if its price is lower, or null. */
+/** Returns a variant's compare-at price if that is higher than its current price. Otherwise returns null. */
 export function findFormerPrice({ price, compareAtPrice }: Variant): Money | null {
   return compareAtPrice !== null && compareAtPrice.amount > price.amount ? compareAtPrice : null
 }

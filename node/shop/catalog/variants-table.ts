@@ -64,7 +64,8 @@ export class VariantTable {
   }
 
   /**
-   * Returns up to `limit` variants that had this SKU before they were deleted or got another, latest first.
+   * Returns up to `limit` variants that had this SKU before they were deleted or their SKU was changed,
+   * latest first.
    */
   findByFormerSku(sku: Sku, limit: number): VariantId[] {
     const sql = 'SELECT variant FROM former_variants WHERE sku = ? ORDER BY id DESC LIMIT ?'

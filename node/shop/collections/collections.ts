@@ -100,7 +100,8 @@ export class CollectionService {
   }
 
   /**
-   * Deletes a collection, and takes it out of the theme in the same log entry. Its products stay.
+   * Deletes a collection, and removes it from the storefront's theme in the same log entry. The collection's
+   * products are not deleted.
    * @throws `not-found`, `precondition-failed`
    */
   async delete(handle: string, revision: number | null = null): Promise<void> {

@@ -52,8 +52,8 @@ export class ContentService {
   }
 
   /**
-   * Returns whether the shop is in the European Economic Area or ships there. A shop without rates ships
-   * everywhere.
+   * Returns whether the shop is in the European Economic Area or ships there. A shop without shipping rates
+   * ships everywhere.
    */
   sellsInEea(): boolean {
     return eeaSellers.getOrInsertComputed(this.#quotes.settings().value, (checkout) => {
@@ -62,7 +62,10 @@ export class ContentService {
     })
   }
 
-  /** Returns whether pages and mails link to the withdrawal function. */
+  /**
+   * Returns whether pages and e-mails link to the withdrawal function, the online form with which consumers
+   * withdraw from a purchase.
+   */
   offersWithdrawal(): boolean {
     const { withdrawalFunction } = this.#settings.read(legalSetting).value
     return withdrawalFunction === 'auto' ? this.sellsInEea() : withdrawalFunction === 'on'

@@ -23,10 +23,10 @@ function eraseOrder(tables: OrderRows, order: OrderHead): void {
 
 /**
  * Erases the next batch of orders of the job's account, and of the guests who later logged in to that
- * account. When the job is finished and the account had replaced an older account in a password reset, a new
- * job is created for the older account.
+ * account. A password reset may have created this account as the replacement of an older one. In that case,
+ * finishing the job creates a new job for the older account.
  *
- * Returns the guests, and the replaced account, that this batch reached.
+ * Returns the users that this batch reached besides the account: guests, and the replaced account.
  */
 function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
   const { account } = job
@@ -104,7 +104,10 @@ export const eraseOrders = command('orders.erase', {
   audit: () => named('customer.erased', 'orders'),
 })
 
-/** Erases the addresses that accounts had before these changes. */
+/**
+ * Erases previous e-mail addresses of accounts. Each of `changes` identifies one change of address, whose old
+ * address is erased.
+ */
 export const erasePreviousEmails = command('previous-emails.erase', {
   level: 1,
   body: z.object({ changes: emailChangesSchema }),
@@ -117,8 +120,9 @@ export const erasePreviousEmails = command('previous-emails.erase', {
 })
 
 /**
- * Erases personal records by their erasure ids. It also makes every node purge deleted data from its files.
- * With an empty list, that purge is its only effect.
+ * Erases personal records (stored items that belong to an e-mail address, such as an extension's queued
+ * e-mails) by their erasure ids. It also makes every node purge deleted data from its files. With an empty
+ * list, that purge is its only effect.
  */
 export const eraseRecords = command('records.erase', {
   level: 1,
@@ -133,8 +137,9 @@ export const eraseRecords = command('records.erase', {
 })
 
 /**
- * Deletes the next batch of buyers' names and addresses that were erased from their orders but had to stay on
- * invoices, once the legal retention period is over. Returns whether it deleted any.
+ * Deletes the next batch of buyers' names and addresses from invoices whose legal retention period is over.
+ * These buyers were erased from their orders earlier, but had to stay on the invoices. Returns whether it
+ * deleted any.
  *
  * The primary computes `issuedBefore` from the checkout settings at `revision` and passes it in, because
  * voters may have different time zone data.

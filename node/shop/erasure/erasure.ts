@@ -7,7 +7,7 @@ import type { UserId } from '#util/ids.ts'
  * row, so the log entry contains its personal data: up to 120 kB per order.
  */
 export const ordersPerCommandMax = 25
-/** Maximum buyers of invoices that one command deletes. */
+/** Most invoices from which one command deletes the buyer's name and address. */
 export const buyersPerCommandMax = 500
 /** Maximum previous e-mail addresses that one command erases. */
 export const previousEmailsPerCommandMax = 500

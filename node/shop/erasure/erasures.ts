@@ -61,8 +61,8 @@ type Query = z.infer<typeof ordersOfPerson.request>
 type Page = z.infer<typeof ordersOfPerson.response>
 
 /**
- * Erases a person's data (GDPR Article 17), and completes account erasures and retention periods in the
- * background.
+ * Erases a person's data (GDPR Article 17). In the background, it continues unfinished account erasures, and
+ * deletes erased buyers from invoices once the legal retention period ends.
  */
 export class ErasureService {
   readonly #context: Core<OrderRows & RecordRows>
@@ -266,8 +266,8 @@ export class ErasureService {
 
   async #expireBuyers(): Promise<void> {
     const { log, shop, clusterTime } = this.#context
-    // Delete nothing while staff are still reviewing a restore. The restored settings may have a shorter
-    // retention period than the one that staff had set since the backup.
+    // Delete nothing while staff are still reviewing a restore. Staff may have lengthened the retention
+    // period after the backup was taken, and the restore has undone that change.
     while (log.mayRunJobs() && shop.orders.review.throughIndex() === null) {
       const { value, revision } = shop.pricing.settings()
       const issuedBefore = getRetentionCutoff(getTrustedMs(clusterTime), value)

@@ -7,8 +7,8 @@ import { repeatingTask, pause } from '#util/timing.ts'
 
 const pollIntervalMs = 2_000
 /**
- * Delay between noticing an erasure and wiping the files. Pending orders and carts can drop their copies of
- * the data meanwhile, and one wipe covers several erasures.
+ * Delay between detecting an erasure and wiping the database files. It gives pending orders and carts time to
+ * drop their copies of the data, and lets one wipe cover several erasures.
  */
 const delayMs = 10_000
 /** Pause after each 4 MiB step of wiping erased data from a database file. */
@@ -78,23 +78,25 @@ export class Purger {
     // snapshot.
     if (primaryTracker.voters().includes(selfId)) return false
     if (!this.#compactFormerLog(index)) return false
-    // On a node that has never applied the log, wait until its records are up to date. Such a node pulls
-    // erasures and record changes separately, so it may know of the erasure but still store the erased
-    // records.
+    // A node that has never applied the Raft log fetches erasures and changes to the `records` table
+    // separately. It may know of the erasure but still store the erased rows, so wait until that table is up
+    // to date.
     if (stores.shop.applied().index === 0)
       return (await this.#records.catchUp().catch(ignoreExpected)) === true
-    // A former voter still has orders and accounts, but no longer applies erasures to them. Installing a
-    // catalog-only snapshot deletes them.
+    // A former voter still has orders and accounts, but no longer applies erasures to them. Install a
+    // catalog-only snapshot, which deletes all those orders and accounts.
     const primary = primaryTracker.primary()
     if (primary !== null) await snapshots.pullCatalog(primary.id)
     return false
   }
 
   /**
-   * Discards the Raft log of a node that is no longer a voter, because it may contain erased data. Compacts
-   * it as a snapshot would, up to an entry that the primary announced as committed; the log's own last entry
-   * may be uncommitted. This is safe, because the node needs a full snapshot before it can follow the log
-   * again.
+   * Discards the Raft log of a node that is no longer a voter, because the log may contain erased data. This
+   * is safe, because the node needs a full snapshot before it can follow the log again.
+   *
+   * The log is compacted up to an entry that the primary announced as committed. The log's own last entry is
+   * not used, because it may be uncommitted.
+   *
    * @returns Whether the log has no entry at or before `erasedIndex`.
    */
   #compactFormerLog(erasedIndex: LogIndex): boolean {

@@ -51,7 +51,10 @@ export class EventTable {
     return (type, subject, subjectVersion) => this.#insert(this.newest() + 1, type, subject, subjectVersion)
   }
 
-  /** Appends a `shop.restored` event with this number. */
+  /**
+   * Makes the event numbers jump ahead after a restore or recovery, by appending a `shop.restored` event with
+   * this number.
+   */
   skipTo(number: number): void {
     this.#insert(number, 'shop.restored', 'shop')
   }

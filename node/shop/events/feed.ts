@@ -35,7 +35,10 @@ const requestSchema = z.object({
 const problemSchema = z.object({
   problem: z.enum(['empty', 'too-old', 'other-timeline']),
   newest: z.int(),
-  /** For `other-timeline`: the number of the last event that the restore kept, or null if unknown. */
+  /**
+   * For `other-timeline` (the cursor's event was lost in a restore): the number of the last event that
+   * survived the restore, or null if unknown.
+   */
   fork: z.int().nullable().optional(),
 })
 

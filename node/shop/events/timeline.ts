@@ -15,16 +15,16 @@ export type ShopTimeline = Timeline & {
 }
 
 /**
- * A feed cursor counts as pointing to an event that was lost in a restore if it is less than this far past
- * the last restored event. No cluster writes that many events, and a restored cluster's event numbers jump
- * ahead by 10¹² or more.
+ * How far past the last restored event a feed cursor may be to count as pointing to an event that the restore
+ * lost. No cluster writes that many events. A cursor further ahead belongs to a restored cluster, whose event
+ * numbers jump ahead by 10¹² or more.
  */
 const lostEventsMax = 1e9
 
 /**
- * For a feed cursor that names an event lost in one of this cluster's restores, returns the last event that
- * the restore kept. Returns null for any other cursor, such as one from another cluster restored from the
- * same shop, because it is unknown which events that cluster shares with this one.
+ * If a feed cursor points to an event that was lost in one of this cluster's restores, returns the last event
+ * that survived that restore. Returns null for any other cursor. For example, a cursor may come from a second
+ * cluster that was restored from the same shop, and it is unknown which events the two clusters share.
  */
 export function findFork(timelines: readonly ShopTimeline[], cursor: number): number | null {
   const isAfter = ({ forkEvent }: ShopTimeline): boolean =>

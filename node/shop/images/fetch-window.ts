@@ -17,9 +17,9 @@ const roundSizeBytesMax = 12 * 1024 * 1024
 export type Transfer = { readonly sizeBytes: number; readonly durationMs: number }
 
 /**
- * Returns how many images to fetch concurrently in the next round: 1 to 16, and at most twice this round's
- * successes. It shrinks as the time between the round's first and last response grows, which indicates
- * queueing. Latency alone does not shrink it (as in TCP Vegas).
+ * Returns how many images to fetch concurrently in the next round: 1 to 16, and at most twice the number of
+ * this round's successful fetches. The number shrinks as the time between the round's first and last response
+ * grows, which indicates queueing. High latency alone does not shrink it (as in TCP Vegas).
  */
 export function nextWindow(transfers: readonly Transfer[]): number {
   const durationsMs = transfers.map(({ durationMs }) => durationMs)

@@ -14,8 +14,8 @@ const lengthSizeBytes = 4
 /** Maximum size of an image file's JSON header, which takes about 90 bytes per resolution. */
 const headerSizeBytesMax = 1_020
 /**
- * A generous estimate of the bytes per pixel that one resolution of a square photo takes together with all
- * its smaller resolutions.
+ * A generous estimate of how many bytes of an image file must be read per pixel of the wanted resolution. It
+ * assumes a square photo, and includes the smaller resolutions, which come first in the file.
  */
 const bytesPerPixelGuess = 0.3
 /**

@@ -51,9 +51,9 @@ export class ImageService {
       const own = await this.readLocal(name)
       const file = own ?? (await this.fetch(name, nowMs, from)).file
       if (file === null) throw new SoukError('not-found', 'the image could not be downloaded')
-      // Write the file in two cases. If this node already had the image, writing renews the time at which it
-      // was last needed. If `fetch` failed to store the image, it ignored the error, but the uploader must
-      // learn of that error.
+      // Write the file in two cases. If this node already had the image, writing it again postpones its
+      // garbage collection. If `fetch` failed to store the image, `fetch` only logged the error, so write
+      // again to report the error to the uploader.
       if (own !== null || !inventory.has(name)) await inventory.write(name, file, nowMs)
       return {}
     })
@@ -98,8 +98,9 @@ export class ImageService {
         logger.debug({ member, reason: error.message }, 'failed to replicate a new image to a member')
       }
     }
-    // Fail if this node has the only copy and may have been removed from the cluster, which a live peer's
-    // refusal suggests. No peer would ever fetch that copy.
+    // Fail if this node has the only copy and may have been removed from the cluster. No peer would ever
+    // fetch the image from a removed node. This node may not know of its removal yet, so a refusal by a live
+    // peer counts as a sign of it.
     if (acks === 1 && (members.isRemoved(selfId) || failed.some((member) => failureDetector.alive(member))))
       throw noPrimary('no other member accepted the image; upload it again')
     if (acks < Math.min(wanted, members.list().length))

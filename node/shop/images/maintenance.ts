@@ -6,8 +6,8 @@ import type { ImageContext, ImageInventory } from './inventory.ts'
 import { findReferences } from './references.ts'
 
 /**
- * Retention of an unreferenced image, in case an administrator undoes a change or has not saved the product
- * yet.
+ * How long an image is retained after nothing refers to it any more. An administrator may undo a change, or
+ * may have uploaded the image without saving the product yet.
  */
 export const unreferencedRetentionMs = 90 * dayMs
 /** Pause after each image file that is checked for corruption, which limits reads to about 10 MB/s. */

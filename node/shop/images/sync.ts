@@ -19,21 +19,22 @@ const retryIntervalMs = 2_000
 const retryAbsentIntervalMs = 600_000
 const listOptions = { timeoutMs: 2_000, lane: 'bulk' } as const
 /**
- * How long to wait for missing images to be fetched after comparing image lists with a member that is being
- * removed. Must be shorter than the timeout of the request for that comparison.
+ * When a member is being removed, this node compares image lists with it. This is how long it then waits for
+ * the missing images to be fetched. Must be shorter than the timeout of the request that asks for the
+ * comparison.
  */
 const catchUpTimeoutMs = 1_000
 const checkFilesIntervalMs = 30_000
 /**
- * Minimum interval between checks of whether the images that no member has are still referenced. Each check
- * scans the whole catalog.
+ * Minimum interval between two reviews of missing images. A review checks whether the shop still refers to
+ * images that no member has, and scans the whole catalog to do so.
  */
 const reviewIntervalMs = 5_000
 const productsLoggedMax = 20
 
 /**
- * Progress in reading a peer's image list. `cursor` is how far the list has been read. `announced` is the end
- * of the list that the peer's heartbeat reported when the last complete read began.
+ * Progress in reading a peer's image list. `cursor` is how far the list has been read. `announced` is where
+ * the list ended, according to the peer's heartbeat, at the start of the last read that reached the end.
  */
 type Listing = { readonly cursor: string | null; readonly announced: string | undefined }
 
@@ -121,8 +122,8 @@ export class ImageSync {
       wake()
     })
     catalogReplicator.changed.on(() => {
-      // Scan the new catalog version for images at once, so that a change that adds none never makes this
-      // node report that it is behind.
+      // Scan the new catalog version for images at once. This node reports that it is behind while a version
+      // is unscanned, which would be misleading for a change that adds no images.
       if (this.#scanned === catalogReplicator.state().version - 1) this.#scanVersion(this.#scanned + 1)
       wake()
     })
@@ -222,8 +223,8 @@ export class ImageSync {
       const before = this.#listings.get(member)
       const request = { after: before?.cursor ?? null }
       const page = await rpc.request(member, imageListRpc, request, listOptions)
-      // Skip images unreferenced for longer than the retention, so that a peer that still has them can't
-      // restore them.
+      // Skip images that have been unreferenced for longer than the retention period. Otherwise this node
+      // would fetch an image that it has garbage-collected from a peer that still has it.
       const expiredBeforeMs = clusterTime.persistedMs() - unreferencedRetentionMs
       for (const image of page.images)
         if (image.neededAtMs >= expiredBeforeMs || this.#absent.has(image.name)) this.#want(image)

@@ -37,8 +37,8 @@ export const mailPolicy: QueuePolicy = {
   receiverBackoff: { minMs: 200, maxMs: 200_000 },
   droppedEventsMax: failedMailsMax,
   outlastsOutages: true,
-  // Only e-mails about orders are sent in order. For accounts, a password reset must not have to wait behind
-  // a failing notice to the account's previous address.
+  // Only e-mails about orders are sent in sequence. For accounts, a password reset must not wait behind an
+  // undeliverable notification to the account's previous address.
   isOrdered: (type) => type.startsWith('order.'),
 }
 
@@ -61,14 +61,17 @@ export class MailChannel implements Channel<MailResult> {
   readonly policy = mailPolicy
   readonly rpcs = mailSenderRpcs
   readonly transmitTimeoutMs = sendTimeoutMs
-  /** Rendering and encoding an e-mail takes the sender's time, so a backlog must not go out all at once. */
+  /**
+   * Limits the sending rate, so that rendering and encoding a backlog of e-mails does not overload the
+   * sending node.
+   */
   readonly attemptsPerTick = 40 * mailReaders.length
   readonly history = new DeliveryHistory<MailDelivery>()
   readonly #context: MailContext
   /**
-   * Rate limiters, one per kind of e-mail, so that a flood of orders never holds up a password reset. The
-   * argument is the window of the per-address limit. For accounts it is an hour, so resets that a stranger
-   * requests delay the owner's own reset by at most that long.
+   * Rate limiters, one per kind of e-mail, so that a flood of orders never delays a password reset. The
+   * argument is the time window of the limit per recipient address. A stranger can use up that limit by
+   * requesting password resets for somebody's account. The window for accounts is therefore only an hour.
    */
   readonly #limiters = {
     order: new MailLimiter(dayMs),
@@ -150,8 +153,8 @@ export class MailChannel implements Channel<MailResult> {
         ? !isCopy && matchesTypeFilter(['withdrawal', 'invoice'], event.type)
         : isPaidOrShipped(order) || isByStaff(order) || event.type === 'order.payment-requested'
     if (isExempt) {
-      // The order has turned out to be genuine, so stop counting its earlier e-mails. Otherwise real orders
-      // during a sale would use up the limits.
+      // The order is paid, shipped or otherwise known to be genuine, so stop counting its earlier e-mails
+      // toward the rate limits. Otherwise real orders during a sale would use up the limits.
       if (order !== null)
         for (const kind of ['order', 'orderCopy'] as const) this.#limiters[kind].release(order.id, to)
       return null
@@ -173,9 +176,9 @@ export class MailChannel implements Channel<MailResult> {
     if (delivery.problem === null) return 'accepted'
     const { limiter, id } = this.#findLimiter(reader, event)
     if (recipient !== null) limiter.release(id, recipient)
-    // Retry instead of giving up if the reply might be aimed at this sender's host. Without an enhanced
-    // status code, some servers refuse a host with the same reply as a bad address, so another member should
-    // try too.
+    // The reply says that the recipient is bad, but retry anyway if it might be aimed at the sending node's
+    // host. Without an enhanced status code, some servers refuse a host with the same reply as a bad address.
+    // So another member should try too.
     if (delivery.problem === 'recipient' && !isConclusive && findEnhancedCode(delivery.answer) === undefined)
       return 'rejected'
     // Drop a rate-limited e-mail if its order was canceled or refused. Otherwise the backlog from a flood of

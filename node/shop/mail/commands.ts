@@ -17,13 +17,13 @@ import {
 import { mailReaders } from './readers.ts'
 import { failedMailsMax } from './status.ts'
 
-/** Replaces the delivery checkpoints of all readers. */
+/** Saves the delivery progress of all e-mail queues, so that the next primary can resume from it. */
 export const saveMailProgress = command('mail.checkpoint', {
   level: 1,
   body: createCheckpointSchema(mailReaders.length, failedMailsMax),
   result: z.boolean(),
-  // Mark the command as housekeeping, so that it does not make a backup outdated. A waiting e-mail causes a
-  // checkpoint every second, and a restore discards this progress anyway.
+  // Mark the command as housekeeping, so that it does not make the latest backup count as outdated. The
+  // command runs every second while an e-mail is waiting, and a restore discards the saved progress anyway.
   isHousekeeping: () => true,
   apply: ({ mail }: { readonly mail: ProgressTable }, checkpoint) => succeeded(mail.put(checkpoint)),
 })

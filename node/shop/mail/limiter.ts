@@ -24,7 +24,7 @@ function toMailboxKey(address: string): string {
   return hash('sha256', local + email.slice(at), 'base64url')
 }
 
-/** Drops the entries up to `startMs`, and returns whether fewer than `max` remain. */
+/** Drops the entries at or before `startMs` from `log`, and returns whether fewer than `max` remain. */
 function hasCapacity(log: SlidingLog, startMs: number, max: number): boolean {
   for (const [id, atMs] of log) {
     if (atMs > startMs) break
@@ -80,7 +80,7 @@ export class MailLimiter {
     return !this.#all.has(this.#latestByClient.peek(client) ?? '')
   }
 
-  /** Stops counting an e-mail. */
+  /** Removes an e-mail from the counts, so that it no longer uses up the limits. */
   release(id: string, to: string): void {
     this.#all.delete(id)
     this.#byMailbox.peek(toMailboxKey(to))?.delete(id)

@@ -11,8 +11,8 @@ import { text } from '#util/id-schemas.ts'
 
 /**
  * The record kind of queued e-mails. `records.write` rejects kinds with a dot, so only this module's commands
- * can change them. The colon marks the kind as not built-in, so queuing an e-mail invalidates nothing that
- * depends on the settings.
+ * can change these records. The colon marks the kind as not built-in. Changes to built-in kinds count as
+ * changed settings, which would cancel the deliveries being rendered whenever an e-mail is queued.
  */
 export const queuedKind = 'souk.mail:queued'
 /**
@@ -38,7 +38,10 @@ export const queuedMailSchema = z.object({
   subject: text().min(1).max(200),
   text: text().min(1).max(10_000),
   links: z.array(z.object({ label: text().min(1).max(600), url: text().max(2_500) })).max(50),
-  /** Only a `purchase` is exempt from the limits on unverified addresses. */
+  /**
+   * What caused the e-mail. Only e-mails about a `purchase` are exempt from the rate limits for unverified
+   * addresses.
+   */
   cause: z.enum(['visitor', 'shop', 'purchase']),
   /** For a `visitor`: a keyed hash of the IP address. */
   client: text().max(100).optional(),
@@ -47,7 +50,10 @@ export const queuedMailSchema = z.object({
 export type QueuedMail = z.infer<typeof queuedMailSchema>
 type StoredMail = QueuedMail & { readonly queuedAtMs: number }
 
-/** Returns the e-mail of an event's subject, or null if it has expired or was erased. */
+/**
+ * Returns the queued e-mail that a `mail.queued` event's `subject` identifies, or null if the e-mail has
+ * expired or was erased.
+ */
 export function findQueuedMail(records: RecordsTable, subject: string): QueuedMail | null {
   return JSON.parse(records.personal.get(subject)?.json ?? 'null') as StoredMail | null
 }

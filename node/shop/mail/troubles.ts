@@ -8,8 +8,8 @@ import { toAudience } from './readers.ts'
 import type { MailProblem } from './status.ts'
 
 /**
- * How long a former primary keeps reporting the cause of failure that it last saw. By then the new primary
- * has made its own attempts, and reports the cause itself.
+ * After a change of primary, how long the former primary keeps reporting why e-mails were failing. By then
+ * the new primary has made its own attempts, and reports the cause itself.
  */
 const handOverMs = minuteMs
 /**
@@ -18,8 +18,9 @@ const handOverMs = minuteMs
 const refusedMailsMin = 3
 
 /**
- * Returns why a reader's e-mails fail, or null if the recipients may be the cause. Otherwise anybody could
- * raise an alert by ordering with an address that the SMTP server defers.
+ * Returns why the e-mails of one queue fail, or null if their recipients may be the cause. Such failures must
+ * not raise an alert. Otherwise anybody could raise one by ordering with an address that the SMTP server
+ * defers.
  */
 function findCause(channel: MailChannel, { name, active, deferredCount }: Progress): MailProblem | null {
   const audience = toAudience(name)
@@ -31,7 +32,7 @@ function findCause(channel: MailChannel, { name, active, deferredCount }: Progre
   return problem !== 'deferred' && active.length + deferredCount >= refusedMailsMin ? problem : null
 }
 
-/** Reports e-mails that have been failing for `afterMs`. */
+/** Registers a check that alerts staff when e-mails have been failing for `afterMs`. */
 export function watchMail(context: MailContext, channel: MailChannel, afterMs: number): void {
   const { clock, log, troubles } = context
   let known: { readonly cause: MailProblem; readonly atMs: number } | null = null

@@ -142,8 +142,9 @@ export class Batch {
     const wanted = values.map((value) => previousIds.get(getId(kind, value)) ?? getId(kind, value))
     const stored = new Set(this.#context.table.list(kind.kind).map(({ id }) => id))
     for (const id of stored.difference(new Set(wanted))) this.delete(kind, id)
-    // The remaining stored records that the loop below has not reached yet, in their old order. A record
-    // needs an explicit position only if it is not the first of these, so unmoved records are not rewritten.
+    // `unplaced` has the stored records that are not deleted and that the loop below has not reached yet, in
+    // their old order. If the loop's next record is the first of these, it is already in the right place. It
+    // then gets no explicit position, so it is not rewritten just to move it.
     const unplaced = new Set(
       [...stored].filter((id) => this.#pending.get(`${kind.kind}/${id}`) === undefined),
     )

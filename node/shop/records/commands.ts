@@ -27,7 +27,10 @@ const conditionSchema = z.object({
   kind: text().max(40),
   /** The record that must have `revision`. Without an id, the condition applies to the whole kind. */
   id: text().optional(),
-  /** Narrows the condition to the records of the kind that refer to this product id. See `describeNaming`. */
+  /**
+   * Narrows the condition to the records of the kind that refer to `product`. Their number must be `count`,
+   * and their newest revision must be `revision`. See `describeNaming`.
+   */
   naming: z.object({ product: text(), count: z.int().min(0) }).optional(),
   /** 0 for a record that must not exist. */
   revision: z.int().min(0),

@@ -6,12 +6,18 @@
 import type { z } from 'zod'
 import { describeChange, type Audited, type SecretFields } from '#util/audit.ts'
 
-/** How values are stored, read and audited. Records and settings both have one. */
+/**
+ * Describes how values of one kind are stored, parsed and audited. Each list of records and each setting has
+ * a codec.
+ */
 export type Codec<Value> = {
   /** The `kind` of its rows. */
   readonly kind: string
   readonly schema: z.ZodType<Value>
-  /** A stored value that fails validation loses only the invalid parts, instead of being skipped. */
+  /**
+   * If set, a stored value that fails validation loses only its invalid parts. Otherwise the whole value is
+   * ignored.
+   */
   readonly isDivisible?: boolean | undefined
   /** Raises the size limit to `largeSettingSizeBytesMax`. */
   readonly isLarge?: boolean | undefined
@@ -45,7 +51,10 @@ export type RecordKind<Value, Summary = unknown> = Codec<Value> & {
   readonly countMax: number
 }
 
-/** A value and its revision: the log index of its last change, or of a later rename of a product in it. */
+/**
+ * A value and its revision. The revision is the log index of the value's last change. Renaming a product that
+ * the value refers to also counts as a change.
+ */
 export type Stored<Value> = { readonly value: Value; readonly revision: number }
 
 type Field<Value> = keyof Value & string

@@ -2,7 +2,10 @@ import { z } from 'zod'
 import { tableChanges } from '#node/core/cluster/changes.ts'
 import { text } from '#util/id-schemas.ts'
 
-/** The most records that one log entry changes: enough to replace 1,000 pages with others. */
+/**
+ * The most records that one log entry changes: enough to delete 1,000 content pages and create 1,000 new
+ * ones.
+ */
 export const changesMax = 2_000
 
 const rowSchema = z.object({
@@ -31,5 +34,8 @@ export const recordChanges = tableChanges({
   pageSize: changesMax,
 })
 
-/** The most personal records in a page, and so in one command of an erasure. */
+/**
+ * The most personal records (stored items that belong to one person) in a page of results. An erasure deletes
+ * one page per command.
+ */
 export const personalPageLength = 100

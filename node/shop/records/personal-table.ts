@@ -9,8 +9,8 @@ import { personalPageLength } from './messages.ts'
 /** A page ends with the record that reaches this many characters. */
 const pageTextLengthMax = 500_000
 /**
- * The id of a marker row. It exists if a personal record has been deleted or has changed its owner since the
- * database files were last purged of deleted data.
+ * The id of a marker row, which says that the database files need a purge of deleted data. The row is
+ * inserted when a personal record is deleted or changes its owner, and is removed when a purge starts.
  */
 const unpurgedId = 'unpurged'
 
@@ -27,11 +27,13 @@ const select = `SELECT personal_records.id, kind, records.id AS recordId,
   FROM personal_records CROSS JOIN records USING (kind, slot)`
 
 /**
- * The table `personal_records`, which maps e-mail addresses to the records that belong to that person. An
- * erasure can therefore find a record even if the extension that declared its kind has been removed.
+ * The table `personal_records`, which maps an e-mail address to the rows of `records` that belong to that
+ * person. An erasure can therefore find a record even if the extension that declared its kind has been
+ * removed.
  *
- * Each personal record has an erasure id, which reveals nothing about the person. It has the format of an
- * order id, so it can be listed with the erased orders, whose erasure is repeated after a restore.
+ * Each personal record has an erasure id, which reveals nothing about the person. The id has the format of an
+ * order id, so that it fits into the list of erased orders. After a restore, everything on that list is
+ * erased again.
  */
 export class PersonalTable {
   readonly #connection: Connection

@@ -33,11 +33,11 @@ export function findProductHandle(table: RecordsTable, id: string): Stored<strin
 }
 
 /**
- * Moves a product's id from its old handle to its new handle, so that records keep referring to the product.
- * Call it in a command. It writes four rows.
+ * Moves a product's id from its old handle to its new handle, so that records (such as collections) keep
+ * referring to the product. Call it in a command. It writes four rows.
  *
- * There is one exception: if no record refers to the renamed product, but records still refer to a deleted
- * product that had the new handle, the renamed product takes the deleted product's place in those records.
+ * There is one exception. Records may still refer to a deleted product that had the new handle. If no record
+ * refers to the renamed product, it takes the deleted product's place in those records.
  */
 export function keepProductId(table: RecordsTable, from: string, to: string, index: LogIndex): void {
   const own = toProductId(table, from)

@@ -6,7 +6,10 @@ import type { RecordRow } from './messages.ts'
 import { PersonalTable } from './personal-table.ts'
 import { findPositionBetween } from './positions.ts'
 
-/** A page of changed rows for non-voters ends with the log entry that reaches one of these limits. */
+/**
+ * Limits on a page of changed rows for non-voters. A page always has all rows of a log entry, so it ends with
+ * the entry that reaches one of these limits.
+ */
 const pageLimits = { rows: 100, sizeBytes: 256 * 1024 }
 /** The rows that `texts` reads at a time. */
 const textsPageSize = 10

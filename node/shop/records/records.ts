@@ -23,8 +23,9 @@ export const attemptsMax = 8
 /** The records that `readAll` parses in one turn of the event loop. */
 const recordsPerTick = 20
 /**
- * How long this node trusts its records after they last matched the primary's. After that, it rejects all API
- * keys. The period outlasts an election, and rerouting around a failed link.
+ * How long this node trusts its replica of the records, which include API keys, after the replica last
+ * matched the primary's. After that, it rejects all API keys, because one may have been revoked. The period
+ * is longer than an election, or rerouting around a failed link.
  */
 const confirmationTtlMs = 10_000
 
@@ -57,7 +58,10 @@ export class RecordService {
   readonly #puller: ChangePuller
   /** The newest revision that the primary has announced, and when that arrived (monotonic time). */
   #announced: { readonly index: LogIndex; readonly atMs: number }
-  /** When the primary last announced a revision that this node now has. Initially the node's start time. */
+  /**
+   * When the primary last announced a revision that this node has by now. This is the last time at which the
+   * local replica is known to have been current. Initially it is the node's start time.
+   */
   #confirmedAtMs: number
 
   constructor(core: Core<RecordRows>) {
@@ -162,7 +166,10 @@ export class RecordService {
     return this.#getReplica(kind).revision()
   }
 
-  /** Returns the place of a record in its list, from 1, or null. The response cache does not track it. */
+  /**
+   * Returns the position of a record in its list, counted from 1, or null. A cached response that uses this
+   * result is not invalidated when the position changes.
+   */
   findPosition({ kind }: RecordKind<unknown>, id: string): number | null {
     return this.#core.stores.shop.records.findPosition(kind, id)
   }
@@ -172,8 +179,8 @@ export class RecordService {
    * replica. The entry takes effect only if every record, list and setting that `build` has read is still
    * current. Otherwise `build` runs again, so it must be synchronous and have no other effects.
    *
-   * @returns What `build` returns, with the new revision. Without changes, that is the newest one it has
-   * read.
+   * @returns What `build` returns, with the new revision. If `build` changes nothing, the revision is the
+   * newest one that `build` has read.
    * @throws The errors of `build`; `conflict` at a kind's `countMax`; `too-large`; `precondition-failed`
    * after eight conflicts; `no-primary`; `outcome-unknown`.
    */
@@ -238,7 +245,10 @@ export class RecordService {
     }
   }
 
-  /** Lets `follower` update its references in each batch that renames or deletes a record of the kind. */
+  /**
+   * Registers `follower`, which is called whenever a batch renames or deletes a record of the kind. It can
+   * add changes to that batch, to update references to the record.
+   */
   follow({ kind }: RecordKind<unknown>, follower: Follower): void {
     this.#followers.getOrInsert(kind, []).push(follower)
   }

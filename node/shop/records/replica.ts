@@ -12,7 +12,10 @@ import { findProductHandle, productIdsKind, toProductId, describeNaming } from '
 import { parseReadable } from './readable.ts'
 import type { RecordsTable, NamingRecord } from './records-table.ts'
 
-/** How many characters of JSON a node keeps parsed, per kind. Summaries do not count. */
+/**
+ * The size of the cache of parsed records, per kind, in characters of JSON. Summaries (records without their
+ * large fields) are cached separately and do not count.
+ */
 const cacheLengthMax = 8_000_000
 
 /** A row as this release reads it. `value` is undefined if the row is absent or invalid. */
@@ -43,7 +46,10 @@ function parseRow({ json, details }: Pick<RecordRow, 'json' | 'details'>): unkno
   return details === '' ? JSON.parse(json) : { ...JSON.parse(json), ...JSON.parse(details) }
 }
 
-/** Reads one kind from this node's table. It parses a row once per revision, and tracks reads for caches. */
+/**
+ * Reads the records of one kind from this node's table. It parses a row once per revision, and tracks each
+ * read, so that cached responses are invalidated when the data that they used changes.
+ */
 export class Replica<Value> {
   readonly #codec: Codec<Value> & { readonly summarySchema?: z.ZodType }
   readonly #context: ReplicaContext
@@ -130,9 +136,9 @@ export class Replica<Value> {
   }
 
   /**
-   * Logs a warning if the stored record has a field that this release doesn't know, and that replacing the
-   * record would lose. Call it before a record is replaced. It only warns, because refusing the write could
-   * keep staff from revoking an API key.
+   * Logs a warning if the stored record has a field that this release doesn't know, because replacing the
+   * record would lose that field. Call it before a record is replaced. It only warns, because refusing the
+   * write could keep staff from revoking an API key.
    */
   warnOfUnknownField(id: string): void {
     const { kind, schema } = this.#codec

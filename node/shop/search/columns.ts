@@ -306,8 +306,8 @@ export class ProductColumns implements Cacheable {
   }
 
   /**
-   * Marks the rows whose fingerprints differ from the database as dirty. If they are many, loading all rows
-   * is faster.
+   * Marks the rows whose fingerprints (hashes) differ from the database as dirty. If too many differ, loads
+   * all rows instead, which is faster.
    */
   *#check(): Generator<void, void> {
     this.#texts = this.title.map(() => '')

@@ -35,9 +35,9 @@ export class Fingerprints {
   }
 
   /**
-   * Records the fingerprint of a row that was just read. It hashes the row's content instead of copying
-   * `row_hash`. If the content is corrupt, the fingerprint then differs from `row_hash`, so the row is
-   * reloaded after a repair.
+   * Records the fingerprint of a row that was just read. It hashes the row's content instead of copying the
+   * stored `row_hash`. If the content is corrupt, the two hashes differ, so the row is reloaded once it has
+   * been repaired.
    */
   set(row: FingerprintedRow): void {
     this.values = ensureLength(this.values, row.id + 1)
@@ -49,7 +49,8 @@ export class Fingerprints {
   }
 
   /**
-   * Returns which of `count` row ids from `first` on were added, changed or deleted. It reads only an index.
+   * Examines the `count` row ids starting at `first`, and returns those whose rows were added, changed or
+   * deleted. It reads only an index.
    */
   findChanged(connection: Connection, first: number, count: number): number[] {
     const ids = connection.numbers(`SELECT id ${inRange}`, first, first + count)

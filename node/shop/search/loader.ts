@@ -19,7 +19,7 @@ const indexSlice = { stepsMax: 4, msMax: 8 }
  */
 const listsStepMsMax = 20
 
-/** Runs `step` at most once per event loop tick, until it returns false. */
+/** Runs `step` at most once per event loop tick, until `step` returns false. */
 class SteppedTask {
   readonly #clock: Clock
   readonly #step: () => boolean
@@ -102,7 +102,10 @@ export class ProductLoader {
     return this.#loading.done
   }
 
-  /** Like `load`, but stops waiting for the text index once it is overdue. */
+  /**
+   * Like `load`, but waits at most `indexWaitMs` for the text index. It still waits for the columns and the
+   * language.
+   */
   loadBriefly(): Promise<void> | null {
     if (this.load() === null) return null
     const loadingOthers = (): Promise<void> | undefined =>

@@ -20,7 +20,7 @@ const codeWeights = [
 export class VariantMatcher {
   readonly #ranking: Ranking
   readonly #dictionary: TermDictionary
-  /** For each option value, how well it satisfies each clause. */
+  /** For each option value, how well it matches each word (clause) of the search. */
   readonly #weights = new Map<string, number[]>()
   /** The same weights, indexed by the value's numeric code in the option pool. */
   readonly #weightsByCode: number[][] = []

@@ -2,13 +2,13 @@ import type { ProductStatus } from '#node/shop/catalog/product.ts'
 import type { VariantId } from '#util/ids.ts'
 
 /**
- * The sort order of a product list. `-price` is descending, and `manual` is the order of the scope's handles.
- * A product's price is the lowest of its matching variants.
+ * The sort order of a product list. `-price` is descending. `manual` is the order of `scope.handles`. For
+ * sorting, a product's price is the lowest price among its matching variants.
  */
 export type ProductSort = 'relevance' | 'title' | 'price' | '-price' | 'newest' | 'manual'
 /**
- * Matches the products that have one value of each list that is not empty, and a variant within the price
- * bounds.
+ * A filter that defines a scope, such as a collection. A product matches if it has at least one value from
+ * each non-empty list, and a variant within the price bounds.
  */
 export type ScopeFilter = {
   readonly categories: readonly string[]
@@ -82,8 +82,8 @@ export type ProductPage = {
    */
   nearest: SearchFallback | null
   /**
-   * By handle, the variants that pass the filters and fit the search best, the cheapest first. It leaves out
-   * a product whose variants all match, unless the query filters by option.
+   * For each product handle, the variants that pass the filters and fit the search best, the cheapest first.
+   * A product is left out if all its variants match, unless the query filters by option.
    */
   matchingVariants: { readonly [handle: string]: readonly VariantId[] }
 }
@@ -104,11 +104,12 @@ export type ProductFacets = {
   price: { min: number; max: number; bands: PriceBand[] } | null
 }
 /**
- * An option with its values in the merchant's order. Each count is the `total` if that were the option's
- * only selected value.
+ * An option with its values in the merchant's order. Each value's count is the number of products that the
+ * query would find if that value were the only one selected for the option.
  */
 export type OptionFacet = { name: string; values: FacetCount[] }
 /**
- * The facets of a query's variants: its options, the most used first, and its `total` with `available: true`.
+ * The facets of a query's variants. `options` are sorted with the most used first. `available` is the number
+ * of products that the query would find with `available: true`.
  */
 export type VariantFacets = { options: OptionFacet[]; available: number }

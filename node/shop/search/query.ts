@@ -13,13 +13,14 @@ const tokensMax = 12
 /** The most words that synonyms add to a query. */
 const synonymWordsMax = 24
 /**
- * How many words of a query may also match parts of other words. Only the longest words do, because each may
- * match thousands of terms. The query's last word may always match as a prefix.
+ * How many words of a query may also match parts of other words, as "watch" matches "smartwatch". The number
+ * is limited because each such word may match thousands of terms, and the longest words are chosen. In
+ * addition, the query's last word may always match as a prefix.
  */
 const partialWordsMax = 3
 /**
- * Words of this length also match as prefixes. The last word needs one letter less, because it may be
- * incomplete.
+ * Query words of at least this length also match as prefixes. The query's last word needs one letter less,
+ * because the shopper may still be typing it.
  */
 const prefixLengthMin = 3
 

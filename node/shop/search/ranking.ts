@@ -28,7 +28,7 @@ export class ProductRanking {
   readonly #rankings = new LruMap<string, Ranking>(rankingsMax)
   #changeCount = -1
   /**
-   * The latest result of `filter`. It is cached because a page's list and its facets need the same result.
+   * Caches the latest result of `filter`, because a page's product list and its facets need the same result.
    */
   #filtered: { readonly key: string; readonly misses: Uint8Array } = { key: '', misses: new Uint8Array(0) }
   #synonyms: Synonyms = []

@@ -7,8 +7,8 @@ import { countBits } from './text/edit-distance.ts'
 import { WordMatcher, type QueryWord, type Relation } from './word-matching.ts'
 
 /**
- * A clause scores its best match: the score of the field, times the weights of the relation and of the
- * origin.
+ * The score of a match in each field. This score is multiplied by a weight from `relationWeights` and one
+ * from `originWeights`. Each word (clause) of a query gets the score of its best match.
  */
 const fieldScores = { title: 800, options: 520, vendor: 360, category: 280, tags: 200 } as const
 const descriptionScore = 80
@@ -42,8 +42,9 @@ const flagsCount = 5
 const allFlags = (1 << flagsCount) - 1
 
 /**
- * The sum of each product's matches, by row id. From the highest byte down, it has the number of clauses that
- * the product satisfies, the number that a variant satisfies, and two bytes of score.
+ * The sum of each product's matches, by row id. Each 32-bit entry packs three numbers. The highest byte is
+ * the number of clauses (query words) that the product satisfies. The next byte is the number of clauses that
+ * one of its variants satisfies. The low two bytes are the score.
  */
 export type Tally = Int32Array
 const clauseUnit = 1 << 24
@@ -71,7 +72,10 @@ export function toScores(tally: Tally, count: number): Uint16Array {
   return scores
 }
 
-/** Products whose code satisfies the clauses from `first` to `last`. */
+/**
+ * The products whose SKU, barcode or handle matches the part of the query from clause `first` to clause
+ * `last`.
+ */
 export type CodeHits = {
   readonly ids: readonly number[]
   readonly match: keyof typeof codeScores
@@ -144,8 +148,8 @@ export class Scorer {
   }
 
   /**
-   * Returns the match of each product for each clause, or 0 for none. The array is empty if no product can
-   * match.
+   * Returns one array per clause, with each product's match value, or 0 if the product does not match. A
+   * clause's array is empty if no product can match it.
    */
   matchClauses(clauses: readonly Clause[], codeHits: readonly CodeHits[]): Uint16Array[] {
     // Match the clauses from last to first. `WordMatcher` stops matching prefixes once a search has matched

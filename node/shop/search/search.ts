@@ -115,9 +115,9 @@ export class SearchService {
   }
 
   /**
-   * Loads the whole catalog into memory, after a start or a snapshot. Every product list waits for that, so
-   * the node reports itself as not ready until then. An import does not affect readiness, because all nodes
-   * load it at the same time.
+   * Loads the whole catalog into memory, after the node starts or installs a snapshot. Every product list
+   * waits for the load, so the node reports itself as not ready until it is done. Loading the products of an
+   * import does not affect readiness, because all nodes would become unready at the same time.
    */
   #loadAll(): void {
     void this.#loader.load()
@@ -166,8 +166,8 @@ export class SearchService {
   /**
    * Returns a promise while products are being loaded into memory, otherwise null. Await it before calling
    * `products`, `facets`, `categories` or `activeHandles`, which would load the rest synchronously. With a
-   * search text `q`, it also covers the text index, which takes longer. A search with `nearest` waits only
-   * briefly for that.
+   * search text `q`, the promise also waits for the text index, which takes longer. With `nearest`, it waits
+   * only briefly for the text index.
    */
   preparingLists(q = '', nearest = false): Promise<void> | null {
     if (q.trim() === '') return this.#loader.loadingLists()

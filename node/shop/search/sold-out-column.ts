@@ -42,7 +42,10 @@ export class SoldOutColumn {
    */
   readonly versions = { variants: 0, products: 0 }
   readonly #dirty = new Set<string>()
-  /** The last variant that a load of the whole table has read. Null when that has ended. */
+  /**
+   * While the whole table is being loaded, the id of the last variant read (empty at the start). Null once
+   * that load has finished.
+   */
   #after: string | null = ''
 
   constructor(connection: Connection, availability: AvailabilityTable) {

@@ -30,8 +30,8 @@ export class TopK {
   }
 
   /**
-   * A number that sorts after this one can't be among the first `limit`. Null until enough numbers have been
-   * added.
+   * A number that sorts after this threshold can't be among the first `limit`. Null until enough numbers have
+   * been added.
    */
   get threshold(): number | null {
     return this.#threshold
@@ -102,8 +102,8 @@ export class SortedIndex<K extends string | number = string | number> {
   /** Removes products. Their keys must not have changed since they were inserted. */
   remove(removed: readonly number[]): void {
     const { ids } = this
-    // Find each id by a binary search for its key and handle, and then scan forward. A deleted product and a
-    // new product with the same handle can briefly have the same key and handle.
+    // Find each id by a binary search for its key and handle, and then scan forward to the id itself. The
+    // scan is needed because a deleted product and a new product can briefly have the same key and handle.
     const indexes = Int32Array.from(removed, (id) =>
       ids.indexOf(id, this.#lowerBound(this.getPosition(id), ids)),
     )

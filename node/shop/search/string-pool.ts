@@ -2,8 +2,8 @@ import { restoredTextsPerStep } from './cache/parts.ts'
 import { normalize, toHandle } from './text/characters.ts'
 
 /**
- * Interns the values of a column (category, vendor or tag) as small integer codes. Names that differ only in
- * case are one value.
+ * Interns the values of a column (category, vendor or tag) as small integer codes. Each spelling gets its own
+ * code, but spellings that differ only in case count as the same value.
  */
 export class StringPool {
   readonly #codes = new Map<string, number>()

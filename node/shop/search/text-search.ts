@@ -11,9 +11,12 @@ import { findCorrection, splitWord, type WordMatch } from './word-matching.ts'
 
 /** Maximum words per query whose spelling is corrected. Each takes a scan of the term dictionary. */
 const correctedWordsMax = 3
-/** The minimum length of a text that matches as whole parts of a code. */
+/**
+ * The minimum length of a search text that is matched against whole parts of a SKU or barcode, such as "12"
+ * in "AB-12-XL".
+ */
 const partsLengthMin = 2
-/** The minimum length of a text that matches as any substring of a code. */
+/** The minimum length of a search text that is matched against any substring of a SKU or barcode. */
 const substringLengthMin = 3
 /**
  * A search text with a digit and at least this length is unlikely to occur in a SKU by chance. It is
@@ -24,7 +27,10 @@ const distinctiveLengthMin = 5
 
 /** The result of a search. */
 export type Ranking = {
-  /** For each product row id, twice its score, plus 1 if a variant matched, or 0 if it does not match. */
+  /**
+   * By product row id: 0 if the product does not match. Otherwise twice its score, plus 1 if one of its
+   * variants matched.
+   */
   readonly scores: Uint16Array
   readonly nearest: SearchFallback | null
   /**
@@ -71,7 +77,10 @@ function findCodeQueries({ text, tokens }: ParsedQuery): CodeQuery[] {
   return first < 0 ? [whole] : [whole, { pattern: new CodePattern(longest[0]), first, last }]
 }
 
-/** Tries a query as typed, then relaxed, and then its near matches, until an active product matches. */
+/**
+ * Runs one search. It tries the query as typed, then with relaxed rules for sizes and SKUs, and then near
+ * matches such as corrected spellings. It stops as soon as an active product matches.
+ */
 export class TextSearch {
   readonly #sources: SearchSources
   readonly #scorer: Scorer
@@ -101,14 +110,17 @@ export class TextSearch {
     )
     const hasNumber = this.#query.tokens.some(({ kind }) => kind === 'number')
     const relaxed = hasMoreCodes || hasNumber ? this.#attempt(this.#query, true, this.#codeHits) : strict
-    // Build the ranking for all clauses even if no active product satisfies them all, because a draft or
-    // archived product may. It is returned unless near matches replace it.
+    // Build the ranking of the products that satisfy all clauses, even if no active product does, because a
+    // draft or archived product may. This ranking is returned unless near matches are found.
     const ranking = this.#toRanking(relaxed, length, null)
     const near = relaxed.most < length && allowsNearMatches ? this.#rankNearMatches(relaxed) : null
     return near ?? ranking
   }
 
-  /** Looks up the parts of the query that `accepts` selects. Returns whether any product has one. */
+  /**
+   * Searches SKUs and barcodes for those parts of the query that `accepts` selects, and adds the results to
+   * `#codeHits`. Returns whether any product matched.
+   */
   #findCodes(match: CodeMatch, accepts: (characters: string) => boolean): boolean {
     const { index, columns } = this.#sources
     const found = this.#codes
@@ -134,8 +146,8 @@ export class TextSearch {
   }
 
   /**
-   * Ranks near matches: with corrected spelling, and if need be with only some words. Returns null if there
-   * are none.
+   * Ranks near matches. It corrects the query's spelling, and if no product then has all words, settles for
+   * the products with the most words. Returns null if there are none.
    */
   #rankNearMatches(failed: Attempt): Ranking | null {
     const q = this.#correctSpelling(failed)

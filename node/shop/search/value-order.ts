@@ -5,14 +5,15 @@ import type { OptionFacet } from './product-query.ts'
 import type { VariantColumns } from './variant-columns.ts'
 
 /**
- * One option value is sorted before another if more than this many times as many products list them in that
- * order as in the opposite order.
+ * One option value is sorted before another if the products clearly agree on that order. With a ratio of 2,
+ * "S" comes before "M" if more than twice as many products list "S, M" as "M, S".
  */
 const agreementRatio = 2
 
 /**
- * Counts how many products list one value directly before another. `places` has the place of each value id
- * among the `count` values of interest, or -1. The result is indexed by `before * count + after`.
+ * Counts how many products list one option value directly before another. Only `count` values are of
+ * interest: `places` maps each value id to its index among them, or to -1. The result is indexed by `before *
+ * count + after`.
  */
 function countPairs(variants: VariantColumns, ids: Int32Array, places: Int32Array, count: number) {
   const { starts, ends, values } = variants.values

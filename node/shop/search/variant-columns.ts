@@ -24,9 +24,9 @@ export class VariantColumns {
   /** The distinct option values of a product in the merchant's order, as codes of `pool`. */
   readonly values = new ListColumn(Int32Array)
   /**
-   * For each product: the length of one record, followed by a record for each variant. A record is the index
-   * of the variant's price in the product's `prices`, and then the codes of its option values, padded with
-   * -1.
+   * For each product: the length of one variant entry, followed by one entry per variant. An entry is the
+   * index of the variant's price in the product's `prices`, and then the codes of the variant's option
+   * values, padded with -1.
    */
   readonly records = new ListColumn(Int32Array)
   readonly pool = new OptionPool()

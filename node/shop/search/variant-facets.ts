@@ -30,9 +30,9 @@ export function computeVariantFacets(
   query: ProductQuery,
   misses: Uint8Array,
 ): VariantFacets {
-  // Select the products to count. If the query filters by option or for sold-out variants, include products
-  // that fail only the variant or price filter, because they may still count toward that filter's own facet.
-  // Otherwise take only the products that pass every filter.
+  // Select the products to count. Normally these are the products that pass every filter. If the query
+  // filters by option or for sold-out variants, also include products that fail only the variant or price
+  // filter. They may match once the shopper selects a different option value or availability.
   const mayFail = query.available === false || (query.options?.length ?? 0) > 0
   const ids = selectFound(misses, mayFail ? ~(filterBits.price | filterBits.variant) : -1)
   const { byCode, available } = narrowsVariants(query)

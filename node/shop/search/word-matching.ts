@@ -41,12 +41,16 @@ export type WordMatch = readonly (readonly [relation: Relation, terms: readonly 
 /** The minimum length of each part of a compound. */
 const partLengthMin = 3
 /**
- * The minimum length of a word that is found in the middle of compounds. Shorter ones are there by chance.
+ * The minimum length of a query word that is also found in the middle of compounds. Shorter words often occur
+ * there by chance.
  */
 const modifierLengthMin = 5
 /** The most letters that an ending adds to a stem. */
 const endingLengthMax = 3
-/** Once the words of a search have matched this many terms, further words match no parts of other words. */
+/**
+ * Once the words of a search have matched this many terms, its remaining words are no longer matched as
+ * prefixes or as parts of compounds.
+ */
 const matchedTermsMax = 3_000
 /** The most ways in which a word is split. */
 const splitsMax = 2
@@ -60,7 +64,8 @@ function findForms(dictionary: TermDictionary, text: string): { spelled: number[
   const withArticles = swapArticles(folded)
   const forms = [...inflect(folded), ...withArticles].flatMap((form) => dictionary.findBySpelling(form))
   if (stem === null) return { spelled, forms }
-  // Stemmers need accents, so take them from the catalog if they were not typed.
+  // Stemmers need a word's accents, which the shopper may have left out. So also stem the accented spellings
+  // of the word that active products contain.
   const accented = spelled.filter((id) => dictionary.activeCounts[id]! > 0).map((id) => dictionary.terms[id]!)
   for (const root of new Set([folded, ...[text, ...accented, ...withArticles].map(stem)]))
     forms.push(...dictionary.findByStem(root), ...dictionary.findBySpelling(root))
@@ -81,8 +86,8 @@ function findCommonPrefix([first = '', ...others]: readonly string[]): string {
 }
 
 /**
- * Finds compounds by their last part ("Laufschuhe" for "Schuh"), or by another part, in a language that has
- * many.
+ * Finds the compounds that contain a word, in a language that has many compounds. The word may be the last
+ * part ("Laufschuhe" for "Schuh") or another part.
  */
 function findCompounds(dictionary: TermDictionary, text: string): WordMatch {
   const { stem, inflect } = dictionary.language
@@ -133,8 +138,9 @@ function guessCompounds(dictionary: TermDictionary, text: string): WordMatch {
   const forms = [fold(text), ...dictionary.language.inflect(fold(text))]
   const root = findCommonPrefix(forms)
   if (root.length < partLengthMin) return []
-  // Accept an unknown first part only if the word is long and no product has it by itself. Exclude words that
-  // end in "-able" or "-ible": a search for "table" must not find "adjustable", nor "cable" "applicable".
+  // Normally a compound's first part must be a word of the catalog. Drop that requirement if the query word
+  // is long and no product contains it by itself. Words that end in "-able" or "-ible" are excepted, so that
+  // a search for "table" does not find "adjustable".
   const isOnlyInCompounds =
     text.length >= modifierLengthMin && !/[ai]bles?$/.test(text) && !isKnown(dictionary, text)
   const heads = dictionary.findCandidates(root).filter((id) => {
@@ -216,8 +222,9 @@ export function splitWord(dictionary: TermDictionary, text: string): [string, st
 }
 
 /**
- * Returns the closest word by edit distance that an active product has outside its description, or null. Ties
- * go to the word in more products, then alphabetically.
+ * Returns a spelling correction for `text`, or null: the word with the smallest edit distance among those
+ * that active products contain outside their descriptions. Ties go to the word in more products, then
+ * alphabetically.
  */
 export function findCorrection(dictionary: TermDictionary, text: string): string | null {
   const typed = fold(text)

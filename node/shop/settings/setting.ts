@@ -15,7 +15,10 @@ export type Setting<Value> = {
    * the default. Don't set it if a missing part would make the setting unsafe.
    */
   readonly isDivisible?: boolean
-  /** Raises its limit to `largeSettingSizeBytesMax`. The settings of one write must fit in a log entry. */
+  /**
+   * If set, the setting's size limit is raised to `largeSettingSizeBytesMax`. All settings of one write must
+   * still fit in a log entry together.
+   */
   readonly isLarge?: boolean
   /** The fields whose values are left out of the audit log, which only says that they have changed. */
   readonly secretFields?: SecretFields

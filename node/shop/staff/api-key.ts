@@ -19,8 +19,9 @@ const keySchema = z.object({
   /** The id of the staff member who created the key, if that was a person and not another key. */
   byPerson: text().optional(),
   /**
-   * The id of the API key that created this key, if any, and the ids of all people and keys that have since
-   * changed its role or extended its life. This key depends on them (see `findDependents`).
+   * The ids of those who granted this key its access: the API key that created it, if any, and every person
+   * or key that has since changed its role or extended its life. Revoking one of them can revoke this key too
+   * (see `findDependents`).
    */
   grantedBy: z.array(text()).optional(),
   createdAt: text(),
@@ -41,7 +42,10 @@ export const apiKeyRecords = defineRecords({
   toAudited: ({ name, role, ends, by }) => ({ subject: name, fields: { role, ends, by } }),
 })
 
-/** The day of each API key's last use. It is stored apart from the keys, so their updates never conflict. */
+/**
+ * The day of each API key's last use. It is stored apart from the keys, so that recording a use never
+ * conflicts with a change to the key.
+ */
 export const apiKeyUseRecords = defineRecords({
   name: 'api-key-uses',
   noun: 'api-key-use',

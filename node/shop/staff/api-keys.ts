@@ -28,7 +28,10 @@ function hashSecret(secret: string): string {
   return hash('sha256', secret, 'base64url')
 }
 
-/** Manages the API keys of integrations. They are replicated to every node, and hold only hashes. */
+/**
+ * Manages the API keys of integrations. The keys are replicated to every node. Only a hash of each key's
+ * secret is stored.
+ */
 export class ApiKeys {
   readonly #core: Core
   readonly #records: RecordService
@@ -168,16 +171,16 @@ export class ApiKeys {
   }
 
   /**
-   * Returns the keys and invitations that would be revoked along with `grantor`: when that key is revoked, or
-   * when that owner loses their role or has their login reset.
+   * Returns the keys and invitations that are revoked along with `grantor`. For a key, that happens when it
+   * is revoked. For a person, it happens when they stop being an owner or have their login reset.
    */
   findDependents(grantor: Pick<Staff, 'kind' | 'id'>): Dependents {
     return findDependents(this.#records, grantor)
   }
 
   /**
-   * Transfers a key to `by`, as if they had created it. The key then no longer depends on its earlier
-   * grantors.
+   * Transfers a key to `by`, as if they had created it. Revoking the people or keys that granted it earlier
+   * then no longer revokes this key.
    *
    * @throws `not-found`, or `forbidden` if `by` is a key
    */
@@ -208,7 +211,10 @@ function outlasts(ends: string | null, other: string | null): boolean {
   return other !== null && (ends === null || parseInstant(ends) > parseInstant(other))
 }
 
-/** Throws `forbidden` if a new API key would expire later than the key of the staff member who creates it. */
+/**
+ * Throws `forbidden` if the caller uses an API key that expires, and the new key's expiry `ends` would be
+ * later.
+ */
 function requireExpiryWithin({ ends: last }: Staff, ends: string | null): void {
   if (last === null || !outlasts(ends, last)) return
   throw new SoukError(

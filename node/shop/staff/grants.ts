@@ -28,8 +28,8 @@ function listGrantors({ byPerson, grantedBy = [] }: ApiKey): string[] {
 /**
  * Returns the keys and invitations that a person or key has granted, directly or through other keys.
  *
- * Of the keys that a person granted directly, only those that may themselves grant access count. So the
- * shop's ordinary integrations keep working after the owner who set them up has left.
+ * A key that a person granted directly is included only if its role may grant access to others. So the shop's
+ * ordinary integrations keep working after the owner who set them up has left.
  */
 export function findDependents(records: RecordService, { kind, id }: Pick<Staff, 'kind' | 'id'>): Dependents {
   const all = records.list(apiKeyRecords)

@@ -66,8 +66,9 @@ type Needs = {
 }
 
 /**
- * The people who work in the admin. They are records, so every node checks sessions locally, and each rule is
- * checked against the revision of the whole list. All changes also throw the errors of a log proposal.
+ * Manages the staff members who log in to the admin. Their list is replicated to every node, so sessions are
+ * checked locally. A change commits only if the whole list is unchanged since it was read, so concurrent
+ * changes can't break rules such as unique names. Every change can also throw the errors of a log proposal.
  */
 export class People {
   readonly #core: Core
@@ -114,8 +115,8 @@ export class People {
   }
 
   /**
-   * Returns whether an owner still has to review the list after a restore or recovery. The restored list may
-   * contain people who were removed after the backup.
+   * Returns whether an owner still has to review the staff list after a restore or recovery. The restored
+   * list may contain people who were removed after the backup.
    */
   needsReview(): boolean {
     return this.list().length > 0 && this.#read().cluster !== this.#needs.users.cluster()
@@ -170,8 +171,8 @@ export class People {
 
   /**
    * Resets a person's login: removes their password and passkeys, ends their sessions and links, and invites
-   * them again. The login may have been stolen, so for an owner, the keys and invitations that depend on them
-   * are revoked too.
+   * them again. If the person is an owner, the API keys and invitations that they granted are revoked too
+   * (see `findDependents`), because their login may have been stolen.
    *
    * @throws `not-found`, `conflict` or `forbidden`
    */
@@ -198,7 +199,8 @@ export class People {
   }
 
   /**
-   * Changes a person's own credentials. `seen` is the person as the request's session or link saw them.
+   * Changes a person's own credentials. `seen` is the person's data at the time when the request's session or
+   * link was checked.
    *
    * @throws `unauthorized` if their sessions have been ended since then
    */
@@ -214,10 +216,11 @@ export class People {
   }
 
   /**
-   * Sets whether all staff must use a passkey.
+   * Sets whether all staff must use a passkey. Turning this on needs an existing passkey as proof that
+   * passkeys work, so that nobody gets locked out. The requesting owner must have one. If the request uses an
+   * API key, any owner's passkey is enough.
    *
-   * @throws `conflict` when turning it on if the requesting owner has no passkey (for an API key: if no owner
-   * has one). An existing passkey shows that passkeys work, so nobody gets locked out.
+   * @throws `conflict` if there is no such passkey
    */
   async setRequiresPasskeys(requiresPasskeys: boolean, by: Staff): Promise<void> {
     await this.#change(({ people }) => {
@@ -228,7 +231,7 @@ export class People {
     })
   }
 
-  /** Confirms the list after a restore or recovery. */
+  /** Records that an owner has reviewed the staff list after a restore or recovery. */
   async finishReview(): Promise<void> {
     await this.#change(() => ({ cluster: this.#needs.users.cluster() }))
   }

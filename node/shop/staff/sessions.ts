@@ -12,11 +12,11 @@ import { LruMap } from '#util/lru.ts'
  * expire an idle session up to this much too early.
  */
 const writeIntervalMs = 5 * minuteMs
-/** How long a node waits before it writes a session's use again, if the log does not have it. */
+/** How long a node waits before it retries writing a session's last use to the log. */
 const retryDelayMs = 10_000
 /**
- * The most sessions whose last use is stored. If more are active within a day, the use of the others is known
- * only to the node that served them.
+ * The most sessions whose last use is replicated. If more sessions are active within a day, the last use of
+ * each additional session is known only to the node that served it.
  */
 const sessionsMax = 20_000
 const deletionsPerWriteMax = 100
@@ -65,7 +65,10 @@ export class SessionUses {
     this.#records = records
   }
 
-  /** Returns the uses of about the last day, also those of sessions that have ended. */
+  /**
+   * Returns the last use of each session that was used within about the last day, including sessions that
+   * have ended.
+   */
   list(): readonly SessionUse[] {
     return this.#records.list(sessionRecords)
   }
@@ -75,7 +78,10 @@ export class SessionUses {
     return Math.max(this.#local.get(id)?.usedAtMs ?? 0, this.#recordedAtMs(id))
   }
 
-  /** Notes a use. It costs one log entry per session in five minutes. */
+  /**
+   * Records that a session was used. The use is written to the replicated log at most once per session every
+   * five minutes.
+   */
   record(use: SessionUse): void {
     const { id, usedAtMs } = use
     const writtenAtMs = this.#local.get(id)?.writtenAtMs ?? Number.NEGATIVE_INFINITY

@@ -76,8 +76,8 @@ export function followCollection(fields: ThemeFields, from: string, to: string |
 }
 
 /**
- * Like `followCollection`, for a content page. If the theme already has sections for the new name, the
- * renamed page's sections replace them.
+ * Updates a theme after a content page was renamed, or deleted (`to` is null). If the theme already has
+ * sections for the new name, the renamed page's sections replace them.
  */
 export function followPage(fields: ThemeFields, from: string, to: string | null): ThemeFields {
   const own = fields.pages?.find(({ name }) => name === from)

@@ -31,7 +31,7 @@ import {
 } from './settings.ts'
 
 /**
- * The caller's part in a change of the theme: which fields the staff member may change, and how to validate
+ * What the caller of a theme change provides: which fields the staff member may change, and how to validate
  * overrides of the storefront's texts.
  */
 export type ThemeEditor = {
@@ -84,8 +84,9 @@ export class ThemeService {
   }
 
   /**
-   * Returns the brand and its revision. In a shop that used the flag `--theme` of 1.0.0-rc.3, the brand
-   * includes what that flag has stored, so that the shop keeps its name, language and logo.
+   * Returns the brand (name, logo, colors and so on) and its revision. Release 1.0.0-rc.3 had a flag
+   * `--theme`, which stored a brand in a separate setting. Those values are included as defaults, so that an
+   * upgraded shop keeps its name, language and logo.
    */
   readBrand(): SettingValue<Brand> {
     const { value: own, revision } = this.#settings.read(brandSetting)
@@ -98,7 +99,7 @@ export class ThemeService {
   }
 
   /**
-   * Replaces the whole brand, including the part that `--theme` has stored.
+   * Replaces the whole brand, and clears the defaults that the former flag `--theme` stored.
    * @throws like `SettingsService.write`
    */
   async writeBrand(brand: Brand, revision: number): Promise<void> {
@@ -181,8 +182,9 @@ export class ThemeService {
   #takeChanges(batch: Batch, { mayChange }: ThemeEditor, revision: number | null): ThemeFields {
     const draft = this.#settings.read(draftSetting)
     const own = filterFields(draft.value, mayChange)
-    // Check the revision only if the draft still has changes for this editor. If it has none, the request is
-    // a retry, or somebody else has already published or discarded them, and it can succeed as a no-op.
+    // Check the revision only if the draft still has changes that this editor may make. If it has none, this
+    // request is a retry, or somebody else has already published or discarded those changes. The request then
+    // succeeds without doing anything.
     if (revision !== null && revision !== draft.revision && Object.keys(own).length > 0)
       throw new SoukError('precondition-failed', 'the draft has changed since you saw it')
     this.#settings.edit(batch, draftSetting, (fields) => filterFields(fields, (name) => !mayChange(name)))

@@ -5,7 +5,10 @@ import { createCheckpointSchema } from '#node/shop/events/delivery/delivery.ts'
 import type { ProgressTable } from '#node/shop/events/delivery/progress-table.ts'
 import { droppedEventsMax, webhooksMax } from './webhook.ts'
 
-/** Replaces the delivery checkpoints of all webhooks at once, which also drops those of deleted webhooks. */
+/**
+ * Saves the delivery progress of all webhooks at once, so that the next primary can resume from it. The
+ * progress of deleted webhooks is dropped.
+ */
 export const saveProgress = command('webhooks.checkpoint', {
   level: 1,
   body: createCheckpointSchema(webhooksMax, droppedEventsMax),

@@ -11,8 +11,8 @@ import { text } from '#util/id-schemas.ts'
 import { webhookNamePattern, webhooksMax } from './webhook.ts'
 
 /**
- * Requests the state of all webhooks (null unless the member is the primary), and its recent deliveries to
- * `name`.
+ * Asks a member for its recent deliveries to the webhook `name`, and for the delivery state of all webhooks.
+ * Only the primary has that state; other members return null.
  */
 export const webhookReportRpc = rpc('webhook-report', {
   request: z.object({ name: text().regex(webhookNamePattern).nullable() }),

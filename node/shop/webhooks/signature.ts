@@ -13,8 +13,8 @@ export function generateSecret(random: Random): string {
 }
 
 /**
- * Returns the signature headers, with one HMAC-SHA256 per secret for rotation. `id` must be stable across
- * retries.
+ * Returns the signature headers. They contain one HMAC-SHA256 per secret, so that old and new secrets both
+ * work during a rotation. `id` must be stable across retries.
  */
 export function signedHeaders(
   id: string,

@@ -8,7 +8,10 @@ function toTrouble(subject: string, sentence: Message, remedy: Message): Trouble
   return { kind: 'webhook-failing', nodes: [], subject, sentence, remedy }
 }
 
-/** Reports each webhook that has accepted nothing for `afterMs`, or that the shop has disabled by itself. */
+/**
+ * Registers checks that alert staff about each webhook that has accepted nothing for `afterMs`, or that was
+ * disabled automatically.
+ */
 export function watchWebhooks(context: WebhookContext, channel: WebhookChannel, afterMs: number): void {
   const { fence, records, troubles } = context
   troubles.addLocal(() =>

@@ -86,7 +86,8 @@ export class WebhookService {
     idempotencyKey?: string,
   ): Promise<string | null> {
     const { random, clusterTime } = this.#context
-    // Skip the URL check when disabling a webhook without changing its URL, so that disabling always works.
+    // Check the URL, unless the webhook is being saved as disabled with an unchanged URL. Disabling must work
+    // even if that URL is no longer allowed.
     const message = isOn || this.#get(name)?.url !== url ? await this.#context.checkUrl(url) : null
     if (message !== null)
       throw new SoukError('invalid-request', atField('url', message), { errors: [{ path: 'url', message }] })
@@ -127,7 +128,8 @@ export class WebhookService {
       const old = webhook.secrets
         .map((previous) => ({ ...previous, endsAtMs: previous.endsAtMs ?? nowMs + secretGracePeriodMs }))
         .filter(({ endsAtMs }) => endsAtMs > nowMs)
-      // If there are too many previous secrets, keep the oldest, which the receiver most likely still uses.
+      // If there are too many previous secrets, keep the oldest ones, which the receiver most likely still
+      // uses.
       const retained = old.slice(1 - webhookSecretsMax)
       return { ...webhook, secrets: [{ secret, endsAtMs: null }, ...retained] }
     })

@@ -20,7 +20,7 @@ export class CartAntiEntropy {
   readonly #backlog: CartBacklog
   readonly #cursors: CartCursors
   readonly #relay: CartRelay
-  /** True if a member or the primary has come or gone since the last round. */
+  /** True if a member's liveness, the primary or the server sets may have changed since the last round. */
   #hasClusterChanged = false
 
   constructor(context: CartContext, replicator: CartReplicator, backlog: CartBacklog, cursors: CartCursors) {

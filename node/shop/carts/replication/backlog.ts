@@ -22,8 +22,8 @@ type Entry = {
   /** The members known to have this content or a newer one, starting with this node. */
   readonly holders: readonly MemberId[]
   /**
-   * Where the latest edit came from. It is set if that member's heartbeat will confirm when all replicas have
-   * the edit, so that this node need not check.
+   * The member that sent the latest edit. It is set only if that member will announce in its heartbeat when
+   * all replicas have the edit, so that this node need not ask them.
    */
   readonly origin: Origin | null
   attempts: number
@@ -59,8 +59,8 @@ const retryDelayMaxMs = 60_000
 const visitsPerTickMax = { plain: 5_000, reevaluating: 100 }
 
 /**
- * Maps each user whose cart meets a condition to the monotonic time since when it does. The first entry is
- * the oldest.
+ * The carts that meet some condition, such as being under-replicated. Maps each cart's user to the monotonic
+ * time at which the condition began. The first entry is the oldest.
  */
 type Tally = Map<UserId, number>
 
@@ -76,15 +76,15 @@ export class CartBacklog {
   readonly #store: CartStore
   readonly #cursors: CartCursors
   /**
-   * For each member, the number of carts in the backlog that it lacks. Carts that the home server's next
-   * heartbeat is expected to confirm don't count.
+   * For each member, the number of carts in the backlog that the member lacks. A cart doesn't count while
+   * this node waits for its home server's heartbeat to confirm that all replicas have it.
    */
   readonly #waiting = new Map<MemberId, number>()
   readonly #entries = new Map<UserId, Entry>()
   /**
-   * The carts that the metrics report as undelivered or under-replicated. To avoid double counting, a cart
-   * counts only on the node that is responsible for it, or that may have its only current copy.
-   * `#anyUnderReplicated` has no such restriction.
+   * The carts that the metrics report as undelivered or under-replicated. To avoid counting a cart on several
+   * nodes, these two count it only if this node is responsible for it, or may have its only current copy.
+   * `#anyUnderReplicated` counts every under-replicated cart in the backlog.
    */
   readonly #undelivered: Tally = new Map()
   readonly #underReplicated: Tally = new Map()
@@ -105,8 +105,9 @@ export class CartBacklog {
   get(user: UserId): Entry | undefined {
     const entry = this.#entries.get(user)
     if (entry === undefined || entry.placement === this.#cursors.placement) return entry
-    // The server sets have changed, so keep as holders only the members that were in all earlier sets. A
-    // member that was outside the set for a while may have deleted its replica.
+    // The server sets have changed. Keep a member in `holders` (the members known to have the cart) only if
+    // it was in every earlier set of this cart. A member that was outside the set for a while may have
+    // deleted its replica.
     const earlier = this.#context.homes.earlierSets(user)
     this.add(
       user,
@@ -121,7 +122,10 @@ export class CartBacklog {
     return cart === null ? [this.#context.selfId] : this.findHolders(this.#cursors.place(cart))
   }
 
-  /** Like `getHolders`, but caches nothing. */
+  /**
+   * Like `getHolders`, for bulk work. The caller passes in the cart's metadata, so the cart need not be
+   * loaded into the cache.
+   */
   findHolders(cart: PlacedCart): readonly MemberId[] {
     const { selfId } = this.#context
     const entry = this.get(cart.user)
@@ -162,8 +166,9 @@ export class CartBacklog {
     // Stagger the sync times to avoid duplicate sends. The home server syncs first, then each member of the
     // server set one interval later than the one before, and then other nodes.
     const rank = union(union(home === undefined ? [] : [home], set), [selfId]).indexOf(selfId)
-    // If the home server's heartbeat is expected to confirm this edit, wait at least two heartbeat intervals
-    // per rank. Heartbeats are less frequent in a large cluster.
+    // `origin` is set if the home server will announce in its heartbeat that all replicas have this edit. In
+    // that case, stagger by at least two heartbeat intervals, so that the announcement can arrive first.
+    // Heartbeats are less frequent in a large cluster.
     const intervalMs = Math.max(
       nodeConfig.cartSyncIntervalMs,
       origin === null ? 0 : 2 * failureDetector.intervalMs(),
@@ -208,9 +213,10 @@ export class CartBacklog {
   renew(user: UserId, origin: Origin | null = null): void {
     const entry = this.get(user)
     if (entry === undefined) return
-    // Remove the entry so that `add` gives it a new deadline, except on a replica that sees the cart as
-    // under-replicated. That state blocks hand-offs, and under constant edits the home server's confirmations
-    // never catch up, so this node must eventually sync the cart itself.
+    // Remove the entry, so that `add` gives it a later deadline. The exception is an under-replicated cart on
+    // a node that only receives the edits (`origin` is set). If that cart is edited constantly, the home
+    // server's heartbeat never confirms the latest edit, so the cart would stay under-replicated here and
+    // block hand-offs. Keeping the deadline makes this node sync the cart itself.
     if (origin === null || !this.#anyUnderReplicated.has(user)) this.#replace(user, null)
     this.#undelivered.delete(user)
     this.add(user, entry.holders, origin)
@@ -326,9 +332,9 @@ export class CartBacklog {
       const entry = this.#entries.get(user)
       if (entry !== undefined) {
         const { set, holders, sequence } = entry
-        // Hold back the stored cursors of the members that lack this cart. If this node is outside the cart's
-        // server set, hold back the cursors of the whole set, so that after a restart it finds the cart again
-        // and can delete it.
+        // Report this change as still missing on each member that lacks the cart, so that the member's stored
+        // cursor stays before it. If this node is outside the cart's server set, do that for the whole set.
+        // After a restart, the cursors then lead this node to the cart again, and it can delete its replica.
         for (const member of set.includes(selfId) ? without(set, holders) : set)
           oldest.set(member, Math.min(oldest.get(member) ?? Infinity, sequence))
         const isDue = entry.dueAtMs <= clock.monotonicMs()

@@ -85,9 +85,9 @@ export class BulkReceiver {
   }
 
   /**
-   * Schedules the newly inserted rows to be sent to the other members that may lack them, in case the sender
-   * dies before it reaches those members. If there are such rows, returns a receipt, with which the sender
-   * can cancel this.
+   * Schedules the newly inserted rows to be forwarded to the other members that may lack them, in case the
+   * sender dies before it reaches those members. If any row was scheduled, returns a receipt. The sender can
+   * cancel the forwarding by sending the receipt back in `carts-copied`.
    *
    * The sequence numbers must be consecutive.
    */
@@ -107,7 +107,10 @@ export class BulkReceiver {
     return isOwed ? { incarnation: incarnationId, after, through: after + sequences.size } : undefined
   }
 
-  /** Compares a copy with this node's record, which must have been read in the same tick. */
+  /**
+   * Compares a cart that a peer sent (`copy`) with what this node stores about the same user (`own`). Returns
+   * the result for the sender, or the row to insert. `own` must have been read in the same event loop tick.
+   */
   #examine(copy: CartCopy, own: UserRecord): CopyResult | NewRow {
     const { clusterTime, homes, metrics, nodeConfig, selfId } = this.#context
     const { user, hash, assignment, holders, row } = copy

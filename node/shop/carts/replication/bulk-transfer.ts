@@ -24,13 +24,14 @@ import type { CartCursors, Cursor, PlacedCart, ServerSets } from './cursors.ts'
 import type { CartReplicator } from './replicator.ts'
 
 /**
- * Most users that one page of a hand-off examines. They come from the index, and only some of their carts are
- * read.
+ * Most users that one page of a hand-off examines. Their ids are read from the table's index, and only the
+ * carts that must move are read.
  */
 const usersPerPageMax = 2_000
 /**
- * How many users are examined per step of a time slice. With one user per step, a slice would reach its step
- * limit within a millisecond, and other background tasks would get most of the time.
+ * How many users are examined per call of `TimeSlice.step`. A time slice yields after a fixed number of
+ * steps. With one user per step it would yield within a millisecond, and other background tasks would get
+ * most of the time.
  */
 const usersPerStep = 20
 /**
@@ -63,8 +64,9 @@ type Page = {
    */
   readonly skipsProbes?: boolean
   /**
-   * Set on the last page of a hand-off's first pass. The node then waits for one interval, so that the other
-   * senders have started before the second pass checks their work.
+   * Set on the last page of a hand-off's first pass, in which this node sends its share of the carts. The
+   * second pass checks that the other nodes have sent theirs, so this node first waits one interval to let
+   * them start.
    */
   readonly endsFirstPass?: boolean
   /** Moves the cursors past the page. */
@@ -106,8 +108,8 @@ export class BulkTransfer {
   readonly #cursors: CartCursors
   #foundUnderReplicated = false
   /**
-   * When the hand-off first waited for a second voter. It is not reset when the candidate restarts, so the
-   * total wait stays bounded.
+   * When the hand-off began to wait for the cluster to get a second voter. It is not reset when the future
+   * voter restarts, so the total wait stays bounded.
    */
   #waitingSinceMs: number | null = null
 
@@ -138,8 +140,9 @@ export class BulkTransfer {
   }
 
   /**
-   * Estimates how many of the carts that are yet to be transferred are under-replicated. It assumes all of
-   * them if the last page had such a cart or the hand-off is waiting, and none otherwise.
+   * Estimates how many of the carts that are yet to be transferred are under-replicated. The estimate is all
+   * of them if the last page contained an under-replicated cart, or if the hand-off is waiting for a second
+   * voter. Otherwise it is 0.
    */
   countUnderReplicated(): number {
     if (!this.#foundUnderReplicated && this.#waitingSinceMs === null) return 0
@@ -236,8 +239,8 @@ export class BulkTransfer {
         else if ((cursor.handOff?.after ?? '') < (after ?? '')) cursor.handOff = { ...first, after, left }
       }
     }
-    // In pass 1, send the rows without first asking by hash, even if an earlier hand-off may have delivered
-    // some. Sending a row costs little more than asking.
+    // In pass 1, send the rows without first asking the members whether they already have each cart's hash.
+    // An earlier hand-off may have delivered some rows, but sending a row costs little more than asking.
     return { members, users, skipsProbes: pass === 1, endsFirstPass: isLast && pass === 1, advance }
   }
 
@@ -256,8 +259,9 @@ export class BulkTransfer {
     if (!isCurrent()) return false
     await this.#deliver(page, deliveries)
     const { members, selfId } = this.#context
-    // Delete the carts whose server set no longer includes this node, unless this node was removed from the
-    // cluster. Its whole data directory is deleted next, and deleting a cart costs more than copying it.
+    // Delete the carts whose server set no longer includes this node. Skip that if this node was removed from
+    // the cluster: its whole data directory is deleted next, and deleting a cart takes longer than sending
+    // it.
     const leaving = members.isRemoved(selfId)
       ? []
       : deliveries.filter(({ cart }) => !cart.set().includes(selfId))
@@ -330,8 +334,9 @@ export class BulkTransfer {
   }
 
   /**
-   * Tells a member that the other members have the rows in its receipts too (`carts-copied`). If the message
-   * is lost, the member merely checks those carts unnecessarily.
+   * Sends `carts-copied`, which tells a member that it need not forward the rows that it just received,
+   * because the other members have them too. If the message is lost, the member merely checks those carts
+   * unnecessarily.
    */
   async #confirm(member: MemberId, receipts: CopyReceipt[], placement: LogIndex): Promise<void> {
     const { homes, rpc } = this.#context
@@ -397,7 +402,10 @@ export class BulkTransfer {
     )
   }
 
-  /** Sends one `cart-copy`. Records the member's acks, and returns the deliveries for which it needs more. */
+  /**
+   * Sends one `cart-copy` and records the member's acks. Returns the deliveries that the member has not
+   * stored yet.
+   */
   async #copy(member: MemberId, copies: readonly [Delivery, CartCopy][]): Promise<Remainder> {
     const { homes, members, rpc } = this.#context
     const rest: Remainder = { absent: [], differing: [] }
@@ -425,7 +433,10 @@ export class BulkTransfer {
     return rest
   }
 
-  /** Like `#copy`, with `cart-push`. */
+  /**
+   * Sends the carts with `cart-push` and records the member's acks. Returns the deliveries for which the
+   * member asks for the full state.
+   */
   async #push(
     member: MemberId,
     deliveries: readonly Delivery[],

@@ -122,9 +122,9 @@ export class CartCursors {
   }
 
   /**
-   * Returns in which pass of a hand-off this node handles a cart. It is 1 (this node sends the cart) if this
-   * node is the first member of the cart's old server set, under the placement `from`, that is still in the
-   * cluster. Otherwise it is 2 (this node only checks).
+   * Returns the pass of a hand-off in which this node handles a cart. The cart's designated sender is the
+   * first member of its old server set (under the placement `from`) that is still in the cluster. The result
+   * is 1 if this node is that sender. Otherwise it is 2, and this node only checks that the cart has arrived.
    */
   getPass(set: ServerSets, from: LogIndex): 1 | 2 {
     const { members, selfId } = this.#context
@@ -219,8 +219,9 @@ export class CartCursors {
   }
 
   /**
-   * Stores a snapshot of the cursors, each moved back to before the member's oldest change that is still in
-   * the backlog. `oldest` has those sequence numbers, and must be read after the snapshot was taken.
+   * Stores a snapshot of the cursors. `oldest` has, for each member, the sequence number of the oldest change
+   * that still waits for it in the backlog. Each stored cursor is moved back to before that change, because a
+   * restart loses the backlog. `oldest` must be read after the snapshot was taken.
    */
   save(cursors: StoredCursors, oldest: ReadonlyMap<MemberId, number>): void {
     const { homes, stores } = this.#context

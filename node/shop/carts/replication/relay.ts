@@ -8,7 +8,7 @@ import type { MemberId } from '#util/ids.ts'
 import { tryParseJson } from '#util/json.ts'
 import type { CartReplicator } from './replicator.ts'
 
-/** Options for the message to the member that stores the carts. */
+/** RPC options for the last hop of a relay: the message to the member that stores the carts. */
 export const lastHopOptions = { timeoutMs: 2_000, lane: 'bulk' } as const
 /** Options for the message to the primary. The timeout includes the last hop. */
 const firstHopOptions = { timeoutMs: 5_000, lane: 'bulk' } as const

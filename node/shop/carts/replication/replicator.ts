@@ -91,7 +91,7 @@ export class CartReplicator {
     )
   }
 
-  /** Like `send`, but `call` takes the request to the member. */
+  /** Like `send`, but uses `call` to deliver the request, for example through a relay. */
   async sendWith(
     member: MemberId,
     items: readonly CartTransfer[],
@@ -121,9 +121,12 @@ export class CartReplicator {
   }
 
   /**
-   * Deletes this node's replica of a cart whose server set no longer includes this node. It does so only once
-   * at least `--cart-acks` members of the set, and all its live members, are among the `holders`. A node that
-   * was removed from the cluster deletes nothing, because its whole data directory is deleted next.
+   * Deletes this node's replica of a cart whose server set no longer includes this node. `holders` are the
+   * members known to have the cart. They must include at least `--cart-acks` members of the set, and every
+   * live member of the set.
+   *
+   * A node that was removed from the cluster deletes nothing, because its whole data directory is deleted
+   * next.
    */
   async dropIfHandedOff(
     { user, hash }: Pick<CartVersion, 'user' | 'hash'>,
@@ -189,8 +192,8 @@ export class CartReplicator {
       if (item.bytes === null && (ownHash === null || this.#confirm(item, ownHash)))
         return { user, member: selfId, needFull: ownHash === null }
       const [, needFull] = await Promise.all([this.#adopt(user, assignment), this.#mergeItem(item)])
-      // If this node's cart still differs from the sender's after the merge, the sender lacks something.
-      // Record that, even if the sender acknowledged this content before.
+      // If this node's cart still differs from the sender's after the merge, mark the sender as lacking this
+      // node's content, even if it has acknowledged that content before.
       if (this.#store.get(user)?.hash !== hash) {
         this.#backlog.revoke(user, holders[0] ?? from)
         return { user, member: selfId, needFull }
@@ -211,8 +214,8 @@ export class CartReplicator {
   }
 
   /**
-   * Returns true if the item has the same content as this node's cart and no newer home assignment. In that
-   * case it only records the item's holders.
+   * If the item has the same content as this node's cart and no newer home assignment, there is nothing to
+   * merge: records which members have that content, and returns true. Otherwise returns false.
    */
   #confirm({ user, hash, assignment, holders }: CartTransfer, ownHash: string): boolean {
     if (hash !== ownHash || isHigher(assignment, this.#context.homes.assignments.peek(user))) return false

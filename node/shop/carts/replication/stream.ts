@@ -12,9 +12,9 @@ import type { CartBacklog } from './backlog.ts'
 import { pushTimeoutMs, type CartReplicator } from './replicator.ts'
 
 /**
- * How long edits are batched for a member whose ack the shopper's response does not need. If a preferred
- * member is slow or down, its ack is replaced by one of these, so this is also the most that such a member
- * delays a response.
+ * How long edits are batched for a member whose ack the shopper's response does not wait for. The preferred
+ * members get each edit at once. If one of them is slow or down, the response uses the ack of a batched
+ * member instead, and so is delayed by about this long.
  */
 const batchDelayMs = 25
 
@@ -26,8 +26,9 @@ type Queue = {
 }
 
 /**
- * Sends this node's cart edits to their server sets as they happen, as one numbered stream. It tracks through
- * which number all members have the edits, which the heartbeat announces as the watermark.
+ * Sends this node's cart edits to their server sets as they happen, as one numbered stream. It also tracks
+ * the watermark: the range of edit numbers that all replicas have stored. This node's heartbeat announces
+ * that range.
  */
 export class CartStream {
   readonly #context: CartContext
@@ -69,8 +70,9 @@ export class CartStream {
     const others = homes.serverSet(user).filter((member) => member !== selfId)
     const live = this.#rank(others.filter((member) => !homes.lookup.isKnownDead(member)))
     if (item === null || live.length === 0) return Promise.resolve(1)
-    // Track the edit in the watermark only if every member of the set is alive. An edit that skips a dead
-    // member would count as failed, and keep the watermark from confirming the earlier edits of other carts.
+    // Track the edit in the watermark (the range of edits that all replicas have) only if every member of the
+    // set is alive. An edit that skips a dead member would count as failed. The range restarts after each
+    // failed edit, so it would no longer confirm the earlier edits of other carts.
     if (change !== null && change.sequence > this.#lastSent && live.length === others.length) {
       item.sequence = this.#lastSent = change.sequence
       this.#inFlight.add(change.sequence)
@@ -118,8 +120,9 @@ export class CartStream {
   }
 
   /**
-   * Sorts members by preference for the acks that a response waits for: members in other zones first and slow
-   * members last, then by round-trip time, then by the next higher id (wrapping around).
+   * Sorts members by whose ack a shopper's response should wait for. Members in other zones come first, and
+   * slow members last. Ties are broken by round-trip time, and then by id, starting with the next id above
+   * this node's and wrapping around.
    *
    * With this order, each node has the same partner for most carts, which makes batches larger and spreads
    * the load evenly.

@@ -16,8 +16,8 @@ const graceMs = 50
 const pullTimeoutMs = 500
 const retryDelayMs = 150
 /**
- * The wait for a cart's replicas ends after this time if every member that has not responded is known to be
- * down. Does not apply right after startup, when the failure detector can't tell yet.
+ * The quorum read gives up after this time if every member that has not responded is known to be down. Right
+ * after startup it waits longer, because the failure detector can't tell yet which members are down.
  */
 const deadWaitMs = 200
 

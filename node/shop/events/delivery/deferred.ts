@@ -14,8 +14,8 @@ export type DeferredEvent = {
 }
 
 /**
- * Reads the deferred events as of the last checkpoint. `due` sorts its result by `dueMs`, and the other
- * methods sort by event number.
+ * Reads the deferred events as of the last checkpoint (the delivery progress last saved to the replicated
+ * log). `due` sorts its result by `dueMs`, and the other methods sort by event number.
  */
 export type DeferredRows = {
   after(number: number, limit: number): DeferredEvent[]
@@ -29,8 +29,8 @@ export type DeferredRows = {
 type Change = { readonly number: number; readonly event: DeferredEvent | null }
 
 /**
- * One reader's deferred queue: the replicated rows, overlaid with the changes that no checkpoint has
- * committed yet.
+ * The events that wait for a retry, for one reader (a consumer of the event feed, such as a webhook). It
+ * combines the replicated rows with the in-memory changes that have not been saved in a checkpoint yet.
  */
 export class DeferredQueue {
   readonly #rows: DeferredRows
@@ -51,8 +51,9 @@ export class DeferredQueue {
   }
 
   /**
-   * Whether the queue can take more changes before the next checkpoint. Only half of a checkpoint's limit is
-   * used, which leaves room for the changes that the attempts in flight will make.
+   * Whether the queue can take more changes before they are saved in the next checkpoint. It turns false at
+   * half of a checkpoint's limit, which leaves room for the changes that the delivery attempts in flight will
+   * make.
    */
   get hasCapacity(): boolean {
     return this.#changes.size < deferredChangesMax / 2
@@ -107,7 +108,10 @@ export class DeferredQueue {
     return found
   }
 
-  /** Returns the changes for a checkpoint, and the function to call once this node has applied it. */
+  /**
+   * Returns the unsaved changes, to be saved in a checkpoint. Call the returned `confirm` once this node has
+   * applied that checkpoint.
+   */
   listChanges(): Pick<ReaderCheckpoint, 'deferred' | 'removed'> & { readonly confirm: () => void } {
     const changes = [...this.#changes.values()]
     return {

@@ -6,8 +6,8 @@ import { text } from '#util/id-schemas.ts'
  */
 export const readerNamePattern = /^[a-z0-9][a-z0-9-]{0,39}$/
 /**
- * The most events per reader that are in flight or about to be sent. It keeps a checkpoint small enough for a
- * log entry.
+ * The most events per reader that are in flight or about to be sent. These events are listed in each
+ * checkpoint (the saved delivery progress), which must fit in a log entry.
  */
 export const activeEventsMax = 200
 /** The most changes to a reader's deferred queue in one checkpoint. */
@@ -63,11 +63,11 @@ export function createCheckpointSchema(readersMax: number, droppedEventsMax: num
   })
   return z.object({
     /**
-     * The number of earlier checkpoints. It is a precondition, because a checkpoint lists changes relative to
-     * the previous checkpoint.
+     * The number of checkpoints that were saved before this one. The checkpoint is refused if the stored
+     * count differs, because it lists only the changes since the previous checkpoint.
      */
     revision: z.int().min(0),
-    /** The random id of the dispatcher that proposes it. */
+    /** The random id of the dispatcher that proposes this checkpoint. */
     writer: text().max(40),
     readers: z.array(reader).max(readersMax),
   })

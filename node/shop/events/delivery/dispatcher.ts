@@ -16,8 +16,8 @@ import { Senders, type SenderContext, type SendingChannel } from './senders.ts'
 /** How often deliveries are retried and their progress is saved to the log, where a new primary resumes. */
 export const tickIntervalMs = 1_000
 /**
- * Delay between a successful delivery and the checkpoint that records it. It is shorter than a tick, because
- * a failover repeats every delivery that is not in a checkpoint yet.
+ * Delay between a successful delivery and the checkpoint that saves it to the log. It is shorter than
+ * `tickIntervalMs`, because a new primary repeats every delivery that was not saved yet.
  */
 const checkpointDelayMs = 100
 /**
@@ -56,8 +56,8 @@ export type Attempt<Result> = {
   readonly event: FeedEvent
   readonly recipient: string | null
   /**
-   * False if a failure may be caused by the sending node's host (a firewall, for example), so that another
-   * member might succeed.
+   * False if a failure may be caused by the sending node's host (a firewall, for example), so another member
+   * might still succeed.
    */
   readonly isConclusive: boolean
   readonly delivery: Delivery & Result
@@ -81,9 +81,15 @@ export type Channel<Result extends ReceiverResponse> = SendingChannel<Result> & 
    * `ProgressTable.put`.
    */
   saveCheckpoint(checkpoint: Checkpoint): Promise<boolean>
-  /** Records an attempt on the node that assigned it, and returns what it means for the queue. */
+  /**
+   * Records a finished attempt, on the primary that assigned it. Returns the outcome, which tells the queue
+   * whether to retry the event.
+   */
   conclude(attempt: Attempt<Result>): DeliveryOutcome
-  /** Called after `conclude`, unless the reader's run has ended or another primary has taken over. */
+  /**
+   * Called after `conclude`, with what the queue does next. It is skipped if the reader was removed or reset
+   * during the attempt, or another primary has taken over.
+   */
   onAttempt(attempt: Attempt<Result>, next: NextStep): void
 }
 
@@ -108,12 +114,15 @@ export class Dispatcher<Result extends ReceiverResponse> {
   readonly #channel: Channel<Result>
   readonly #senders: Senders<Result>
   /**
-   * The dispatch state of each reader, by name. It is retained when this node loses its lease, and even
-   * across Raft terms, because it is newer than the saved progress until another node saves a checkpoint.
+   * The dispatch state of each reader, by name. It is retained when this node stops being the primary,
+   * because it is newer than the saved progress. It is discarded once another node saves a checkpoint.
    */
   readonly #subscriptions = new Map<string, Subscription>()
   readonly #dispatchTask: CoalescedTask
-  /** The Raft term in which this node began dispatching. Null until it has the latest saved progress. */
+  /**
+   * The Raft term in which this node began dispatching. Null while this node is not the primary, or has not
+   * yet caught up with the latest saved progress.
+   */
   #term: number | null = null
   /** Identifies this dispatcher in its checkpoints, so that it can tell them from those of other nodes. */
   readonly #writer: string
@@ -151,7 +160,10 @@ export class Dispatcher<Result extends ReceiverResponse> {
     })
   }
 
-  /** Waits a few seconds for the attempts that this node is making, so that none needs repeating. */
+  /**
+   * Waits up to two seconds for the delivery attempts that this node is making, so that they need not be
+   * repeated after it stops.
+   */
   async finishAttempts(): Promise<void> {
     await this.#senders.finish()
   }
@@ -162,7 +174,8 @@ export class Dispatcher<Result extends ReceiverResponse> {
   }
 
   /**
-   * Queues one event for a reader again, and commits that. An event that is still waiting is due at once.
+   * Queues one event for a reader again, and saves that in a checkpoint. If the event is already waiting for
+   * a retry, it becomes due at once.
    * @throws SoukError `no-primary` unless this node is dispatching, `overloaded` or `outcome-unknown`.
    */
   async redeliver(name: string, number: number): Promise<void> {
@@ -308,9 +321,9 @@ export class Dispatcher<Result extends ReceiverResponse> {
     const { progress } = this.#channel.table().get()
     const empty = { active: [], deferredCount: 0, failingSinceMs: 0, windowStartMs: 0, dropped: [] }
     const ofRun = progress.filter(({ run }) => run === id)
-    // A reader without saved progress starts at the lowest cursor of the other readers in the same run, if
-    // there are any. Otherwise a reader that a new release adds would go through all old events since the run
-    // began.
+    // If the reader has no saved progress, start it at the lowest cursor of the other readers with the same
+    // run id, if there are any. This matters when a new release adds a reader, which would otherwise deliver
+    // all old events since the run began.
     const cursor = ofRun.length === 0 ? after : Math.min(...ofRun.map((reader) => reader.cursor))
     return ofRun.find((reader) => reader.name === name) ?? { name, run: id, cursor, ...empty }
   }

@@ -14,7 +14,8 @@ const eventsReadMax = 20
 /**
  * Returns whether any waiting event first failed after the reader's last successful delivery. If none did,
  * the receiver works and only keeps rejecting a few old events. That must not count as an outage, or each
- * retry of those events would raise the alert again.
+ * retry of those events would raise the alert again. With `eventsReadMax` or more events to examine, it
+ * assumes an outage.
  */
 function hasNewFailure(table: ProgressTable, progress: Progress): boolean {
   const deferred = table.deferredRows(progress).scheduledAfter(0, eventsReadMax)
@@ -23,9 +24,9 @@ function hasNewFailure(table: ProgressTable, progress: Progress): boolean {
 }
 
 /**
- * Returns the progress of the readers that have events waiting and whose deliveries have all failed for at
- * least `afterMs`. It reads the replicated checkpoint, so it works on every voter, even after a failover. On
- * nodes that don't follow the log, it returns an empty list.
+ * Returns the progress of each reader (such as a webhook) that has events waiting and whose deliveries have
+ * all failed for at least `afterMs`. It reads the replicated progress, so it works on every voter, even after
+ * a failover. On nodes that don't follow the log, it returns an empty list.
  */
 export function listFailingReaders(
   { clusterTime, fence, primaryTracker, readiness }: Core,

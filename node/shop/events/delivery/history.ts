@@ -22,7 +22,7 @@ export class DeliveryHistory<Attempt extends Delivery> {
     this.#attempts.set(name, [attempt, ...this.list(name)].slice(0, recentDeliveriesMax))
   }
 
-  /** Drops the history of every reader that is not in `names`. */
+  /** Forgets the attempts of every reader that is not in `names`. */
   retainOnly(names: ReadonlySet<string>): void {
     for (const name of this.#attempts.keys()) if (!names.has(name)) this.#attempts.delete(name)
   }

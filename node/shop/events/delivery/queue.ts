@@ -6,8 +6,8 @@ import { activeEventsMax, type Progress } from './delivery.ts'
 /** How a queue treats its receiver. */
 export type QueuePolicy = {
   /**
-   * Maximum concurrent first attempts, not counting slow ones. Retries have a third as many connections of
-   * their own.
+   * Maximum concurrent first attempts, not counting slow ones. Retries have a separate limit of one third of
+   * this number.
    */
   readonly connectionsMax: number
   /** The backoff of retries while the receiver is unavailable. */
@@ -28,8 +28,8 @@ const retryDelayMaxMs = 3_600_000
 /** How long failures may last before the event is dropped or the reader is disabled. */
 export const retryWindowMs = 3 * dayMs
 /**
- * Replaces `retryWindowMs` for a policy with `outlastsOutages` while the receiver accepts no events at all.
- * The fault may then lie with the shop, such as its configuration, and not with the event.
+ * Replaces `retryWindowMs` while the receiver accepts no events at all, if the policy has `outlastsOutages`.
+ * The fault may then lie with the shop's configuration, for example, and not with the event.
  */
 export const longRetryWindowMs = 14 * dayMs
 /**
@@ -98,8 +98,8 @@ export class DeliveryQueue {
   #backoffUntilMs = 0
   #firstAttemptAtMs = Number.NEGATIVE_INFINITY
   /**
-   * Deferred events with a number above this get one early retry, without waiting until they are due. It
-   * starts at 0, so a new primary retries all deferred events once.
+   * Deferred events with a number above this get one early retry, without waiting until they are due. The
+   * initial value is 0, so a new primary retries all deferred events once.
    */
   #sweepAfter = 0
   /** The lowest number of an event whose first attempt has failed since the last successful delivery. */
@@ -227,8 +227,8 @@ export class DeliveryQueue {
 
   /**
    * Returns an event for its first attempt, if one may start now. First attempts ignore the receiver's
-   * backoff, because the failures so far may have been caused by the failing events themselves. During an
-   * outage they are limited to about one per second.
+   * backoff: the receiver may be healthy, and the earlier failures may have been specific to those events.
+   * During an outage, first attempts are limited to about one per second.
    */
   #takeNew(nowMs: number): ActiveEvent | undefined {
     if (this.#unavailableCount > 0 && nowMs - this.#firstAttemptAtMs < outageIntervalMs) return undefined
@@ -286,14 +286,14 @@ export class DeliveryQueue {
       this.#backoffUntilMs = 0
     } else if (this.#unavailableCount === 0 || (event.isRetry && nowMs >= this.#backoffUntilMs)) {
       // Lengthen the receiver's backoff only on the first failure, or when a retry fails after the previous
-      // backoff has ended. The other attempts that were already in flight when the outage began must not each
-      // lengthen it.
+      // backoff has ended. Otherwise ten attempts that were in flight when the outage began would lengthen it
+      // ten times.
       this.#unavailableCount += 1
       this.#backoffUntilMs = nowMs + backoffMs(this.#unavailableCount, jitter, receiverBackoff)
     }
     if (outcome === 'accepted') {
-      // The receiver works again, so retry the events that began failing since its previous success right
-      // away.
+      // The receiver works again. Schedule an early retry for every deferred event that first failed after
+      // the receiver's previous success.
       this.#sweepAfter = Math.min(this.#sweepAfter, this.#firstFailed - 1)
       this.#firstFailed = Infinity
       this.#failingSinceMs = 0

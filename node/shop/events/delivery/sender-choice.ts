@@ -5,14 +5,20 @@ import type { MemberId } from '#util/ids.ts'
  * blocks its connections to the receiver.
  */
 const failuresMax = 3
-/** How long an avoided member gets no first attempts, counted from its latest failure. */
+/**
+ * How long a member that keeps failing is avoided for first delivery attempts, counted from its latest
+ * failure.
+ */
 const avoidedMs = 30_000
 
 /** A member's failures since its last success, and the monotonic time of the latest. */
 type Failures = { readonly count: number; readonly lastAtMs: number }
 const noFailures: Failures = { count: 0, lastAtMs: 0 }
 
-/** The members that can make an attempt. `countAttempts` returns how many one of them is making. */
+/**
+ * The members that can make a delivery attempt. `countAttempts` returns how many attempts a member has in
+ * flight.
+ */
 export type Candidates = {
   readonly others: readonly MemberId[]
   readonly primary: MemberId

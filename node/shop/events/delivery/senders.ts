@@ -60,7 +60,10 @@ export type SendingChannel<Result extends object> = {
   readonly rpcs: ReturnType<typeof defineSenderRpcs<Result>>
   /** The longest that `transmit` takes. */
   readonly transmitTimeoutMs: number
-  /** Returns whether this node has what it needs to send for the primary. */
+  /**
+   * Returns whether this node is configured to send on the primary's behalf, for example whether it has an
+   * SMTP server.
+   */
   canSend(): boolean
   /**
    * Renders a message on the sender, without side effects. Instead of a message it may return a final result
@@ -86,8 +89,11 @@ export type SenderContext = Core & {
 }
 
 /**
- * How an attempt ended. With `skipped` there was nothing to send. With `lost` the sender has declined or
- * disappeared, and with `revoked` the primary has refused the permit; the event then needs another attempt.
+ * How an attempt ended, if not with a result:
+ *
+ * - `skipped`: there was nothing to send.
+ * - `lost`: the sender declined or disappeared. The event needs another attempt.
+ * - `revoked`: the primary refused permission to transmit. The event needs another attempt.
  */
 export type Ending<Result> = Result | 'skipped' | 'lost' | 'revoked'
 
@@ -146,11 +152,11 @@ export class Senders<Result extends object> {
   }
 
   /**
-   * Has `sender` make one delivery attempt, and returns how it ended. `recipient` is null if no permit was
-   * granted.
+   * Makes the member `sender` perform one delivery attempt, and returns how it ended. `recipient` is null if
+   * the primary never permitted the transmission.
    *
-   * The caller must load `event` in the same turn of the event loop, so that the event matches the version
-   * that is recorded here.
+   * The caller must load `event` in the same turn of the event loop, so that the event is as current as the
+   * `#readVersion` value that is stored here.
    */
   async run(sender: MemberId, reader: string, event: FeedEvent) {
     const { rpc: router, records, incarnationId } = this.#context
@@ -166,8 +172,9 @@ export class Senders<Result extends object> {
       ({ result }) => this.#end(id, result === 'declined' ? 'lost' : result),
       (error: unknown) => {
         if (!isSoukError(error)) reject(error)
-        // The request failed, so count the attempt as lost, unless the sender already has a permit. In that
-        // case it may still be transmitting, and `expire` ends the attempt once that is impossible.
+        // The request failed, so count the attempt as lost, unless the sender already has permission to
+        // transmit. Such a sender may still be transmitting, so `expire` ends its attempt later, once the
+        // transmission must be over.
         else if (assignment.permit === null) this.#end(id, 'lost')
       },
     )
@@ -227,7 +234,10 @@ export class Senders<Result extends object> {
     return refusal === null
   }
 
-  /** Returns whether this node can render as the primary would. It waits briefly for newer settings. */
+  /**
+   * Returns whether this node is ready to send, and has the settings revision that the primary had. If its
+   * settings are older, it first waits briefly for the newer ones.
+   */
   async #prepareToSend(settingsRevision: LogIndex): Promise<boolean> {
     const { readiness, records } = this.#context
     if (readiness.reason() !== null || !this.#channel.canSend()) return false

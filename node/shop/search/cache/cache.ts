@@ -15,8 +15,8 @@ export const cachedRowsMin = 1_000
  */
 export const saveIntervalMs = 2_000
 /**
- * The longest time that changes stay unsaved, if they are few or never pause. It is also the delay before a
- * failed save is retried.
+ * The longest time that changes stay unsaved. It applies if too few rows have changed, or if changes keep
+ * arriving without a pause. It is also the delay before a failed save is retried.
  */
 export const saveDelayMsMax = 10 * 60_000
 /**

@@ -16,7 +16,7 @@ export interface CacheStorage {
   /** Identifies the running code of the search. A file that was written with another hash is ignored. */
   readonly sourceHash: string
   /**
-   * Fills `buffers` with the bytes from `start` on. Resolves to false if the file is missing or ends before.
+   * Fills `buffers` with the bytes from `start` on. Resolves to false if the file is missing or too short.
    */
   read(name: string, start: number, buffers: readonly Uint8Array[]): Promise<boolean>
   /** Replaces a file atomically. Calls must not overlap. */
@@ -24,7 +24,7 @@ export interface CacheStorage {
 }
 
 const headerSizeBytes = 8
-/** Enough for the blocks of a hundred million products. */
+/** Maximum size of a cache file's manifest. It is enough to list the blocks of a hundred million products. */
 const manifestSizeBytesMax = 8 * 1024 * 1024
 /** A block of strings ends after this many characters. */
 const blockLength = 256 * 1024

@@ -21,7 +21,10 @@ export interface Cacheable {
   readonly cacheKey: string
   /** Counts the rows that were loaded from the database, or dropped. It never decreases. */
   readonly loadedRows: number
-  /** False while a change is half applied. The content may still be behind the database. */
+  /**
+   * False while a change is only partly applied to the structure. True does not mean that the structure is up
+   * to date with the database.
+   */
   readonly isConsistent: boolean
   /**
    * Yields the content as arrays that never change afterward. They form a consistent copy only if

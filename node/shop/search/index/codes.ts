@@ -58,8 +58,8 @@ export function joinCodes(variants: readonly Variant[]): string {
 const removeSeparators = (code: string): string => code.replaceAll(/[-.]/g, '')
 
 /**
- * Returns a hash of a code as four characters. Adding it to the Bloom filter of character pairs distinguishes
- * codes that consist of the same pairs, such as 10001 and 100001.
+ * Returns a hash of a SKU or barcode as four characters. The hash is added to the product's Bloom filter of
+ * character pairs. That tells apart codes that consist of the same pairs, such as 10001 and 100001.
  */
 function toFingerprint(characters: string): string {
   const hash = hashText(characters)

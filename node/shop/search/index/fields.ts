@@ -5,7 +5,10 @@ import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import { visitTerms } from '#node/shop/search/text/analyzer.ts'
 import { extractText } from '#node/shop/search/text/html-text.ts'
 
-/** The bits that say which fields of a product have a term. A term without any is only in the description. */
+/**
+ * The bits that say which fields of a product contain a search term. If no bit is set, the term is only in
+ * the description.
+ */
 export const fieldBits = { title: 1, options: 2, vendor: 4, category: 8, tags: 16 } as const
 /** The number of bits in `fieldBits`. */
 export const fieldBitsCount = 5

@@ -8,7 +8,10 @@ import { allFields, fieldBitsCount } from './fields.ts'
 const offsetShift = fieldBitsCount
 const fieldsMask = allFields
 
-/** The number of consecutive product row ids in a segment. An offset and the field bits fit into 16 bits. */
+/**
+ * The number of consecutive product row ids in one segment of the index. It is chosen so that a product's
+ * offset in the segment and the field bits together fit into 16 bits.
+ */
 export const segmentRows = 1 << (16 - fieldBitsCount)
 
 /**
@@ -59,8 +62,8 @@ export class Segment {
     termsEnd: number,
     onRemoved: (term: number, posting: number) => void,
   ): Segment {
-    // A counting sort: this array first counts each term's postings, and then holds the position of its next
-    // one.
+    // This is a counting sort. `next` first counts each term's postings. After `#allocate`, it holds the
+    // position at which each term's next posting is written.
     const next = new Int32Array(termsEnd)
     const terms = this.#terms
     const offsets = this.#offsets
@@ -104,8 +107,8 @@ export class Segment {
   }
 
   /**
-   * Adds the postings of the `wanted` terms, which are in ascending order. `first` is the segment's first row
-   * id.
+   * Records in `matches` the products of this segment that contain one of the `wanted` terms, which must be
+   * in ascending order. `first` is the segment's first row id.
    */
   search(wanted: Int32Array, byFields: Uint16Array, matches: Matches, first: number): void {
     const terms = this.#terms
@@ -121,8 +124,8 @@ export class Segment {
   }
 
   /**
-   * Like `search`, for many terms. `byTerm` has the position of each term's lookup plus 1, or 0 if it has
-   * none.
+   * Like `search`, but faster for many terms. For each term id, `byTerm` has the index of the term's entry in
+   * `lookups` plus 1, or 0 if the term is not wanted.
    */
   scan(byTerm: Uint8Array, lookups: readonly Lookup[], matches: Matches, first: number): void {
     const terms = this.#terms

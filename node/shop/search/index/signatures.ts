@@ -8,7 +8,10 @@ export function hashText(text: string): number {
   return hash
 }
 
-/** The number of texts in a block, in units of 32. A search reads that many adjacent numbers for each bit. */
+/**
+ * The size of a block in 32-bit words, each of which covers 32 texts. For each signature bit, a search reads
+ * this many adjacent words.
+ */
 const blockWords = 32
 
 /**
@@ -46,8 +49,8 @@ export class Signatures {
   }
 
   /**
-   * Returns the ids of all texts that contain `substring`, and of some others. It must have at least two
-   * characters.
+   * Returns the ids of all texts that contain `substring`, plus some false positives. `substring` must have
+   * at least two characters.
    */
   findCandidates(substring: string): number[] {
     const slices = this.#slices

@@ -11,7 +11,7 @@ import { Signatures, hashText } from './signatures.ts'
  */
 export const alphabetic = new RegExp(String.raw`^[\p{L}\p{M}]{3,${comparedLengthMax}}$`, 'u')
 
-/** The number of letters in `startMasks`. */
+/** How many of a term's first letters are included in `startMasks`. */
 export const startLength = 5
 /** The number of slots in `#recent`. */
 const recentSlots = 1 << 16
@@ -26,7 +26,10 @@ const hashStem = (stem: string): number => hashText(stem) | 1
 export class TermDictionary {
   readonly language: Language
   readonly #ids = new Map<string, number>()
-  /** The terms with accents, by each of their spellings. */
+  /**
+   * Maps each accent-free spelling to the ids of the accented terms that have it. For example, both "kuhl"
+   * and "kuehl" lead to "kühl".
+   */
   readonly #accented = new Map<string, number[]>()
   readonly #freeIds: number[] = []
   readonly #signatures = new Signatures(128)
@@ -93,7 +96,10 @@ export class TermDictionary {
     return this.#ids.get(term)
   }
 
-  /** Returns the id of a term, and adds it if it is new. The caller must then count a posting for it. */
+  /**
+   * Returns the id of a term, and adds the term if it is new. The caller must then call `count` for the
+   * product that contains it.
+   */
   intern(term: string): number {
     if (this.#recent.length === 0) this.#recent = new Int32Array(recentSlots)
     const slot = (hashText(term) >>> 8) % recentSlots
@@ -102,7 +108,10 @@ export class TermDictionary {
     return (this.#recent[slot] = this.#ids.get(term) ?? this.#add(term.split('').join('')))
   }
 
-  /** Counts a posting that was added (1) or removed (-1). */
+  /**
+   * Updates a term's counts when a product that contains it is added (1) or removed (-1). `isLabel` means
+   * that the term occurs outside the description. The term is deleted once no product contains it.
+   */
   count(id: number, change: 1 | -1, isActive: boolean, isLabel: boolean): void {
     if (isActive) this.activeCounts[id]! += change
     if (isActive && isLabel) this.labelCounts[id]! += change

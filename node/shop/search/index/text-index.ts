@@ -60,7 +60,10 @@ export class TextIndex implements Cacheable {
   #job: Generator<number, void> | null = null
   /** Whether each product was active when it was indexed. */
   #isActive = new Uint8Array(0)
-  /** For each term of the product that is being indexed, its field bits plus `allFields + 1`. Otherwise 0. */
+  /**
+   * Scratch space for indexing one product, by term id. A term that the product contains has its field bits
+   * here, plus the marker bit `allFields + 1`. Other terms have 0.
+   */
   #seen = new Uint8Array(0)
   #isOverdue = false
   /** Increases whenever the content changes. */
@@ -79,7 +82,10 @@ export class TextIndex implements Cacheable {
     })
   }
 
-  /** Sets the language of stems and compounds. A new one rebuilds the index. */
+  /**
+   * Sets the language whose rules find word stems and compounds. Changing the language causes a rebuild of
+   * the index.
+   */
   setLanguage(language: Language): void {
     if (language === this.#language) return
     this.#language = language
@@ -236,8 +242,8 @@ export class TextIndex implements Cacheable {
   }
 
   *#checkSegment(): Generator<number, void> {
-    // Hold on to the current list. If another check starts while this generator is paused, it replaces
-    // `#unchecked`, and the `shift` below must not remove a segment from the new list.
+    // Keep a reference to the current list. If another check starts while this generator is paused, that
+    // check replaces `#unchecked`, and the `shift` below must not remove a segment from the new list.
     const unchecked = this.#unchecked
     const number = unchecked[0]!
     const changed = this.#fingerprints.findChanged(this.#connection, number * segmentRows, segmentRows)

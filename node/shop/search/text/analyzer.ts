@@ -10,7 +10,9 @@ import { numberSource, toCanonicalNumber, unitSymbols } from './measures.ts'
 export type Token = {
   readonly kind: 'word' | 'number' | 'character'
   readonly text: string
-  /** `text` with what was attached to it: "levis" for "Levi's", and "55in" for `55"`. */
+  /**
+   * `text` including an attached apostrophe part or inch mark: "levis" for "Levi's", and "55in" for `55"`.
+   */
   readonly whole: string
   /** The offsets in the normalized text. */
   readonly start: number
@@ -19,7 +21,7 @@ export type Token = {
   readonly isLinked: boolean
 }
 
-/** Longer terms are cut. */
+/** The maximum length of a search term. Longer terms are truncated. */
 const termLengthMax = 48
 
 /**

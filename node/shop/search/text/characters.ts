@@ -1,13 +1,19 @@
 /** Normalization and folding of characters. Nothing here depends on a locale, and no result is stored. */
 
 const nonAscii = /[^\0-\x7f]/
-/** Replaced before NFKC, which would turn "™" into letters, "1½" into "11⁄2" and "´" into a space. */
+/**
+ * These characters are replaced before Unicode normalization (NFKC), which would turn "™" into letters, "1½"
+ * into "11⁄2" and "´" into a space.
+ */
 const apostrophes = /[‘’ʼ´′]/g
 const inchMarks = /[“”″]/g
 const separators = /[™℠\u200b]|(?<=\d)(?=[¼-¾⅐-⅞])/g
 const hyphens = /[\u200c\u2010-\u2013\u2212]/g
 const ignorable = /\p{Default_Ignorable_Code_Point}|\u0640/gu
-/** Normalization sorts each run of marks in quadratic time, so long runs are cut. */
+/**
+ * Matches long runs of combining marks. They are truncated, because Unicode normalization sorts each run in
+ * quadratic time.
+ */
 const longMarkRuns = /([\p{M}\uff9e\uff9f]{8})[\p{M}\uff9e\uff9f]+/gu
 /**
  * Non-Latin digits, which are converted to ASCII. In `digits`, each script's zero has a code point that ends

@@ -16,7 +16,7 @@ export type Language = {
   readonly hasCompounds: boolean
 }
 
-/** Shorter words have no other forms. */
+/** The minimum length of a word for which other forms, such as a plural, are looked up. */
 const inflectedLengthMin = 3
 
 type Endings = readonly (readonly [string, string])[]
@@ -73,8 +73,8 @@ function inflectEnglish(word: string): string[] {
 }
 
 /**
- * The forms of recent words. Finding them stems up to 24 candidates, and a search asks for each word several
- * times.
+ * Caches the forms of recently used words. Finding a word's forms stems up to 24 candidates, and a search
+ * asks for each word several times.
  */
 const englishForms = new LruMap<string, readonly string[]>(1_000)
 
@@ -138,8 +138,9 @@ const dutchSyllables: Endings = 'aeiou'.split('').flatMap((vowel) =>
 )
 
 /**
- * The folded endings of nouns in the singular and the plural. Stemmers miss many: they leave short words
- * alone ("uvas"), and take the ending of a noun for that of a verb ("divano").
+ * By language, pairs of singular and plural noun endings, without accents. They supplement the stemmers,
+ * which miss many plurals: stemmers leave short words alone ("uvas"), and mistake a noun's ending for a
+ * verb's ("divano").
  */
 const plurals = new Map<string, Endings>([
   [

@@ -59,7 +59,10 @@ export function readCurrency(dataDirectory: string): string {
   return stores.shop.currency.code()!
 }
 
-/** Returns what a restore needs of this process. It creates a copy, unless the caller says otherwise. */
+/**
+ * Returns the dependencies of a restore, such as the modules and a new node identity. `isCopy` defaults to
+ * true, so the restored shop doesn't replace the live one unless the caller overrides it.
+ */
 export function createRestorePorts() {
   return {
     application,

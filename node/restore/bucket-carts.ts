@@ -17,21 +17,21 @@ import type { LogIndex } from '#util/ids.ts'
 /** A restore stores each batch in one transaction. */
 const chunksPerBatch = { countMax: 64, sizeBytesMax: Infinity }
 
-/** A backup whose carts are at least as new as the log entry `cartsIndex`. */
+/** A backup, with a log index that dates its carts. They were read after entry `cartsIndex` was applied. */
 type DatedBackup = { readonly backup: Backup; readonly cartsIndex: LogIndex }
 
 type Replayed = {
   /**
-   * The reader that downloaded the full backup. It must not have downloaded an older one, because its list of
-   * downloads identifies the backup.
+   * The reader that downloaded the full backup. The backup is identified by the oldest manifest that this
+   * reader has downloaded, so the reader must not have downloaded an older backup.
    */
   readonly reader: BucketReader
   readonly timeline: StoredTimeline
   /** The last log entry that the restore has. */
   readonly index: LogIndex
   /**
-   * Called for a damaged cart list. It may throw to abort the restore; if it returns, the restore continues
-   * with older carts.
+   * Called if a differential backup is damaged. It may throw to abort the restore. If it returns, the restore
+   * continues with older carts.
    */
   readonly onDamage: (damage: string) => void
 }
@@ -49,9 +49,9 @@ function* mergeChunks(full: Backup, items: readonly CartListItem[]): Generator<C
 }
 
 /**
- * Returns the full backup with its carts updated from the newest differential backup that is not newer than
- * the restored orders. With newer carts, an item that was ordered in between would be in neither a cart nor
- * an order.
+ * Returns the full backup with its carts updated from a differential backup. It uses the newest differential
+ * backup whose checkouts are all in the restored log. With a later one, an item that was ordered after the
+ * restored state would be in neither a cart nor an order.
  */
 export async function applyDifferential(
   full: DatedBackup,

@@ -36,7 +36,10 @@ import type { ImageName } from '#util/image.ts'
 import { downloadBackup, type ReplayPorts } from './bucket-replay.ts'
 import { snapshotChunks } from './restore.ts'
 
-/** The state of a surviving node that is needed to compare it with the backup. */
+/**
+ * The state of the survivor (the node on which `souk recover` runs) that is needed to compare it with the
+ * backup.
+ */
 export type SurvivorPosition = {
   readonly shop: ShopStores['shop']
   readonly cluster: ClusterId
@@ -51,39 +54,53 @@ export type CatchUpPorts = Pick<ReplayPorts, 'createFile'> & {
   readonly images: { has(name: ImageName): boolean; store(name: ImageName, file: Uint8Array): void }
 }
 
-/** An object that can't be read, and the last committed entry before it. */
+/**
+ * Describes why the backup's log can't be read further. `reachIndex` is the last committed entry that is
+ * available despite the damage.
+ */
 type LogDamage = { readonly description: string; readonly reachIndex: LogIndex }
 
 /** The result of comparing a surviving node with the shop's backup. */
 export type BackupComparison = {
-  /** The last committed entry that the survivor has after `catchUp`. */
+  /** The index of the last committed entry that the surviving node will have after `catchUp`. */
   readonly reachIndex: LogIndex
   /** The shop's other clusters that appear in the backup. */
   readonly clusters: ClusterIndexes
-  /** One line for each history in the bucket whose changes `catchUp` can't add to the survivor. */
+  /**
+   * One line for each log in the bucket, such as another cluster's or a cloned host's, with changes that
+   * `catchUp` can't add to the surviving node.
+   */
   readonly lacks: readonly string[]
   /**
-   * Stores the missing images, and the log entries through `reachIndex`. Resolves to the damage that stopped
-   * it early, or to null. The survivor keeps its own carts.
+   * Copies the missing images, and the log entries through `reachIndex`, to the surviving node. Resolves to
+   * null on success, or to a description of the damaged object that stopped it early. It doesn't change the
+   * node's carts.
    */
   catchUp?(stores: ShopStores, ports: CatchUpPorts): Promise<LogDamage | null>
 }
 
-/** The steps that bring a survivor to the end of the bucket's history that continues its log. */
+/**
+ * How `souk recover` brings the surviving node up to date. `history` has the bucket's objects that continue
+ * the node's log, and `reachIndex` is the last entry that they can supply.
+ */
 type Plan = {
   readonly history: History
-  /** The last committed entry that the survivor shares with the history. */
+  /** The index of the last committed entry that the node's log and the bucket's log have in common. */
   readonly sharedIndex: LogIndex
-  /** The full backup that must replace the survivor's rows before the segments can follow, or null. */
+  /**
+   * A full backup that must replace the node's `shop.db` before the log segments can be applied, or null if
+   * the segments are enough.
+   */
   readonly backup: Stored<'full'> | null
   readonly reachIndex: LogIndex
 }
 
 /**
- * Chooses how the survivor catches up: from log segments alone if possible, or else from the newest full
- * backup and the segments after it. The full backup is needed if the survivor is older than that backup,
- * because earlier segments are not listed. It is also needed if the survivor has applied entries that the
- * bucket's history lacks, such as the no-op of an election while the bucket was down.
+ * Chooses how the surviving node catches up with the bucket. It uses only log segments if possible, and
+ * otherwise the newest full backup plus the segments after it. The full backup is needed in two cases:
+ * - The node's data is older than that backup. The segments before the backup are not listed.
+ * - The node has applied entries that the bucket's log lacks, such as the no-op entry of an election while
+ *   the bucket was down.
  */
 function planCatchUp(history: History, { shop, signer }: SurvivorPosition, committedIndex: LogIndex): Plan {
   const forkIndex = findForkIndex(shop.generations(), history.generations)
@@ -105,8 +122,8 @@ function planCatchUp(history: History, { shop, signer }: SurvivorPosition, commi
 
 /** Stores committed entries as a follower does: they replace any that conflict (Raft, section 5.3). */
 function appendCommitted(log: LogStore, entries: readonly LogEntry[]): void {
-  // Find the first entry that differs. Compare the data as well as the term, because after a snapshot or
-  // clone, two histories can have the same term at the same index.
+  // Find the first entry that differs from this node's. Compare the data as well as the term, because the log
+  // of a cloned host can have different data at the same index and term.
   const first = entries.findIndex(({ index, term, data }) => {
     const [own] = log.entries(index, index, 0)
     return own?.term !== term || (own.data !== data && !isDamaged(own))
@@ -122,18 +139,21 @@ function appendCommitted(log: LogStore, entries: readonly LogEntry[]): void {
   })
 }
 
-/** Where the entries that are added to a survivor begin. */
+/** The position in the surviving node's log after which the bucket's entries are added. */
 type LogStart = {
   readonly afterIndex: LogIndex
-  /** The survivor has the entries through this index already, so the bucket may lack them. */
+  /**
+   * The node already has the entries through this index, so a gap in the bucket's log before this index is
+   * harmless.
+   */
   readonly knownIndex?: LogIndex
   /** The checksum of the survivor's log through `afterIndex`, which the next command must continue. */
   readonly checksum?: number
 }
 
 /**
- * Downloads the history's log entries and passes them to `store`. Returns the damage that stopped it early,
- * or null.
+ * Downloads the log entries after `afterIndex` from the bucket, and passes them to `store`. Returns null on
+ * success, or a description of the damage that stopped it early.
  */
 async function copyEntries(
   reader: BucketReader,
@@ -141,8 +161,8 @@ async function copyEntries(
   { afterIndex, knownIndex = afterIndex, checksum }: LogStart,
   store: (entries: readonly LogEntry[]) => void,
 ): Promise<LogDamage | null> {
-  // Copy nothing if the plan ends at or before the start. Either the bucket has no later entries, or the
-  // survivor has applied other entries, which the segments don't continue.
+  // There may be nothing to copy. Either the bucket has no later entries, or the node's log has forked from
+  // the bucket's, so that the bucket's entries don't continue it.
   if (reachIndex <= afterIndex) return null
   let index = afterIndex
   let description = 'the bucket has changed'
@@ -151,9 +171,9 @@ async function copyEntries(
     if (typeof entries === 'string') description = entries
     else if (from <= Math.max(index, knownIndex) + 1 && through > index) {
       const fresh = entries.slice(Math.max(0, index + 1 - from))
-      // Check that the bucket's first command continues the survivor's log checksum. A process that resumed
-      // from a VM snapshot makes changes of its own without starting a new generation (Raft term), so only
-      // the checksum reveals that the two logs have forked.
+      // Check that the first command from the bucket was computed on top of this node's log, by comparing the
+      // logs' checksums. A process that was resumed from a VM snapshot makes changes of its own within the
+      // same Raft term, so comparing terms doesn't reveal that its log has forked.
       const command = fresh.find(({ kind }) => kind === 'command')
       if (
         command &&
@@ -196,18 +216,19 @@ async function catchUpHistory(
   if (backup !== null) {
     const full = await downloadBackup({ reader, timeline }, [backup], ports)
     if (typeof full === 'string') return { description: full, reachIndex: sharedIndex }
-    // Check the segments after the backup before installing it. The backup may be older than the survivor's
-    // rows, and must replace them only if intact segments lead beyond them.
+    // Before installing the backup, check that the log segments after it are readable. The backup alone may
+    // be older than this node's data, so it may replace that data only if the segments lead to a newer state.
     const damage = await copyEntries(reader, plan, { afterIndex: backup.index }, () => undefined)
     if (damage !== null && damage.reachIndex <= sharedIndex) return { ...damage, reachIndex: sharedIndex }
     await installBackup(stores, full.backup)
   }
   const { index, term, config } = shop.applied()
-  // Reset the log if it doesn't match the rows. An earlier attempt may have been interrupted between
-  // installing the backup and emptying the log.
+  // Reset the log if it doesn't match `shop.db`. An earlier run of `souk recover` may have been interrupted
+  // after installing the backup, but before emptying the log.
   if (!log.covers({ index, term })) log.rewindTo(index, term, config)
-  // Start at the applied index instead of the committed one. The survivor only infers that the entries in
-  // between are committed, so they are compared with the bucket too.
+  // Copy from the applied index on, although the node's own log may have later entries that it considers
+  // committed. The node has only inferred that they are committed, so the bucket's entries replace them if
+  // they differ.
   const start = { afterIndex: index, knownIndex: backup ? index : sharedIndex, checksum: shop.logChecksum() }
   return await copyEntries(reader, plan, start, (entries) => appendCommitted(log, entries))
 }
@@ -225,7 +246,7 @@ async function copyImages(reader: BucketReader, all: readonly StoredImage[], { i
 }
 
 /**
- * Compares a survivor with the bucket. It changes neither.
+ * Compares the node on which `souk recover` runs with the bucket. It changes neither.
  * @throws `storage-failed`
  */
 export async function compareWithBucket(
@@ -235,14 +256,14 @@ export async function compareWithBucket(
   const { shop, cluster, committedIndex } = survivor
   const origin = shop.timelines.origin()!
   const generations = shop.generations()
-  // Compare from the survivor's last real change. The entries after it are no-ops and housekeeping, which may
-  // be discarded.
+  // Compare the logs only up to this node's last change to the shop. The entries after that change are no-ops
+  // and housekeeping, which may be discarded.
   const changedIndex = shop.lastChange().index
   const listing = await listBucket(bucket, { withDeleted: true })
   const records = await readFencingRecords(bucket, origin)
   const timelines = listing.timelines.filter((timeline) => timeline.origin === origin)
-  // List each history's log from its own newest complete backup on. `listBucket` starts at the cluster's
-  // newest backup, which may be incomplete or belong to another history.
+  // For each fork of the log, list the segments after that fork's newest complete backup. `listBucket` lists
+  // them only after the cluster's newest backup, which may be incomplete or belong to another fork.
   const histories = await mapConcurrently(await listHistories(bucket, timelines), 1, (one) =>
     extendLog(bucket, one, listCompleteBackups(one).at(-1)?.index ?? changedIndex),
   )
@@ -250,14 +271,14 @@ export async function compareWithBucket(
   const continuations = related.filter(
     (one) => one.cluster === cluster && changedIndex <= findForkIndex(generations, one.generations),
   )
-  // Catch up only if exactly one history continues the survivor's log. Between two, the operator must choose,
-  // with `souk restore --cluster`.
+  // Catch up only if exactly one log in the bucket continues this node's log. If there are several, as after
+  // a host was cloned, the operator must choose one with `souk restore --cluster`.
   const own = continuations.length === 1 ? continuations[0] : undefined
   const plan =
     own === undefined || committedIndex === null ? null : planCatchUp(own, survivor, committedIndex)
   const reachIndex = plan?.reachIndex ?? committedIndex ?? 0
-  // Treat all changes of the clusters that this one has replaced as accounted for. They are no reason to
-  // restore the backup instead of recovering.
+  // Ignore the changes of earlier clusters that this cluster has already replaced. This node may lack some of
+  // those changes, but that is no reason to advise a restore instead of a recovery.
   const earlier = Object.keys(shop.timelines.current()?.replaces ?? {}).map((one) => [one, Infinity])
   const covered = { ...Object.fromEntries(earlier), [cluster]: reachIndex } as ClusterIndexes
   const isLacked = (one: (typeof related)[number]): boolean =>

@@ -18,7 +18,7 @@ import { openBackup, type RestorePorts, type RestoringStores } from './restore.t
 
 /** What a replay depends on. */
 export type ReplayPorts = Pick<RestorePorts, 'application' | 'identity'> & {
-  /** Creates an empty file, which the caller deletes after the restore. */
+  /** Creates an empty temporary file. The caller deletes it after the restore. */
   readonly createFile: () => { append(bytes: Uint8Array): void; readonly open: OpenFile }
 }
 
@@ -37,8 +37,8 @@ type Replay = {
 }
 
 /**
- * A downloaded full backup and the images that its manifest names. `cartsIndex` is the applied log index when
- * it began to read the carts.
+ * A downloaded full backup, and the images that its manifest lists. `cartsIndex` is the log index that was
+ * applied when the backup began to read the carts.
  */
 type Base = { readonly backup: Backup; readonly images: readonly ImageName[]; readonly cartsIndex: LogIndex }
 
@@ -68,8 +68,8 @@ export async function downloadBackup(
     return { backup: verifyBackup(file.open), images, cartsIndex: own[0]!.index }
   } catch (error) {
     if (isSoukError(error) && error.code === 'conflict') throw error
-    // Report an invalid backup as damage instead of throwing, so that the restore can fall back to an older
-    // one. Its objects match their checksums, so somebody must have planted it.
+    // The backup's objects match their checksums but have invalid content, so somebody must have planted
+    // them. Report that as damage instead of throwing, so that the restore can fall back to an older backup.
     return `${reader.locate(manifests[0]!.key)} is no backup (${(error as Error).message})`
   }
 }
@@ -119,8 +119,8 @@ async function replayLog(stores: RestoringStores, replay: Replay): Promise<void>
   const { reader, toMs, onDamage } = replay
   const { shop } = stores
   const base = shop.applied().index
-  // List the log only up to the first later backup with a change after `toMs`, because the replay ends before
-  // that backup.
+  // Avoid listing more of the log than the replay needs. If a later full backup already contains a change
+  // after `toMs`, the replay ends before that backup's log index.
   const later = replay.timeline.full.find(({ index, changedAtMs }) => index > base && changedAtMs > toMs)
   const timeline = await extendLog(reader.bucket, replay.timeline, base, { through: later?.index })
   const nextIndex = (): number => shop.applied().index + 1
@@ -160,8 +160,9 @@ export function listUsedImages({ shop }: RestoringStores): Set<ImageName> {
 }
 
 /**
- * Creates databases with the rows that a timeline had at `toMs`. The caller closes them. `absentImages` are
- * the images that were in use, but already missing from the shop, when the full backup was taken.
+ * Creates databases with the rows that a cluster had at the time `toMs`. The caller closes them.
+ * `absentImages` are the images that were in use, but already missing from the shop, when the full backup was
+ * taken.
  * @throws `not-found` if there is no intact full backup from before that time.
  */
 export async function replayTimeline(

@@ -46,7 +46,10 @@ import { finishRestore, type RestorePorts, type RestoringStores } from './restor
 export type RestoreChoice = {
   /** The time to go back to, or null for the newest state. */
   readonly toMs: number | null
-  /** The start of a cluster id, or null for the cluster that ran at that time. */
+  /**
+   * The first digits of the id of the cluster to restore. Null selects the cluster that was running at
+   * `toMs`.
+   */
   readonly cluster: string | null
   /** Whether to go on with what is intact if an object is missing or damaged. */
   readonly allowIncomplete: boolean
@@ -58,7 +61,10 @@ export type RestoreChoice = {
 export type BucketRestorePorts = ReplayPorts &
   Omit<RestorePorts, 'erased'> & {
     readonly directory: string | null
-    /** Where the shop's newest state is rebuilt, to compare an earlier one with it. */
+    /**
+     * A temporary directory for a restore to an earlier time. The shop's newest state is rebuilt there, to
+     * list the orders that the restore loses.
+     */
     readonly headDirectory: string | null
   }
 
@@ -70,15 +76,16 @@ export type BucketRestore = {
   /** One line for each order that the bucket has and the restored shop does not, oldest first. */
   readonly lostOrders: readonly string[]
   readonly erasedCount: number
-  /** The time of the newest full backup or segment of the restored history. */
+  /** The time of the newest full backup or log segment of the cluster that was restored. */
   readonly writtenAtMs: number
   /** Further notes to print for the operator. */
   readonly notes: readonly string[]
 }
 
 /**
- * Returns the orders of `head` that `stores` lack. Two timelines share the orders up to their fork, and no
- * later ones.
+ * Returns one line for each order that is in `head` (the shop's newest state) but not in the restored
+ * databases. It searches backward from the newest order, and stops at the first order from before the two
+ * logs diverged.
  */
 export function listLostOrders(head: RestoringStores, { shop }: RestoringStores): string[] {
   const lines: string[] = []
@@ -122,8 +129,9 @@ export async function listUnreplayed(
 }
 
 /**
- * Repeats the erasures of the shop's newest state (`head`) that the bucket's lists of erased ids don't cover:
- * previous e-mail addresses, and the contact data of orders whose erasure was pending until they closed.
+ * Erases personal data from the restored shop that is already erased in `head`, the shop's newest state. This
+ * covers the two kinds of erasure that the bucket's lists of erased ids don't record: an account's previous
+ * e-mail addresses, and an order's contact data whose erasure had to wait until the order was closed.
  */
 function eraseLikeHead(head: RestoringStores, { shop, connections }: RestoringStores): void {
   const pendingSql =
@@ -203,9 +211,9 @@ class Restore {
           `objects that were deleted or overwritten, and were read from old versions: ${reader.deletedCount}`,
         )
       if (checksAll) await this.#checkOlder(timeline)
-      // When restoring to an earlier time, mark the newest cluster's log as given up, along with everything
-      // that cluster had given up itself. The operator is shown the lost orders, so they aren't reported as
-      // abandoned later.
+      // A restore to an earlier time deliberately discards the later changes, and shows the operator the lost
+      // orders. Record those changes as discarded, along with those that earlier restores have discarded.
+      // Otherwise the status would later warn that the bucket has changes which the shop lacks.
       const givenUp = head && {
         ...head.shop.timelines.current()?.replaces,
         [newest.cluster]: head.shop.applied().index,
@@ -259,8 +267,9 @@ class Restore {
   }
 
   /**
-   * Returns the ids that any timeline of the shop has erased, unless the restored rows already have that
-   * erasure.
+   * Returns the ids of the accounts, guests and orders whose erasure the restore must repeat. These are the
+   * erasures that any of the shop's clusters has recorded in the bucket, and that the restored rows don't
+   * have yet.
    */
   async #listErased(
     { origin }: StoredTimeline,
@@ -353,8 +362,8 @@ class Restore {
         { isDamage: true },
       )
     }
-    // Skip deleted objects, and those that this key can't read. Objects from before encryption was turned on
-    // are only waiting to be deleted.
+    // Skip deleted objects, and objects that aren't encrypted with this backup key. For example, objects from
+    // before encryption was turned on remain in the bucket until retention deletes them.
     const isReadable = ({ key, isDeleted }: StoredObject): boolean =>
       !isDeleted && describeEncryption(key) === null
     await mapConcurrently(

@@ -16,9 +16,9 @@ function* listPendingOrders({ carts, outbox }: ShopStores['local']): Generator<O
 }
 
 /**
- * Keeps a restored shop from repeating what the original shop may have done since the backup. It puts the
- * orders in review, and discards the e-mails that were waiting to be sent; staff can still send each one,
- * with its original Message-ID. The node must be stopped. Idempotent.
+ * Keeps a restored shop from repeating what the original shop may have done since the backup. It marks the
+ * orders for review by staff, and discards the e-mails that were waiting to be sent. Staff can still send
+ * each e-mail, with its original Message-ID. The node must be stopped. Idempotent.
  */
 export function holdOldOrders({ shop, local }: Pick<ShopStores, 'shop' | 'local'>): void {
   shop.transaction(() => {

@@ -1,8 +1,8 @@
 /**
- * Renumbers the orders, invoices and events in log entries that `souk recover` keeps although they may not
- * have been committed. If they weren't, the other voters may have given the same numbers to something else.
- * So the numbers move into the new timeline's ranges (guarantees P13 and P20). Nothing else changes, and no
- * command runs again.
+ * `souk recover` keeps the surviving node's last log entries even if they may not have been committed. If
+ * they weren't, the other voters may have given the same order, invoice and event numbers to something else.
+ * So this file moves the numbers in those entries into the new cluster's ranges (guarantees P13 and P20).
+ * Nothing else changes, and no command runs again.
  */
 
 import type { Connection } from '#node/core/sqlite/connection.ts'
@@ -13,8 +13,8 @@ import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 
 /**
- * Calls `apply`, which stores entries of the parent timeline after the fork, and renumbers what they have
- * added. Both happen in one transaction.
+ * Calls `apply`, which applies the old cluster's possibly uncommitted log entries. Then gives new numbers to
+ * the orders, invoices and events that those entries have added. Both steps happen in one transaction.
  */
 export function applyRenumbered(shop: ShopStores['shop'], connection: Connection, apply: () => void): void {
   const { id, forkOrder, forkEvent, firstEvent } = shop.timelines.current<ShopTimeline>()!

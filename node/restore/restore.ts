@@ -29,7 +29,9 @@ export type RestorePorts = {
   /** Wall-clock time. */
   readonly nowMs: number
   readonly identity: Pick<Identity, 'memberId' | 'privateKey'>
-  /** The id of the new cluster, if a fencing record names it already. */
+  /**
+   * The id of the new cluster, if it was already chosen for the record that tells the old cluster to stop.
+   */
   readonly cluster?: ClusterId
   /**
    * Whether the new cluster is a copy, which sends nothing and stops no other cluster. Otherwise it takes
@@ -37,8 +39,8 @@ export type RestorePorts = {
    */
   readonly isCopy: boolean
   /**
-   * Returns the clusters that the new cluster replaces besides its ancestors, each with the log index through
-   * which its changes are given up.
+   * Returns the clusters that the new cluster replaces besides its ancestors. Each maps to the log index
+   * through which the operator has agreed to lose its changes.
    */
   readonly listReplaced?: (origin: ClusterId) => ClusterIndexes
   /** Accounts, guests and orders that were erased after the backup was taken. */
@@ -85,8 +87,8 @@ export function openBackup(
 }
 
 /**
- * Adds the carts and images to the result of `openBackup`, and makes it a new cluster. The carts are at least
- * as new as the log entry `cartsIndex`.
+ * Completes a restore that `openBackup` has begun: adds the carts and images, and turns the databases into a
+ * new cluster. The backup's carts were read after log entry `cartsIndex` was applied.
  */
 export function finishRestore(
   stores: RestoringStores,
@@ -142,8 +144,9 @@ function loadCartRow({ state, edits = [] }: CartRow, random: Random): CartDocume
 }
 
 /**
- * Empties a cart whose backup is older than its user's last order. An edit before that order may have given
- * the entries new ids, so the old entries would not be recognized as sold.
+ * Empties a cart whose user has placed an order since the cart was backed up. Otherwise the ordered items
+ * could reappear in the cart. They can't be removed individually, because an edit between the backup and the
+ * order may have given them new ids.
  */
 function clearCartRow(row: CartRow, random: Random): CartRow {
   const document = loadCartRow(row, random)

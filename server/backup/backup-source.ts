@@ -23,8 +23,8 @@ type BucketSource = {
   readonly kind: 'bucket'
   readonly bucket: Bucket
   /**
-   * Returns whether a listing has shown that object versions can't be listed, because of the access key or
-   * the server.
+   * Returns whether the access key or the server has refused to list object versions. This is known only
+   * after a listing.
    */
   lacksVersions(): boolean
   readonly directory?: DirectoryBucket

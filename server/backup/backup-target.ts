@@ -66,7 +66,7 @@ export function openBucket(flags: BackupSource): Bucket {
   return source.bucket
 }
 
-/** Returns the bucket of `--backup-to`, or null if there is none, or it can't be opened. */
+/** Returns the bucket of `--backup-to`, or null if that flag is not set or the bucket can't be opened. */
 export function tryOpenBucket({ backupTo = null, ...flags }: S3Flags & Partial<BackupSource>): Bucket | null {
   try {
     return openBucket({ ...flags, backupTo })

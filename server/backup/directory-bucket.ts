@@ -11,15 +11,19 @@ import { SoukError } from '#util/errors.ts'
 import { FileProcess } from './file-process.ts'
 
 /**
- * The name of the marker folder, which holds the directory's id and the files being written. Its absence
- * reveals an empty mount point, like that of Syncthing's `.stfolder`.
+ * The name of a subfolder that marks a directory as a backup directory. It holds the directory's id and the
+ * files being written. If it disappears, the directory is probably an unmounted mount point. Syncthing uses
+ * `.stfolder` in the same way.
  */
 const markerName = '.souk-backups'
 const defaultTimeoutMs = 30_000
 const pageBounds = { countMax: 200, sizeBytesMax: Infinity }
 
 type DirectoryOptions = {
-  /** A file on the node's own disk, in which it records that the directory has had a marker. */
+  /**
+   * A file on the node's own disk, which records that the backup directory has had its marker folder
+   * (`markerName`).
+   */
   readonly stateFile?: string
   /** The longest wait for one file operation. */
   readonly timeoutMs?: number

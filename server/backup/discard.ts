@@ -1,4 +1,7 @@
-/** `souk backup discard`: deletes the backups of another cluster or history from the bucket. */
+/**
+ * `souk backup discard`: deletes from the bucket the backups of another cluster, or of a fork of the log such
+ * as a cloned host's.
+ */
 
 import { type Stored, filterObjects, listObjects, type StoredTimeline } from '#node/ops/backup/bucket/keys.ts'
 import { listBucket } from '#node/ops/backup/bucket/listing.ts'
@@ -59,10 +62,12 @@ async function describeLoss(
 }
 
 /**
- * Lists the orders that only the cluster or history whose id starts with `cluster` has, and with `yes`
- * deletes its backups. `health` is a running node's description of its troubles, or null if no node responds.
- * Returns the lines to print.
- * @throws `needs-confirmation` without `yes`, `not-found`, or `conflict` if it may be the live shop.
+ * Implements `souk backup discard`, and returns the lines to print. `cluster` has the first digits of the id
+ * of a cluster, or of a fork of its log. The function lists the orders that exist only in that cluster's
+ * backups, and with `yes` deletes those backups. `health` is a running node's description of its health
+ * issues, or null if no node responds.
+ * @throws `needs-confirmation` without `yes`, `not-found`, or `conflict` if the backups may be the live
+ * shop's.
  */
 export async function discardHistory(
   cluster: string,
@@ -81,9 +86,10 @@ export async function discardHistory(
     .at(-1)
   if (live === undefined)
     throw new SoukError('conflict', `${formatName(unwanted)} has the shop’s only backup`)
-  // Refuse to discard what may be the live shop. If a node is running, its status must name this history as
-  // abandoned. If none is, refuse the most recently written history, and either of two histories of one
-  // cluster, which only a running node can tell apart.
+  // Refuse to delete backups that may be the live shop's. If a node is running, its status must mention them
+  // as belonging to another log. If no node is running, refuse if they are the newest backups in the bucket.
+  // Also refuse if they have the same cluster id as the remaining backups, because only a running node can
+  // tell which fork is its own.
   const seemsLive = unwanted.cluster === live.cluster || findSpan(unwanted).endMs > findSpan(live).endMs
   const mayBeLive = flags.health === null ? seemsLive : !flags.health.includes(unwanted.name)
   if (mayBeLive)
@@ -99,8 +105,9 @@ export async function discardHistory(
     )
   const shared = new Set(others.flatMap(listObjects))
   const own = filterObjects(unwanted, (object) => !shared.has(object))
-  // Delete the segments that the listing shows last. They are how a listing detects this history, so after an
-  // interruption the command can find it again.
+  // First delete only the log segments that are not in `unwanted.log`, and leave the others for the loop
+  // below. Those are the segments by which a listing detects these backups, so after an interruption the
+  // command can still find them.
   const listed = new Set(unwanted.log.map(({ key }) => key))
   const isOwn = ({ key, stamp }: Stored<'log'>): boolean =>
     !listed.has(key) &&
@@ -109,7 +116,7 @@ export async function discardHistory(
   try {
     await deleteSegments(bucket, unwanted, isOwn)
     // Delete manifests before parts, so that an interruption leaves no manifest whose parts are missing.
-    // Delete the history records last, because they tell the histories apart.
+    // Delete `own.history` last, because those records tell which fork of the log each object belongs to.
     for (const objects of [own.full, listObjects({ ...own, full: [], history: [] }), own.history])
       await mapConcurrently(objects, concurrentRequestsMax, ({ key }) => bucket.delete(key))
   } catch (error) {

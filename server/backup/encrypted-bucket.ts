@@ -11,8 +11,8 @@ export function encryptBucket(bucket: Bucket, key: BackupKey | null): Bucket {
 
 /**
  * Encrypts each object, and stores it as `KEY.KEYID.age`. Objects that aren't encrypted with this key are
- * listed with a suffix, and can be deleted but not read, because anybody with the bucket's access key could
- * have written them. Fencing records are not encrypted.
+ * listed with a suffix. They can be deleted but not read, because anybody with the bucket's access key could
+ * have written them. Fencing records, which tell a replaced cluster to stop, are not encrypted.
  */
 class EncryptedBucket implements Bucket {
   readonly url: string

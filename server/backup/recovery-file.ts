@@ -8,10 +8,10 @@ import { BackupKey } from './backup-key.ts'
 
 const title = '# Souk recovery file'
 /**
- * The settings that are left out of the recovery file's code (a checksum), because a restored shop can do
- * without them or they may differ by host. Changing any other setting changes the code, because a restore
- * from the old file would silently bring the old value back. Don't add a setting that an existing release
- * has, or the codes of stored files would no longer match.
+ * The settings that are left out of the recovery file's checksum (its "code"), because a restored shop can do
+ * without them or they may differ by host. Changing any other setting changes the checksum, which shows that
+ * the stored file is outdated. Don't add a setting that an existing release has, or the checksums in stored
+ * files would no longer match.
  */
 const incidentalPattern = /^SOUK_(LOG_LEVEL|HTTP|HTTPS|HTTP_REDIRECT|P2P)$/
 

@@ -131,7 +131,7 @@ export class S3Bucket implements Bucket {
   readonly #region: string
   readonly #timeoutMs: number
   #credentials: S3Credentials
-  /** Whether the server lists versions for this key, or null until a listing has shown that. */
+  /** Whether the server lists object versions for this access key, or null until a listing has shown that. */
   listsVersions: boolean | null = null
 
   constructor(
@@ -176,16 +176,18 @@ export class S3Bucket implements Bucket {
           this.listsVersions = true
           yield object
         }
-        // Stop here only if listing versions is known to work. Some servers return no versions at all for a
-        // bucket without versioning, so after an empty result, fall back to the plain listing.
+        // Finish here only if a listing of versions has returned an object, now or earlier. Some servers
+        // return an empty list of versions for a bucket without versioning, so otherwise fall back to the
+        // plain listing.
         if (this.listsVersions) return
       } catch (error) {
         if (!isRefused(error)) throw error
         isVersionsRefused = true
       }
     yield* this.#listPages(prefix, options, listings.objects)
-    // Remember that versions can't be listed only now that the plain listing has succeeded. A wrong access
-    // key or clock makes both kinds of listing fail.
+    // If the server refused to list versions but allowed the plain listing, don't ask for versions again. The
+    // refusal alone would prove nothing, because a wrong access key or clock makes both kinds of listing
+    // fail.
     if (isVersionsRefused) this.listsVersions ??= false
   }
 

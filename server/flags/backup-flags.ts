@@ -116,7 +116,10 @@ export const restoreFlags = {
   force: { help: 'replace a shop that is still running: stop it, and wait for its last orders', typed: true },
 } as const satisfies FlagTable
 
-/** The settings with which a takeover looks for the old shop, and stops it. */
+/**
+ * The flags with which `souk restore --take-over` and `souk recover` check whether the old shop is still
+ * running, and stop it.
+ */
 export const takeoverFlags = {
   'backup-to': { ...backupFlags['backup-to'], help: 'the shop’s backups (default: this host’s setting)' },
   'secret-file': {
@@ -152,7 +155,7 @@ export type BucketAddress = { readonly url: string; readonly name: string; reado
 
 /**
  * Parses `s3://BUCKET/PREFIX`. Returns null for a path.
- * @throws UsageError, which does not repeat the text: it may hold a key.
+ * @throws UsageError, whose message doesn't repeat the text, because the text may contain an access key.
  */
 export function parseBucketUrl(text: string): BucketAddress | null {
   if (!/^(s3:|[a-z][a-z0-9+]*:\/\/)/i.test(text)) return null

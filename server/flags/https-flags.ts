@@ -11,7 +11,7 @@ const fixedPort = hostPort.refine((text) => splitHostPort(text).port !== 0, 'a p
 
 const expectedName = 'a name such as shop.example, without https:// or a port'
 
-/** Parses a name in DNS into ASCII. */
+/** Validates a domain name, and converts it to ASCII (Punycode). */
 export const domainName = z
   .string()
   .regex(/^[^/:?#\\]+$/, expectedName)

@@ -37,8 +37,8 @@ export function isShared(variable: string): boolean {
 }
 
 /**
- * The settings that are listen addresses. If one names a specific IP address, another host gets the host
- * given here instead.
+ * The settings that are listen addresses, each with a replacement for its host part. If such a setting has
+ * this host's own IP address, a joining host gets the replacement instead.
  */
 const listenHosts = new Map([
   ['SOUK_P2P', '[::]'],

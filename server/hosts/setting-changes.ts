@@ -18,7 +18,10 @@ const handOverTimeoutMs = 3_000
 const changeId = z.string().regex(/^[0-9a-f]{32}$/)
 const variables = z.record(z.string().max(64), z.string())
 
-/** Validates a change. Whoever applies it must also check the names and values of its settings. */
+/**
+ * Validates the shape of a change of settings. The process that applies the change must also check the
+ * settings' names and values.
+ */
 export const changeSchema = z.object({
   id: changeId,
   /**
@@ -110,7 +113,10 @@ export class ChangeClient {
   readonly #keyrings: readonly Keyring[]
   readonly #send: typeof requestEnrollment
 
-  /** `keyrings` are the cluster secrets before and after the change, of which a member may have either. */
+  /**
+   * `keyrings` are the cluster secrets from before and after the change. Requests are signed with both,
+   * because a member may have either.
+   */
   constructor(keyrings: readonly Keyring[], send: typeof requestEnrollment) {
     this.#keyrings = keyrings
     this.#send = send

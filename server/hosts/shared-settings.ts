@@ -55,7 +55,7 @@ function readContents(flags: NodeFlags) {
   const s3 = typeof backups?.to === 'object' ? readS3Credentials(flags.s3CredentialsFile) : null
   return {
     https: flags.https !== null,
-    // Compare only whether the flag is set, because each host may have its own certificate.
+    // Compare only whether `--tls-cert-file` is set, because each host may have its own certificate.
     'tls-cert-file': flags.tlsCertFile !== null,
     'secret-file': new Keyring(readText(flags.secretFile) ?? '').sign('hello', ''),
     'admin-token-file': readText(flags.adminTokenFile),
@@ -84,8 +84,9 @@ function listDerived({ nodeConfig, backups, https }: NodeFlags): { readonly [fla
 }
 
 /**
- * Returns a function that reads the shared settings, for the start and for each reload. `variables` are the
- * flags as they were given. That function throws UsageError or SoukError if a file is invalid.
+ * Returns a function that reads the settings which all nodes must share. It is called at startup and on each
+ * reload, and throws UsageError or SoukError if a file is invalid. `variables` has the flags' unparsed
+ * values.
  */
 export function createSettingsReader(
   flags: NodeFlags,

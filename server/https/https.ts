@@ -21,8 +21,8 @@ import { parseCertificate } from './certificate.ts'
 const probeTimeoutMs = 1_500
 const addressesMax = 32
 /**
- * Debian's /etc/hosts maps the host's own name to this address. It is ignored in lookups, where it appears
- * instead of the real addresses if the host is named like the shop.
+ * Debian's /etc/hosts maps the host's own name to this address. If the host has the same name as the shop's
+ * domain, a lookup returns this address instead of the real ones, so it is ignored.
  */
 const ownHostAddress = '127.0.1.1'
 
@@ -81,7 +81,10 @@ function readNodeName({ socket, headers }: IncomingMessage): string | null {
   return notAfterMs > Date.now() ? (headers['souk-node']?.toString() ?? null) : null
 }
 
-/** Returns the ports of the certificates module. `own` returns the latest result of `readOwnCertificate`. */
+/**
+ * Returns the real implementations of what the certificates module needs: the CA, DNS and HTTP probes. `own`
+ * returns the latest result of `readOwnCertificate`.
+ */
 export function createHttpsPorts(
   config: HttpsConfig,
   keyring: Keyring,

@@ -1,4 +1,7 @@
-/** Gives a node the production implementation of each of its ports. The simulator substitutes its own. */
+/**
+ * Creates the node with the production implementations of its dependencies (ports), such as the network and
+ * the clock. The simulator substitutes its own.
+ */
 
 import type { HttpApp } from '#http/app.ts'
 import { currentActor } from '#http/core/auth/actor.ts'

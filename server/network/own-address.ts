@@ -27,7 +27,10 @@ export function listInterfaces(): string[] {
   return Object.values(networkInterfaces()).flatMap((all = []) => all.flatMap(({ cidr }) => cidr ?? []))
 }
 
-/** The `NodeConfig` of a running node, whose addresses follow its host. */
+/**
+ * Provides the `NodeConfig` of a running node, and updates the addresses in it when the host's IP address
+ * changes.
+ */
 export class OwnAddress {
   /**
    * The node's configuration, with getters for the current `p2p` and `nodeUrl`. The node updates its member

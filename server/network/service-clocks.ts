@@ -60,9 +60,10 @@ export class ServiceClocks {
   }
 
   /**
-   * Returns how far this host's wall clock is ahead of each service that has responded within a day. When the
-   * clock is corrected, the result improves immediately. When it jumps away, the result changes only after
-   * the next response, because a machine that wakes from suspension shows a harmless jump too.
+   * Returns how far this host's wall clock is ahead of each service that has responded within a day. If the
+   * wall clock has been corrected since the last response, the result shows that immediately. If it has
+   * jumped further off, the result shows that only after the next response, because a machine that wakes from
+   * suspension shows a similar, harmless jump.
    */
   readLeadsMs(): number[] {
     const nowMs = this.#clock.monotonicMs()

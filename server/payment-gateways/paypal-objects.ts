@@ -65,12 +65,14 @@ export const reversedEvent = 'PAYMENT.CAPTURE.REVERSED'
 /** Matches the id of a capture, a refund or a reversal. A dispute's id has another format. */
 export const transactionIdPattern = /^[0-9A-Z]{17}$/
 /**
- * The most payments that are read from one dispute, because one webhook may produce only this many notices.
+ * The most payments that are read from one dispute. Each payment produces one `GatewayNotice`, and a webhook
+ * may produce at most this many.
  */
 const disputedPaymentsMax = 10
 /**
- * Matches the `custom_id` of a refund that Souk created, and captures its token. The prefix is needed because
- * a refund from PayPal's dashboard also has a `custom_id`, inherited from its order.
+ * Matches the `custom_id` of a refund that Souk created. The regex group is the refund's token, Souk's own id
+ * for it. The prefix is needed because a refund from PayPal's dashboard also has a `custom_id`, inherited
+ * from its order.
  */
 const markPattern = /^souk-refund\.[\w-]+\.(.{1,100})$/
 const refundStatuses: Record<string, GatewayRefund['status']> = {
@@ -95,7 +97,7 @@ export function findCapture({ links = [] }: Refund): string | undefined {
   return /\/captures\/([\w-]+)$/.exec(links.find(({ rel }) => rel === 'up')?.href ?? '')?.[1]
 }
 
-/** Returns whether a dispute holds the money of a capture. */
+/** Returns whether PayPal has frozen the money of a captured payment because of a dispute. */
 export function isHeld({ status, status_details: details }: Capture): boolean {
   return status === 'PENDING' && ['BUYER_COMPLAINT', 'CHARGEBACK'].includes(details?.reason ?? '')
 }
@@ -110,7 +112,10 @@ export function readAmount(host: GatewayHost, { currency_code: code, value }: Mo
   return host.fromDecimal(value.replace('-', ''))
 }
 
-/** Returns the token of a refund that Souk has created, or null. */
+/**
+ * Returns the token (Souk's own id for a refund) that Souk has stored in a PayPal refund. Returns null if
+ * Souk didn't create the refund.
+ */
 export function findToken({ custom_id: custom = '', invoice_id: invoice = '' }: Refund): string | null {
   return (markPattern.exec(custom) ?? markPattern.exec(invoice))?.[1] ?? null
 }
@@ -134,7 +139,10 @@ export function listPayments({ disputed_transactions: transactions = [] }: Dispu
   return transactions.flatMap((one) => one.seller_transaction_id ?? []).slice(0, disputedPaymentsMax)
 }
 
-/** Returns a notice for each payment of a dispute. */
+/**
+ * Returns one notice for each payment that a dispute concerns. A notice tells Souk to fetch the current state
+ * from PayPal.
+ */
 export function toDisputeNotices(dispute: Dispute, payments = listPayments(dispute)): GatewayNotice[] {
   const version = `${dispute.update_time} ${dispute.status}`
   return payments.map((payment) => ({ kind: 'dispute', id: dispute.dispute_id, payment, version }))

@@ -57,9 +57,9 @@ export function isKnownRefund(refund: Refund, { recorded, disputes }: GatewayPay
 }
 
 /**
- * Returns whether an item in the order's list of refunds is really a dispute's hold, which has moved no
- * money. That is any unknown item that isn't completed, except an eCheck, the only real refund that can be
- * pending or failed.
+ * Returns whether an item in the PayPal order's list of refunds is not a refund, but money that PayPal has
+ * frozen for a dispute (a hold). An item counts as a hold if Souk doesn't know it and it isn't completed. The
+ * exception is an eCheck, the only real refund that can be pending or failed.
  */
 export function isHold(refund: Refund, payment: GatewayPayment): boolean {
   const isReal = refund.status === 'COMPLETED' || refund.status_details?.reason === 'ECHECK'
@@ -98,8 +98,8 @@ function sumMoney(host: GatewayHost, amounts: readonly (Money | undefined)[]): n
 }
 
 /**
- * Returns what a dispute has taken from the merchant besides `refunds`, or NaN if one of its movements is of
- * an unknown kind, or may belong to another payment.
+ * Returns how much money a dispute has taken from the merchant, not counting `refunds`. Returns NaN if one of
+ * the dispute's money movements is of an unknown kind, or may belong to another payment.
  */
 function sumTaken(host: GatewayHost, dispute: Dispute, refunds: readonly Refund[]): number {
   const movements = listMovements(dispute)
@@ -116,8 +116,9 @@ function sumTaken(host: GatewayHost, dispute: Dispute, refunds: readonly Refund[
     .filter(({ id }) => refunds.every((one) => one.id !== id))
     .flatMap(({ gross_amount: amount }) => amount ?? [])
   const refunded = refunds.filter((one) => !precedes(one, dispute)).map(({ amount }) => amount)
-  // Don't count refunds twice: a refund that the dispute names may also be among its debits. Subtract the
-  // refunds, but only up to the debits that the dispute's other transactions don't explain.
+  // A refund may also appear among the dispute's debits, and must not be counted twice. So subtract the
+  // refunds from the debits. Subtract at most the part of the debits that the dispute's other transactions
+  // don't account for.
   const counted = Math.min(sumMoney(host, refunded), Math.max(0, debited - sumMoney(host, others)))
   return debited - counted - sumOf('CREDIT')
 }
@@ -130,7 +131,10 @@ function isAgreed(dispute: Dispute): boolean {
   return hasAgreement(dispute) && !hasAdjudication(dispute, 'RECOVER_FROM_SELLER')
 }
 
-/** Returns the status of a resolved dispute. It is `unclear` unless its outcome and its money agree. */
+/**
+ * Returns the status of a resolved dispute. It is `unclear` if PayPal's outcome code contradicts `taken`, the
+ * money that the dispute has taken from the merchant.
+ */
 function readOutcome(dispute: Dispute, taken: number, hasRefund: boolean): GatewayDispute['status'] {
   const {
     outcome_code: code = '',
@@ -150,8 +154,8 @@ function readOutcome(dispute: Dispute, taken: number, hasRefund: boolean): Gatew
 }
 
 /**
- * Returns whether Souk may have recorded a dispute's money already, as a reversal or refund whose id is not
- * in `own`, the dispute's own transactions.
+ * Returns whether Souk may already have recorded the money that a dispute has taken, as a separate reversal
+ * or refund. `own` has the ids of the transactions that are known to belong to the dispute.
  */
 function mayBeBooked(
   payment: GatewayPayment,
@@ -168,9 +172,9 @@ function mayBeBooked(
 }
 
 /**
- * Returns the transactions that a dispute names, that predate the first decision against the merchant, and
- * that aren't known reversals. If the dispute also names a later transaction, these earlier ones are refunds,
- * as when a settled dispute has reopened.
+ * Returns the dispute's transactions from before PayPal's first decision against the merchant, except for
+ * known reversals. If the dispute also has a later transaction, the caller treats these earlier ones as
+ * refunds. That happens when a dispute that was settled with a refund is reopened.
  */
 function listUndecided(payment: GatewayPayment, { unit, reversals }: Shown, remote: Dispute): Refund[] {
   const decisions = (remote.adjudications ?? []).filter(({ type }) => type === 'RECOVER_FROM_SELLER')
@@ -182,7 +186,10 @@ function listUndecided(payment: GatewayPayment, { unit, reversals }: Shown, remo
   })
 }
 
-/** Returns the state of a dispute, and those of the order's refunds that it names. */
+/**
+ * Converts a PayPal dispute. Also returns the items of the order's refund list that the dispute mentions and
+ * that are real refunds.
+ */
 function readDispute(host: GatewayHost, payment: GatewayPayment, shown: Shown, remote: Dispute) {
   const named = listNamed(remote)
   const isReversed = ({ id }: Refund): boolean => shown.reversals.some((one) => one.id === id)
@@ -198,13 +205,14 @@ function readDispute(host: GatewayHost, payment: GatewayPayment, shown: Shown, r
   const isOpen = remote.status !== 'RESOLVED'
   const outcome = isOpen ? 'open' : readOutcome(remote, taken, hasRefund)
   const own = named.length > 0 ? named : shown.reversals.map(({ id }) => id)
-  // If the merchant agreed to a settlement after a decision, the dispute names several transactions without
-  // saying which is the agreed refund. The dispute is then unclear.
+  // If the merchant agreed to a settlement after PayPal had already decided, the dispute lists several
+  // transactions without saying which is the agreed refund. Its status is then `unclear`.
   const isMixed = hasAgreement(remote) && named.length - refunds.length > 1
   const isClear = taken === 0 || (taken > 0 && !isMixed && !mayBeBooked(payment, shown, remote, own))
   const status = isClear ? outcome : 'unclear'
-  // Record a chargeback only once PayPal has decided against the merchant. The money moves minutes before the
-  // outcome shows whether the merchant agreed, which would make it a refund instead.
+  // Record a chargeback only once PayPal has decided against the merchant, not as soon as money has moved.
+  // The money moves minutes before PayPal shows the outcome. If the outcome is that the merchant agreed to
+  // pay, the money is a refund and not a chargeback.
   const isDecided = isOpen ? isRecovered && hasAdjudication(remote, 'RECOVER_FROM_SELLER') : !isAgreed(remote)
   const isBooked = isDecided && status !== 'unclear'
   const wasDebited = listMovements(remote).length > 0
@@ -240,14 +248,16 @@ function listHolds({ fund_movements: movements = [] }: Dispute): (Money | undefi
 }
 
 /**
- * Compares the holds in the order with those in the disputes. `held` is money on hold without an open
- * dispute. `lacksDispute` means that some dispute is not visible yet. `unlisted` has the disputes' holds if
- * the order shows fewer.
+ * Compares the holds (amounts frozen for a dispute) that the PayPal order shows with those that its disputes
+ * show. In the result:
+ * - `held` is an amount that is frozen although no dispute is open.
+ * - `lacksDispute` is true if there must be a dispute that PayPal doesn't show yet.
+ * - `unlisted` has the amounts of the disputes' holds, if the order shows fewer holds than the disputes do.
  */
 function compareHolds(holds: readonly Refund[], { unit, disputes: all }: Shown) {
   const disputes = all.filter((one) => one !== null)
-  // Check whether the order has more holds than the disputes explain. Allow each dispute at least one,
-  // because a dispute may show its hold later than the order does.
+  // Check whether the order shows more holds (frozen amounts) than its disputes account for. Count at least
+  // one hold per dispute, because a hold may appear in the order before it appears in the dispute.
   const hasMore =
     holds.length > disputes.reduce((total, one) => total + Math.max(1, listHolds(one).length), 0)
   const pending = holds.findLast(({ status }) => hasMore && status !== 'FAILED' && status !== 'CANCELLED')
@@ -262,8 +272,8 @@ function compareHolds(holds: readonly Refund[], { unit, disputes: all }: Shown) 
 }
 
 /**
- * Returns a payment's refunds and disputes, counting each amount once. An amount that may belong to a dispute
- * that hasn't named it is reported as an `unclear` dispute until PayPal shows more.
+ * Returns a payment's refunds and disputes, counting each amount once. If it can't tell yet whether an amount
+ * is a refund or belongs to a dispute, it reports the amount as a dispute with the status `unclear`.
  */
 export function readStatement(host: GatewayHost, payment: GatewayPayment, shown: Shown) {
   const { refunds: listed = [] } = shown.unit.payments ?? {}

@@ -277,8 +277,8 @@ class PayPalGateway implements PaymentGateway {
   async createSession(session: NewSession, key: string): Promise<GatewaySession> {
     const amount = this.#toMoney(session.amount)
     if (amount === null) throw this.#host.error('amount', 'PayPal can’t charge this amount')
-    // Separate the parts with dots. A refund inherits this `custom_id`, and a refund's must not contain a
-    // colon.
+    // Separate the parts with dots instead of colons. Refunds inherit this `custom_id`, and PayPal allows no
+    // colon in a refund's `custom_id`.
     const owner = `souk.${session.shop}.${session.order}`
     const shipping = session.recipient && { shipping: toShipping(session.recipient) }
     const context = {
@@ -372,8 +372,8 @@ class PayPalGateway implements PaymentGateway {
   }
 
   /**
-   * Fetches the disputes and reversals that explain the refunds in `unit`. The caller must have read `unit`
-   * first, so that the disputes are recent enough to name every item in it.
+   * Fetches a payment's disputes and reversals, to classify the items in the refund list of `unit`. The
+   * caller must have fetched `unit` first, so that the disputes are at least as recent as those items.
    */
   async #fetchStatement(payment: GatewayPayment, unit: Order['purchase_units'][number]) {
     const [disputes, reversals] = await Promise.all([

@@ -42,7 +42,10 @@ async function fetchBounded(url: string, { method = 'GET', headers = {}, body }:
   return { status: response.status, text: bytes.toString() }
 }
 
-/** Returns the ports of gateways. `readSecrets` returns the current result of `readGatewaySecrets`. */
+/**
+ * Returns what each gateway needs to run: its definition, secrets, webhook URL and HTTP client. `readSecrets`
+ * returns the current result of `readGatewaySecrets`.
+ */
 export function createGatewayPorts(
   definitions: readonly GatewayDefinition[],
   readSecrets: () => GatewaySecrets,

@@ -18,8 +18,9 @@ const turns: Readonly<Record<string, Turn>> = {
 }
 
 /**
- * Returns what Stripe has withdrawn and not reinstated, in its units of the dispute's currency, or NaN. The
- * transactions are in the currency of the balance, each at the rate of its day.
+ * Returns how much money Stripe has withdrawn for a dispute and not returned, in Stripe's units of the
+ * dispute's currency. Returns NaN if that can't be computed. The balance transactions are in the account's
+ * currency, each converted at the exchange rate of its day.
  */
 function sumTaken({ amount: disputed, currency, balance_transactions: all }: Stripe.Dispute): number {
   const transactions = all.filter((one) => one.amount !== 0 && one.reporting_category !== 'fee')

@@ -27,8 +27,8 @@ const timeoutMs = 6_000
 const pageSize = 100
 const refundsMax = 500
 /**
- * Stripe accepts an `expires_at` from 30 minutes to a day ahead. The margin is for the request's delay and
- * the clocks.
+ * Stripe accepts an `expires_at` from 30 minutes to a day ahead. These limits are slightly tighter, to allow
+ * for network delay and clock skew.
  */
 const sessionLifetimeMs = { min: 31 * 60_000, max: (24 * 60 - 5) * 60_000 }
 /**
@@ -52,7 +52,10 @@ const listedEvents = [
 /** The languages of the storefront that Checkout also has. For any other, it follows the browser. */
 const languages = new Set(['de', 'en', 'es', 'fr', 'it', 'nl', 'pl', 'pt'])
 
-/** Parses the key, and the signing secrets of the webhook. There are two while one is being rolled. */
+/**
+ * Parses the API key and the webhook's signing secrets. There are two signing secrets while the secret is
+ * being rotated.
+ */
 function parseSecrets({ secrets, error }: GatewayHost): { key: string; webhookSecrets: string[] } {
   const { 'stripe-key-file': key = '', 'stripe-webhook-secret-file': webhookText } = secrets
   const invalid = (text: string): Error => error('unauthorized', text)
@@ -244,8 +247,8 @@ class StripeGateway implements PaymentGateway {
       return await request(sdk)
     } catch (error) {
       if (!(error instanceof sdk.errors.StripeError)) throw error
-      // A conflict over an idempotency key says nothing about the first request, which may have succeeded. So
-      // don't report it as a refusal.
+      // Treat a conflict over an idempotency key as a server error, not as a refusal. The earlier request
+      // with that key may have succeeded.
       const failure =
         error.rawType === 'idempotency_error' || error.statusCode === 409 ? 'server-error' : classify(error)
       // Remove API keys from the message, because Stripe's errors may quote part of the key.

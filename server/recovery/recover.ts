@@ -33,7 +33,8 @@ export type RecoveryStores = CoreRecoveryStores & ShopStores
 
 /**
  * The decisions of a recovery, saved so that an interrupted recovery can resume. They can't be recomputed,
- * because the recovery rewrites the data that they were based on.
+ * because the recovery rewrites the data that they were based on. `from` and `to` are the old and the new
+ * cluster id.
  */
 type RecoveryMarker = {
   readonly from: ClusterId
@@ -65,7 +66,8 @@ function refuse(reason: string): never {
 
 /**
  * Returns the highest log index known to be committed. Raft's commit index is not stored, so it is inferred
- * from the applied index, the stored vote, and the order outcomes that were pulled from other members.
+ * from the applied index, the stored vote, and the results of orders that this node has fetched from other
+ * members.
  */
 function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
   const { index, config } = shop.applied()
@@ -117,7 +119,8 @@ export function inspectSurvivor(stores: RecoveryStores) {
     lastTerm: log.termAt(log.lastIndex()) ?? applied.term,
     committedIndex: marker?.committedIndex ?? findCommittedIndex(stores),
     /**
-     * The highest log index of order and account changes pulled from other members. May exceed `lastIndex`.
+     * The log index of the newest order or account change that this node has fetched from other members
+     * outside the log. It may exceed `lastIndex`.
      */
     pulledIndex: Math.max(local.sales.watermark(), local.revocations.watermark()),
     others: others.map(({ node }) => node),
@@ -211,8 +214,8 @@ type RecoveryPorts = CatchUpPorts & {
 }
 
 /**
- * Compares the survivor with the backup. A backup that can't be read is treated as if it had changes that the
- * survivor lacks.
+ * Compares the surviving node with the backup. A backup that can't be read is treated as if it had changes
+ * that the node lacks.
  */
 async function compare(
   { shop }: RecoveryStores,
@@ -246,8 +249,8 @@ async function compare(
 }
 
 /**
- * Checks that the old shop has stopped, or stops it with `--force`, and compares the survivor with the backup
- * that the shop has left.
+ * Checks that the old shop has stopped, or stops it with `--force`. Returns the comparison of this node with
+ * the backup, including the changes that the old shop uploaded while it stopped.
  * @throws `conflict` if the other members are still running and `--force` was not given.
  */
 async function compareAfterFencing(
@@ -289,8 +292,8 @@ function recover(stores: RecoveryStores, marker: RecoveryMarker, ports: Recovery
     forkOnce(stores, marker)
     const applyRest = () => applyThrough(stores, stores.log.lastIndex(), ports.logger)
     if (hasOrders) applyRenumbered(stores.shop, stores.connections.shop, applyRest)
-    // Put the old orders in review only now, because the rows of the log entries applied above would
-    // overwrite the review state.
+    // Mark the old orders for review by staff only now. If this ran earlier, applying the log entries above
+    // would overwrite the marks.
     holdOldOrders(stores)
     const member = { ...survivor.member, eligible: true, draining: false }
     stores.rebindShop(marker.to, member, computeLogStart(stores, survivor, marker.to))
@@ -347,8 +350,8 @@ function listRenumbered({ shop }: RecoveryStores): string[] {
 }
 
 /**
- * Builds the marker with the recovery's decisions. Call it after the backup's entries have been added to the
- * log.
+ * Builds the record of the recovery's decisions, from which an interrupted recovery resumes. Call it after
+ * the backup's entries have been added to the log.
  */
 function createMarker(
   stores: RecoveryStores,
@@ -398,7 +401,10 @@ function findMoveConfirmation(
   return isCurrent && isCleanMove ? `${clusterId.slice(0, confirmationDigits)}-moved` : null
 }
 
-/** Ends the hold of a shop that was moved. It keeps its cluster, its members and its numbers. */
+/**
+ * Accepts this machine as the shop's new home, so that its nodes elect a primary again. Unlike a full
+ * recovery, this keeps the cluster id, the members and the order numbers.
+ */
 function confirmMove({ local }: RecoveryStores): string {
   const note = local.holdNote()
   local.setHoldNote({ ...note, machineId: note.movedTo, movedTo: null })
@@ -419,8 +425,8 @@ export async function runRecovery(
   const unfinished = readMarker(stores)
   const isCopy = unfinished?.isCopy ?? (copy || stores.shop.timelines.isCopy())
   const to = ports.random.bytes(16).toHex() as ClusterId
-  // Skip the comparison with the backup for a copy, which contains only what is on this disk, and for an
-  // interrupted recovery, which has already made its decisions.
+  // Skip the comparison with the backup in two cases. A test copy of the shop (`--copy`) gets only what is on
+  // this disk. An interrupted recovery has already made its decisions.
   const backup =
     unfinished !== null || isCopy ? null : await compareAfterFencing(stores, survivor, { confirm, to }, ports)
   const move = findMoveConfirmation(stores, survivor, backup)
@@ -445,17 +451,17 @@ export async function runRecovery(
             `them, then repeat with --confirm ${expected}`),
     )
   try {
-    // Mark the directory as unusable first, so that the node can't start if this command is interrupted. The
-    // entries from the bucket could end the node's hold, and it would then take orders without having skipped
-    // to new order numbers.
+    // Mark the directory as unusable first, so that the node can't start if this command is interrupted.
+    // Otherwise, after catching up with the bucket, the node would no longer consider itself outdated. It
+    // would take orders without having skipped to new order numbers.
     if (backup !== null)
       stores.log.markStale('a recovery of this directory is unfinished; repeat `souk recover`')
     const damage = (await backup?.catchUp?.(stores, ports)) ?? null
     const shortfall =
       damage && `${damage.description}, so the bucket's entries after ${damage.reachIndex} are not added`
     if (shortfall !== null && !isWithoutBackup) {
-      // Put the directory's previous mark back, because the operator may now decide against the recovery. If
-      // the node starts, it will detect again that the bucket has later changes.
+      // Undo the `markStale` above, because the operator may now decide against the recovery. If the node
+      // then starts, it detects again that the bucket has later changes.
       stores.log.markStale(survivor.staleReason)
       throw new SoukError(
         'needs-confirmation',

@@ -25,9 +25,9 @@ function remove(path: string): void {
 }
 
 /**
- * The temporary files of a restore. They are in the data directory, which has space for a shop, or without
- * one in the system's temporary directory. Until `commit`, disposing of it leaves the data directory as it
- * was.
+ * The temporary files of a restore. They are in the target data directory, which has space for a shop.
+ * Without a target, they are in the system's temporary directory. If the workspace is disposed before
+ * `commit`, the data directory is left as it was.
  */
 export class RestoreWorkspace implements Disposable {
   /** Where to create the node. */

@@ -142,8 +142,9 @@ function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
 }
 
 /**
- * Restores from one listing of the bucket. Returns null if it has stopped a running shop, in which case the
- * caller must list the bucket again and repeat the restore.
+ * Restores from one listing of the bucket. Returns null if the old shop was still running and this call has
+ * stopped it. The old shop uploads its last changes as it stops, so the caller must then list the bucket
+ * again and repeat the restore.
  */
 async function restoreListed(
   bucket: Bucket,

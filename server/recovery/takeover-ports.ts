@@ -42,8 +42,8 @@ function readSecret(path: string): string {
 }
 
 /**
- * Returns the ports of a takeover. If `source` is a recovery file, the shop's secret and URL come from it,
- * and otherwise from the flags.
+ * Returns what `souk restore --take-over` and `souk recover` need to find and stop the old shop. The shop's
+ * secret and URL come from `source` if it is a recovery file, and otherwise from the flags.
  * @throws UsageError
  */
 export function createTakeoverPorts(

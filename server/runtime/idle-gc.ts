@@ -6,8 +6,8 @@ const idlePercentMax = 10
 /** Consecutive load samples (one per second) that must find the node idle before a GC is forced. */
 const idleSamplesMin = 10
 /**
- * After this many busy load samples, V8 has optimized code that is worth keeping, and that a forced GC would
- * discard.
+ * Once the node has been busy for this many load samples, V8 has optimized code that a forced GC would
+ * discard. The GC after startup is then skipped.
  */
 const busySamplesMin = 3
 /**
@@ -29,9 +29,9 @@ export function processHeap(): Heap {
 }
 
 /**
- * Returns a callback that takes the load once per second, and forces a GC when the node goes idle with a lot
- * of garbage or right after startup. It does so no more often, because a forced GC discards optimized code
- * (see README.md).
+ * Returns a callback that must be given the event loop's load once per second. It forces a GC when the node
+ * becomes idle right after startup, or becomes idle with a lot of garbage. It doesn't force one at every idle
+ * period, because a forced GC discards optimized code (see README.md).
  */
 export function createIdleCollector({ sizeBytes, collect }: Heap): (loadPercent: number) => void {
   let idleSamples = 0

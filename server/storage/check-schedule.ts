@@ -43,9 +43,9 @@ export class CheckSchedule {
   }
 
   /**
-   * Returns the pause before the first check after a start: the rest of the previous run's pause, but at
-   * least the minimum delay. A record that is unreadable or dated in the future is ignored. `sizeBytes` is
-   * the size of all databases.
+   * Returns the delay before the first integrity check after a start. That is what remains of the pause that
+   * was scheduled before the restart, but at least `firstDelaysMs`. `checked.json` is ignored if it is
+   * unreadable or dated in the future. `sizeBytes` is the size of all databases.
    */
   async readFirstPauseMs(sizeBytes: number): Promise<number> {
     const firstDelayMs = firstDelaysMs[sizeBytes > smallSizeBytesMax ? 'large' : 'small']

@@ -1,12 +1,13 @@
 /**
- * The process's policy for storage failures:
- * - File deleted or replaced: fence the node but keep running, since open descriptors may hold the last copy.
- * - `log.db` or `local.db` corrupt: fence the node; an operator must replace it.
+ * The process's policy for storage failures. To "fence" a node is to stop serving while the process keeps
+ * running.
+ * - A file is deleted or replaced: fence the node, since its open descriptors may hold the last copy.
+ * - `log.db` or `local.db` is corrupt: fence the node. An operator must replace it.
  * - A statement hits corruption in `shop.db`: restart, which rebuilds the file.
- * - The integrity check finds corruption in `shop.db`: replace it with a snapshot.
- * - The integrity check finds corruption on an indispensable node: keep serving, and report it in
- *   `souk status`.
- * - I/O error: exit.
+ * - The integrity check finds corruption in `shop.db`: replace the file with a snapshot.
+ * - The integrity check finds corruption on a node that the cluster can't spare: keep serving, and report it
+ *   in `souk status`.
+ * - An I/O error occurs: exit.
  */
 
 import { statSync } from 'node:fs'
@@ -127,7 +128,8 @@ export class StorageGuard {
   }
 
   /**
-   * Handles the first storage failure. Either fences the node and returns, or exits or restarts the process.
+   * Handles the first storage failure. Either it makes the node stop serving and returns, or it exits or
+   * restarts the process.
    */
   onFailure(failure: StorageError): void {
     if (failure instanceof CorruptShopError) this.#restart(failure)

@@ -32,8 +32,8 @@ export type OpenOptions<Modules extends StateModules = StateModules> = {
   /** Called at every start to generate the random id of this run of the node (its incarnation). */
   readonly createIncarnationId: () => IncarnationId
   /**
-   * Called once when a database becomes unusable or untrustworthy. The node must stop before sending anything
-   * else.
+   * Called once when a database becomes unusable or untrustworthy. The node must then stop before it sends
+   * another message or response.
    */
   readonly onFailure?: (failure: StorageError) => void
 }
@@ -72,8 +72,8 @@ export type OpenedStores = Stores &
      */
     readonly shopWasRebuilt: boolean
     /**
-     * Databases whose files were deleted during the previous run, and were restored from the copies that it
-     * saved through its open file descriptors.
+     * The databases whose files were deleted while the node was last running. The node still had the files
+     * open and saved copies of them, from which this start has restored them.
      */
     readonly rescued: readonly StoreName[]
     readonly monitor: StorageMonitor

@@ -63,7 +63,8 @@ export const entryDataSchema = z.object({
 export type EntryData = z.infer<typeof entryDataSchema>
 
 /**
- * Returns the data of a log entry, and whether its rows are so large that they were compressed.
+ * Serializes a command's header and changed rows as the data of a log entry. `isLarge` is true if the rows
+ * were large enough to be compressed.
  * @throws `too-large`
  */
 export function encodeEntry(

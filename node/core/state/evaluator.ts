@@ -32,8 +32,9 @@ import type { ShopDatabase } from './shop.ts'
 /** A batch ends once its entries have this many characters: about 30 ms of work. */
 const batchLengthMax = 192 * 1024
 /**
- * Before it runs a batch, the evaluator temporarily stores the log's unapplied entries. If they have more
- * characters than this, it waits until they are applied instead.
+ * A batch of commands must see the effects of log entries that are not yet applied, so the evaluator first
+ * writes those entries in a transaction that it rolls back. If the entries have more characters than this, it
+ * waits until they are applied instead.
  */
 const unappliedLengthMax = 48 * 1024
 

@@ -33,7 +33,7 @@ type PerDatabase<Value> = { readonly shop: Value; readonly local: Value }
 
 /** Tells the integrity check how to recompute a running digest (a hash of rows that every write updates). */
 export type RunningDigestSpec = {
-  /** The query for the stored digest. */
+  /** The SQL query that returns the stored digest. */
   readonly stored: string
   /** For each table, the text that a row adds to the digest. */
   readonly tables: Declarations<(row: never) => string>

@@ -68,8 +68,8 @@ export class LocalDatabase {
   }
 
   /**
-   * Durably stores this node's record of the hold, the state in which the cluster elects no primary until
-   * `souk recover` is run.
+   * Durably stores this node's information about the hold. A hold is a state in which the cluster elects no
+   * primary until an operator runs `souk recover`.
    */
   setHoldNote(note: HoldNote): void {
     this.transaction(() => this.#meta.set('hold', note))

@@ -24,8 +24,8 @@ export const scrubRangeRpc = rpc('scrub-range', {
 })
 
 /**
- * Asks the primary whether a scrubber pass (a comparison of its rows with the voters') that started within
- * the last `withinMs` found its rows intact.
+ * Asks the primary whether its rows were recently verified. They count as verified if a comparison with the
+ * other voters' rows began within the last `withinMs` and found no corruption.
  */
 export const scrubVerifyRpc = rpc('scrub-verify', {
   request: z.object({ withinMs: index }),

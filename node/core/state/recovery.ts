@@ -64,8 +64,8 @@ export function openForRecovery<Modules extends StateModules>(
       rebindShop: (clusterId: ClusterId, member: MemberRecord, logStart: AppliedState) =>
         rebindShop(stores, clusterId, member, logStart),
       /**
-       * Rewrites `local.db` for the new cluster: clears the hold, and makes this node the home server of
-       * every user that it knows.
+       * Rewrites `local.db` for the new cluster. It clears the hold (the state in which no primary is
+       * elected), and makes this node the home server of every user that it knows.
        */
       rebindLocal: (clusterId: ClusterId, member: MemberId) =>
         stores.local.transaction(() => {

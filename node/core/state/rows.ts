@@ -22,8 +22,8 @@ export class CoreRows extends LogRows {
   }
 
   /**
-   * Prepares to apply the log from its first entry, by clearing the rows that this node pulled as a
-   * non-voter.
+   * Prepares a former non-voter to apply the log from its first entry. It deletes the rows that the node has
+   * copied from other members, because the log will write them again.
    */
   startFromLog(): void {
     assert(this.versions.current().version === 0, 'a catalog version must not be applied twice')

@@ -26,7 +26,10 @@ export class StorageMonitor {
     for (const name of storeNames) connections[name].onFailure((failure) => this.fail(failure))
   }
 
-  /** Checks that all files are still in place. Call it periodically: otherwise only writes notice a loss. */
+  /**
+   * Checks that all files are still in place. Call it periodically, because otherwise a deleted file is
+   * detected only at the next write.
+   */
   verify(): void {
     const [failure = this.#storage.findLockLoss?.() ?? null] = this.#findFailures().values()
     if (failure !== null) this.fail(failure)

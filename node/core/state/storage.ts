@@ -181,9 +181,9 @@ export function findDirectoryRefusal(directory: string): string | null {
 function isFromOldRelease(path: string): boolean {
   if (readHeader(path) === null) return false
   try {
-    // Open read-only exactly if a WAL exists, so that closing changes no file. A writable connection would
-    // checkpoint an existing WAL into the database, and a read-only connection would leave a newly created
-    // WAL behind.
+    // Open the file read-only if it has a WAL, and writable if it has none, so that closing it changes no
+    // file. A writable connection would checkpoint an existing WAL into the database, and a read-only
+    // connection would leave a newly created WAL behind.
     using shop = closing(new Database(path, { readonly: existsSync(`${path}-wal`) }))
     return predatesBaseline(shop, { core: coreStorage.migrations!.shop! })
   } catch {
@@ -297,8 +297,9 @@ export class DirectoryStorage implements StorageBackend {
     }
     this.rescued = storeNames.filter((name) => existsSync(this.#path(name) + rescuedSuffix))
     for (const name of this.rescued) {
-      // Install the copy that the last run saved after the database's file was deleted or replaced. The copy
-      // holds the acknowledged writes, so any file that took the original's place is set aside.
+      // This database's file was deleted or replaced while the node was last running, and the node saved a
+      // copy before it stopped. Install that copy, because it has the acknowledged writes. Set aside any file
+      // that has taken the original's place.
       this.setAside(name, 'replaced')
       renameSync(this.#path(name) + rescuedSuffix, this.#path(name))
       syncDirectory(directory)

@@ -57,8 +57,8 @@ function limitToLevel(schema: Schema, level: number): Schema {
 /**
  * Returns the tables of a schema, with the feature level that has added each column.
  *
- * @throws InvariantError if an additive migration changes rows, a table has no primary key, or the file has
- * triggers. A module declares those in `triggers`.
+ * @throws InvariantError if an additive migration changes rows, a table has no primary key, or a migration
+ * creates a trigger. Modules must declare triggers in their `triggers` property instead.
  */
 export function readTableSchemas(schema: Schema): TableSchemas {
   for (const [module, steps] of Object.entries(schema.migrations))

@@ -58,8 +58,8 @@ function groupBySetting(members: readonly Member[], flag: string): string[][] {
 }
 
 /**
- * Returns one trouble for each set of members that differ from the largest group, listing all flags in which
- * they differ.
+ * Returns one health issue for each group of members whose settings differ from those of the largest group.
+ * The issue lists all flags that differ.
  */
 function findDifferences(members: readonly Member[]): Trouble[] {
   const flags = new Set(members.flatMap(({ fingerprints }) => fingerprints.flags.map(({ name }) => name)))

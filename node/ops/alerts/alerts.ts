@@ -57,12 +57,13 @@ export class AlertService {
   start(): void {
     const { clock, failureDetector, members } = this.#context
     every(clock, this.#tickMs, () => {
-      // Do nothing on a non-member, or on a restored copy of the shop. Also wait until every live member has
-      // sent a heartbeat, because until then this node may not know which alert e-mail was sent last.
+      // Do nothing if this node is not a member, or runs a test copy of the shop (`souk restore --copy`).
+      // Also wait until every live member has sent a heartbeat, because until then this node may not know
+      // which alert e-mail was sent last.
       if (!members.selfIsMember() || !failureDetector.isWarmedUp() || this.#context.fence.isCopy()) return
       this.#notifier.tick()
-      // Withhold the heartbeat while an alert e-mail has reached nobody, so that the external monitor raises
-      // the alarm instead.
+      // If an alert e-mail could not be delivered to anybody, stop pinging the external monitor
+      // (`--heartbeat-url`). The monitor then raises the alarm instead.
       this.#heartbeat.poll(this.#notifier.hasUndeliveredAlert())
     })
   }
@@ -134,8 +135,8 @@ export class AlertService {
       ...renderRetirement(readShopProfile(), nodeConfig.node, reason),
       isSentDespite: 'replaced' as const,
     }
-    // Derive the Message-ID from the cluster and the reason, so that members that stop one after another send
-    // the same id, and mail clients can drop the duplicates.
+    // Derive the e-mail's Message-ID from the cluster id and the reason. Several members may each send this
+    // e-mail as they stop, and mail clients drop duplicates with the same id.
     const key = `retirement ${stores.local.clusterId()} ${reason}`
     const send = async (to: string): Promise<void> => {
       const { problem, answer } = await mail.sendDirectly({ ...content, to }, `${key} ${to}`)
@@ -181,8 +182,8 @@ export class AlertService {
   }
 
   /**
-   * Returns the addresses that get alerts: the owners, and the extra addresses in the alert settings. If the
-   * shop has no owner account, the address that gets the merchant's copies of e-mails takes its place.
+   * Returns the addresses that get alerts: those of the owners, and the extra addresses in the alert
+   * settings. If the shop has no owner account, `merchantAddress` from the mail settings is used instead.
    */
   #listRecipients(): string[] {
     const { readShopProfile, settings } = this.#context

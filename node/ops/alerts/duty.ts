@@ -22,8 +22,9 @@ type DutyOptions = {
 }
 
 /**
- * A job that one member does for the whole cluster, without an election: the first live member that is
- * configured for it. While that member fails, it keeps retrying, and the next member tries too.
+ * A job that one member does for the whole cluster, such as sending alert e-mails. There is no election: the
+ * first live member in the member list that is configured for the job does it. If that member fails at the
+ * job, it keeps retrying, and the next member tries too.
  */
 export class Duty {
   readonly #core: Core

@@ -4,7 +4,9 @@ import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
 import { text } from '#util/id-schemas.ts'
 
-/** The most troubles that a message or a notice lists. The most severe come first. */
+/**
+ * The most troubles (health issues) that a peer message or an alert e-mail lists. The most severe come first.
+ */
 export const troublesMax = 30
 /** The length limit of a trouble's sentence and of its remedy, in characters. */
 export const troubleTextLengthMax = 1_000
@@ -38,18 +40,24 @@ export type Alert = z.infer<typeof alertSchema>
  * downtime.
  */
 export const noticeSchema = z.object({
-  /** The notice's number: one more than the number of the last notice that reached somebody. */
+  /**
+   * The sequence number of this alert e-mail. It is one more than that of the last e-mail that was delivered
+   * to somebody.
+   */
   sequence: count,
-  /** How many undelivered notices with the same `sequence` this notice has replaced. */
+  /**
+   * Counts how often the e-mail with this `sequence` was replaced by a newer one before it could be
+   * delivered.
+   */
   revision: count,
   /** A random id, from which the Message-IDs of the e-mails are derived. */
   id: text().max(32),
   atMs: z.int(),
   open: z.array(alertSchema).max(troublesMax),
   ended: z.array(alertSchema.extend({ untilMs: z.int() })).max(troublesMax),
-  /** The addresses to which the notice has not been sent yet. */
+  /** The addresses to which the e-mail still has to be sent. */
   owed: z.array(text().max(254)).max(recipientsMax),
-  /** Whether the SMTP server has accepted the notice for at least one address. */
+  /** Whether the SMTP server has accepted the e-mail for at least one address. */
   isTold: z.boolean(),
 })
 /** The content of one e-mail to the owners: all open alerts, and those that have ended since the last one. */
@@ -58,7 +66,10 @@ export type Notice = z.infer<typeof noticeSchema>
 const versionSchema = noticeSchema
   .pick({ sequence: true, revision: true, id: true, isTold: true })
   .extend({ owedCount: count })
-/** The fields of a notice that decide which of two notices is newer (see `isLater`). */
+/**
+ * The fields of a notice (the content of an alert e-mail) that decide which of two notices is newer. See
+ * `isLater`.
+ */
 export type NoticeVersion = z.infer<typeof versionSchema>
 
 const dutySchema = z.object({ failures: count, error: text().max(300).optional() })
@@ -81,8 +92,8 @@ export type AlertsReport = z.infer<typeof alertsReportSchema>
 export const alertsHeartbeat = fields(heartbeatSchema, { alerts: alertsReportSchema.optional() })
 
 /**
- * Returns a member's last notice and the troubles that it has seen recently. Its heartbeat carries only the
- * notice's version and the troubles' keys.
+ * Returns a member's latest alert e-mail (`notice`), and the health issues that it has seen recently
+ * (`troubles`). The member's heartbeat carries only the e-mail's version and the issues' keys.
  */
 export const alertDetailsRpc = rpc('alert-details', {
   request: z.object({}),

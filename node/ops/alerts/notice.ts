@@ -7,26 +7,27 @@ import { dayMs } from '#util/durations.ts'
 import { troublesMax, type Alert, type Notice, type NoticeVersion, type Trouble } from './messages.ts'
 import { holdKey, type TroubleTracker } from './troubles.ts'
 
-/** The time between reminders. It is also how long an e-mail is retried. */
+/** The time between reminder e-mails. An e-mail that can't be delivered is also retried for this long. */
 const reminderIntervalMs = dayMs
 
-/** The inputs for deciding whether to create or send a notice. */
+/** The inputs for deciding whether to create or send an alert e-mail. `last` is the latest such e-mail. */
 export type Situation = {
   readonly last: Notice | null
   readonly tracker: TroubleTracker
   readonly nowMs: number
-  /** `--alert-after`, which is also the shortest time between two notices. */
+  /** The value of `--alert-after`, which is also the shortest time between two alert e-mails. */
   readonly afterMs: number
 }
 
-/** Returns the version of a notice. */
+/** Returns the fields of a notice (the content of an alert e-mail) that `isLater` compares. */
 export function toVersion({ sequence, revision, id, isTold, owed }: Notice): NoticeVersion {
   return { sequence, revision, id, isTold, owedCount: owed.length }
 }
 
 /**
- * Returns whether notice `one` supersedes notice `other`. A delivered notice outranks an undelivered one with
- * the same sequence number, however many revisions a partitioned host has made while it couldn't send.
+ * Returns whether the alert e-mail `one` supersedes `other`. If both have the same sequence number, a
+ * delivered e-mail wins over an undelivered one, even if the undelivered one has a higher `revision`. A host
+ * that is cut off from the network may count up many revisions that nobody receives.
  */
 export function isLater(one: NoticeVersion, other: NoticeVersion | null): boolean {
   if (other === null) return true
@@ -37,35 +38,37 @@ export function isLater(one: NoticeVersion, other: NoticeVersion | null): boolea
 }
 
 /**
- * Returns the notice's age as an absolute value, so that a notice that a wrong clock dated in the future
- * doesn't delay the next notice.
+ * Returns the age of an alert e-mail as an absolute value. Otherwise an e-mail that a wrong clock dated in
+ * the future would delay the next e-mail until that date.
  */
 function getAgeMs({ atMs }: Notice, nowMs: number): number {
   return Math.abs(nowMs - atMs)
 }
 
 /**
- * Returns whether a new notice is needed: a trouble has lasted long enough to alert, an alerted trouble has
- * ended, or a reminder is due.
+ * Returns whether a new alert e-mail is needed. That is the case if a trouble (health issue) has lasted long
+ * enough, if a reported trouble has ended, or if a reminder is due.
  */
 export function isNoticeDue({ last, tracker, nowMs, afterMs }: Situation): boolean {
   const ageMs = last === null ? Infinity : getAgeMs(last, nowMs)
   if (ageMs < afterMs) return false
   const open = last?.open.map(({ key }) => key) ?? []
-  // While the shop is on hold (it elects no primary until `souk recover` is run), send only the daily
-  // reminder. Any other trouble is a consequence of the hold, or concerns a cloned host.
+  // If the owners already know that the shop is on hold (it elects no primary until they run `souk recover`),
+  // send only the daily reminder. Further alerts would not help them. Either the hold itself causes the other
+  // health issues, or this host is just a clone of a real host, and its issues don't affect the real shop.
   if (open.includes(holdKey) && tracker.getState(holdKey) === 'present') return ageMs >= reminderIntervalMs
   if (open.length < troublesMax && tracker.listLasting().some((key) => !open.includes(key))) return true
   const states = open.map((key) => tracker.getState(key))
-  // Wait while another trouble is about to end, so that troubles that end together are reported in one
-  // e-mail.
+  // Wait if a reported trouble has disappeared, but not yet for long enough to count as ended. Troubles that
+  // end at about the same time are then reported in one e-mail.
   if (states.includes('ending')) return false
   return states.includes('ended') || (states.includes('present') && ageMs >= reminderIntervalMs)
 }
 
 /**
- * Returns whether the last notice should be sent now to the addresses that still lack it. A notice about
- * troubles that have all gone away is not sent; a later notice reports their end.
+ * Returns whether the latest alert e-mail should be sent now to the addresses that have not received it. If
+ * all of the e-mail's troubles have disappeared meanwhile, it is not sent, and a later e-mail reports their
+ * end.
  */
 export function isDeliveryDue({ last, tracker, nowMs }: Situation): boolean {
   if (last === null || last.owed.length === 0 || getAgeMs(last, nowMs) >= reminderIntervalMs) return false
@@ -74,8 +77,8 @@ export function isDeliveryDue({ last, tracker, nowMs }: Situation): boolean {
 }
 
 /**
- * Returns the next notice, or null if there is nothing to report. `troubles` supplies the current wording of
- * each trouble.
+ * Returns the content of the next alert e-mail, or null if there is nothing to report. `troubles` supplies
+ * the current wording of each trouble (health issue).
  */
 export function createNotice(
   { last, tracker, nowMs }: Situation,
@@ -83,7 +86,8 @@ export function createNotice(
   { id, owed }: Pick<Notice, 'id' | 'owed'>,
 ): Notice | null {
   const before = last?.open ?? []
-  // If the last notice reached nobody, carry its new and ended alerts over into this notice.
+  // If the previous e-mail was delivered to nobody, this e-mail replaces it. So this e-mail must also report
+  // the alerts that the previous one listed as new or ended.
   const undelivered = last?.isTold === false ? last : null
   const hasEnded = ({ key }: Alert): boolean => tracker.getState(key) === 'ended'
   const kept = before

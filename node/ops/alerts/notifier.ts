@@ -21,12 +21,12 @@ import { renderNotice } from './text.ts'
 import { toTroubles, TroubleTracker } from './troubles.ts'
 
 /**
- * When a notice is due, each member waits this many ticks longer than the member before it in the list, so
- * that normally only one member creates the notice.
+ * When an alert e-mail is due, each member waits this many ticks longer than the member before it in the
+ * member list. So normally only one member creates the e-mail.
  */
 const staggerTicks = 3
 
-/** The row of `local.db` with the last notice. */
+/** The row of `local.db` that stores the latest notice (the content of an alert e-mail). */
 export type NoticeRow = { get(): unknown; set(notice: Notice): void }
 
 /** The dependencies of the notifier. */
@@ -46,7 +46,10 @@ export class Notifier {
   readonly duty: Duty
   readonly #context: NotifierContext
   readonly #tracker: TroubleTracker
-  /** Each trouble that the tracker follows, as this node last saw it. Most severe first. */
+  /**
+   * The latest wording of each trouble (health issue) that `#tracker` follows, by key. The most severe come
+   * first.
+   */
   #seenTroubles = new Map<string, Trouble>()
   #ownKeys: string[] = []
   #notice: Notice | null
@@ -72,7 +75,7 @@ export class Notifier {
     }))
   }
 
-  /** The last notice that this node knows of. */
+  /** The content of the latest alert e-mail that this node knows of. */
   get notice(): Notice | null {
     return this.#notice
   }
@@ -85,15 +88,19 @@ export class Notifier {
     }
   }
 
-  /** Returns whether the last notice has reached nobody, although one of its troubles has not ended. */
+  /**
+   * Returns whether the latest alert e-mail was delivered to nobody, and reports a trouble that has not
+   * ended.
+   */
   hasUndeliveredAlert(): boolean {
     const notice = this.#notice
     return notice?.isTold === false && notice.open.some(({ key }) => this.#tracker.getState(key) !== 'ended')
   }
 
   /**
-   * Observes the current troubles, then adopts, creates or sends a notice as needed. Call it every `tickMs`,
-   * once this member has heard from its live peers.
+   * Records the current troubles (health issues). Then it fetches a peer's newer alert e-mail, creates a new
+   * one, or sends the current one, as needed. Call it every `tickMs`, once this member has heard from its
+   * live peers.
    */
   tick(): void {
     const { clock, logger, members, selfId } = this.#context
@@ -140,8 +147,8 @@ export class Notifier {
   }
 
   /**
-   * Fetches the live peers' notices and adopts the newest. Then, if it is this node's turn and a notice is
-   * still due, creates the next notice.
+   * Fetches the latest notice (the content of an alert e-mail) from each live peer, and keeps the newest.
+   * Then, if it is this node's turn and a new notice is still due, creates it.
    */
   async #exchange(isTurn: boolean): Promise<void> {
     const { listRecipients, logger, random } = this.#context
@@ -170,8 +177,8 @@ export class Notifier {
     if (clock.isStopped || !isLater(toVersion(notice), this.#notice && toVersion(this.#notice))) return
     this.#notice = notice
     failureDetector.announce()
-    // Save the notice without waiting for the write. The write fails on a full disk, and that is a trouble
-    // for which the alert must still go out.
+    // Save the alert e-mail to disk, but don't wait for the write or depend on its success. The write fails
+    // if the disk is full, and the alert about the full disk must still be sent.
     writeDurably(stores.local, () => stores.local.alertNotice.set(notice)).catch((error: unknown) => {
       if (!clock.isStopped) logger.warn({ reason: String(error) }, 'an alert may be repeated after a restart')
     })
@@ -181,7 +188,10 @@ export class Notifier {
     this.duty.poll(isDeliveryDue(this.#situation()), () => this.#deliver(this.#notice!))
   }
 
-  /** Tries once to send the notice to each address that still lacks it. Returns the last error, or null. */
+  /**
+   * Tries once to send an alert e-mail to each address that has not received it. Returns the last error, or
+   * null.
+   */
   async #deliver(notice: Notice): Promise<string | null> {
     const { listRecipients, logger, mail, metrics, readShopProfile } = this.#context
     const content = { ...renderNotice(notice, readShopProfile()), isSentDespite: 'on-hold' as const }

@@ -1,6 +1,6 @@
 import type { WebhookPorts } from '#node/shop/webhooks/port.ts'
 
-/** What an alert says about the shop, and whom it goes to. */
+/** The shop's name and URL for the text of alert e-mails, and the owners who receive them. */
 export type ShopProfile = {
   readonly name: string
   /** The base URL for links to the admin and the console, without a trailing slash. */

@@ -10,7 +10,7 @@ export type AlertStatus = {
   readonly mailNodes: readonly string[]
   /** The live nodes that have `--heartbeat-url`. */
   readonly heartbeatNodes: readonly string[]
-  /** When a test alert of this cluster last went out, or null. */
+  /** When this cluster last sent a test alert, or null. */
   readonly testedAt: string | null
   readonly open: readonly (Omit<Trouble, 'seenBy'> & { readonly since: string })[]
   /**

@@ -66,8 +66,8 @@ function toHeadline({ sentence }: Alert): string {
 }
 
 /**
- * Returns the headline of an ended issue. If the issue continues on other nodes, adds the nodes for which it
- * is over.
+ * Returns the headline of a health issue that has ended. If the issue has ended only on some nodes, appends
+ * their names, as in "(over for n2)".
  */
 function describeEnded(same: readonly [Alert, ...Alert[]], { open }: Notice): string {
   const [family, node] = same[0].key.split(' ')
@@ -87,7 +87,7 @@ function describeSubject(notice: Notice): string {
   return `${label}: ${describeEnded(ended[0], notice)}${more(ended.length)}`
 }
 
-/** Renders a notice as an e-mail. */
+/** Renders the subject and body of an alert, reminder or resolution e-mail. */
 export function renderNotice(notice: Notice, shop: ShopProfile): AlertMail {
   const open = groupBySentence(notice.open).map((same): Paragraph => {
     const [{ key, sentence, remedy, seenBy }] = same

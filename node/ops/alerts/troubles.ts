@@ -18,7 +18,10 @@ const families: { readonly [kind in HealthIssue['kind']]?: string } = {
   stopped: 'down',
   'backup-repaired': 'backup-damaged',
 }
-/** The key of the trouble that keeps orders from being committed, whatever its kind. */
+/**
+ * The key of whichever health issue currently prevents the shop from committing orders. All such issues share
+ * this key, except for a hold (see `holdKey`).
+ */
 export const waitingKey = 'waiting'
 /**
  * The key of the trouble that the shop is on hold (it elects no primary until `souk recover` is run). A hold
@@ -28,8 +31,9 @@ export const holdKey = 'on-hold'
 /** A trouble of severity `info` must last this many times `--alert-after` before it causes an alert. */
 const slowFactor = 6
 /**
- * A trouble is flapping once it has reached the alert threshold this many times. It then counts as ended only
- * after it has been absent for `flappingFactor` times `--alert-after`.
+ * A trouble (health issue) counts as flapping once it has come back often enough to reach the alert threshold
+ * this many times. It then counts as ended only after it has been absent for `flappingFactor` times
+ * `--alert-after`.
  */
 const flappingCountMin = 3
 const flappingFactor = 12
@@ -67,8 +71,8 @@ export function toTroubles(issues: readonly HealthIssue[], isWaiting: boolean, s
 
 type Entry = {
   /**
-   * Grows with time while the trouble is present, and falls half as fast while it is absent. The trouble has
-   * lasted when the score reaches its threshold.
+   * Grows by the elapsed time while the trouble is present, and falls half as fast while it is absent. When
+   * the score reaches the alert threshold, `hasLasted` is set and an alert is due.
    */
   scoreMs: number
   /** The time since the trouble began, which is when its score was last 0. */
@@ -94,15 +98,17 @@ export class TroubleTracker {
   }
 
   /**
-   * Records which troubles were present during the last `elapsedMs`. `open` has the keys of the open alerts,
-   * which are tracked even if their trouble is absent.
+   * Records which troubles (health issues) were present during the last `elapsedMs`. `open` has the keys of
+   * the troubles that the latest alert e-mail lists as unresolved. Those are tracked even while they are
+   * absent.
    */
   observe(present: ReadonlySet<string>, open: readonly string[], elapsedMs: number): void {
     for (const [key, entry] of this.#entries) {
       const thresholdMs = this.#thresholdMs(key)
-      // Reset the score of an alert that the latest notice no longer lists as open. That can happen after a
-      // partition, when the other side's notice wins. The owners have already had an e-mail, so the trouble
-      // must last again before they get another.
+      // Restart the timing of a health issue if the latest alert e-mail no longer lists it as unresolved. For
+      // example, during a network partition each group of nodes writes its own e-mails. Afterward, this node
+      // may adopt another group's e-mail that doesn't list the issue. Without the reset, the owners would be
+      // alerted about the same issue again at once.
       if (entry.isOpen && !open.includes(key)) Object.assign(entry, { scoreMs: 0, hasLasted: false })
       entry.isOpen = open.includes(key)
       entry.ageMs = entry.scoreMs === 0 && !entry.hasLasted ? elapsedMs : entry.ageMs + elapsedMs
@@ -125,14 +131,14 @@ export class TroubleTracker {
       }))
   }
 
-  /** Returns the troubles that have lasted, and have not ended. */
+  /** Returns the keys of the troubles that have lasted long enough for an alert, and have not ended. */
   listLasting(): string[] {
     return [...this.#entries].flatMap(([key, { hasLasted }]) => (hasLasted ? key : []))
   }
 
   /**
-   * Returns the present troubles that are at least halfway to their alert threshold. If an e-mail is sent
-   * anyway, it includes them.
+   * Returns the keys of the present troubles that are at least halfway to their alert threshold. They cause
+   * no e-mail yet, but are included in an e-mail that is sent for another reason.
    */
   listImminent(): string[] {
     return [...this.#entries].flatMap(([key, { scoreMs, quietMs }]) =>

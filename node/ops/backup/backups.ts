@@ -59,8 +59,8 @@ function describeSnapshot({ applied, catalog, stats }: SnapshotMetadata) {
 }
 
 /**
- * Takes online backups of the shop. It reads carts before orders, so an item that a checkout removes from a
- * cart meanwhile is in the backup's orders, and is never lost.
+ * Takes backups while the shop is running. It reads the carts before the orders. If a checkout moves an item
+ * from a cart to an order meanwhile, the backup then has the item at least in the order.
  */
 export class BackupService {
   readonly #context: BackupContext

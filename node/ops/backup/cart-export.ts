@@ -27,8 +27,8 @@ type Page = ResponseOf<typeof backupCartsRpc>
 type PageRequest = RequestOf<typeof backupCartsRpc>
 
 /**
- * Serves one page of `backup-carts` from disk, without decoding the carts. They may contain entries that are
- * sold.
+ * Returns one page of this node's carts for a backup. It reads them from disk without decoding them, so they
+ * may still contain items that have already been ordered.
  */
 export async function readCartPage(
   clock: Clock,
@@ -116,8 +116,8 @@ export class CartExport {
     const allMembers = members.list().map(({ id }) => id)
     const others = allMembers.filter((member) => member !== selfId)
     await fetchFrom(others, until)
-    // While carts move between members, read all members twice. A single pass could miss a cart by reading
-    // its new member before the move and its old member after it.
+    // While carts are being moved between members, read all members twice. A single pass could miss a cart,
+    // by reading the destination before the move and the source after the move.
     if (members.placements().length > 1) await fetchFrom(allMembers, until)
     const through = ends.reduce(minCursor, null)
     if (through !== null) for (const user of copies.keys()) if (user > through) copies.delete(user)

@@ -11,14 +11,16 @@ import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { ClusterId } from '#util/ids.ts'
 
 /**
- * Describes a restore or recovery: the new timeline, and the members of the parent cluster whose data it
- * continues. `replaces` may omit the clusters that the parent had already replaced.
+ * Describes a restore or recovery: the new cluster's timeline, and the members of the parent cluster, whose
+ * data the new cluster continues. `replaces` need not list the clusters that the parent had already replaced,
+ * because `forkTimeline` adds them.
  */
 export type Fork = Timeline & { readonly members: readonly FormerMember[] }
 
 /**
- * Returns the number from which the restored or recovered cluster `id` continues its order numbers, far
- * beyond `newest`. The jump is at most 12 digits, because people read order numbers aloud.
+ * Returns the number from which the restored or recovered cluster `id` continues its order numbers. It is far
+ * beyond `newest`, so that no number of a lost order is reused. The jump has at most 12 digits, because
+ * people read order numbers aloud.
  */
 export function skipOrderNumbers(newest: number, id: ClusterId): number {
   return skipAhead(newest, id, 1e14)
@@ -35,11 +37,12 @@ export function forkTimeline(tables: OrderRows & FeedRows, { members, ...fork }:
   const forkOrder = orders.numberCount()
   orders.skipTo(skipOrderNumbers(forkOrder, id))
   const forkEvent = events.newest()
-  // Start beyond the replaced cluster's first event id too, because a non-voter stores no events (`forkEvent`
-  // is 0).
+  // Choose the new cluster's first event id. It must be far beyond the newest stored event, and also beyond
+  // the old cluster's first event id. The second bound matters when recovering from a non-voter, which stores
+  // no events, so that `forkEvent` is 0.
   const firstEvent = skipAhead(Math.max(forkEvent, timelines.current<ShopTimeline>()?.firstEvent ?? 0), id)
-  // Record the new timeline before skipping the event ids, or the skipped ids would count toward the feed's
-  // retention limit.
+  // Record the new timeline before calling `events.skipTo`. Otherwise the skipped ids would count as events
+  // toward the event feed's retention limit.
   const replaces = mergeIndexes(timelines.current()?.replaces, fork.replaces)
   const timeline: ShopTimeline = { ...fork, replaces, forkOrder, forkEvent, firstEvent }
   timelines.append(timeline, members)

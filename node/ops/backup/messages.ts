@@ -55,7 +55,7 @@ export const backupCartsRpc = rpc('backup-carts', {
   }),
 })
 
-/** The most abandoned timelines that a member reports. */
+/** The most names that a member reports in the `abandoned` field of its heartbeat. */
 export const abandonedMax = 3
 
 /**
@@ -79,7 +79,10 @@ const bucketReportSchema = z.object({
   canWrite: z.boolean(),
   error: text().max(300).nullable(),
   failingMs: index,
-  /** The ids of the clusters and histories whose changes are in the bucket, but not in this shop. */
+  /**
+   * The names of other logs in the bucket, such as a replaced cluster's or a cloned host's, that have changes
+   * which this shop lacks.
+   */
   abandoned: z.array(clusterIdSchema.or(generationIdSchema)).max(abandonedMax),
 })
 /** What a member knows about its bucket. */
@@ -93,7 +96,7 @@ const damageSchema = z.object({
   /** The key of the damaged object, or null if something is missing. */
   name: text().max(300).nullable(),
   foundAtMs: index,
-  /** When the newest state could be restored again, or null until then. */
+  /** When the damage was repaired, so that the newest state became restorable again. Null until then. */
   repairedAtMs: index.nullable(),
 })
 /**

@@ -31,16 +31,19 @@ export class PrivateKeys {
     return key
   }
 
-  /** Returns whether a key that is not in this node's secret can decrypt `ciphertexts`. */
+  /**
+   * Returns whether `ciphertexts` includes one for a key that has been removed from this node's cluster
+   * secret.
+   */
   hasRetiredKey(ciphertexts: Ciphertexts): boolean {
     const own = this.#cipher.fingerprints()
     return Object.keys(ciphertexts).some((fingerprint) => !own.includes(fingerprint))
   }
 
   /**
-   * Returns `state` with its private keys also encrypted for the new keys of this node's secret, or null if
-   * there are none. It only adds ciphertexts, so nodes at different steps of a rotation don't undo each
-   * other's writes.
+   * Encrypts the private keys in `state` for each key of this node's cluster secret that has no ciphertext
+   * yet. Returns the new state, or null if nothing was added. It never removes a ciphertext below
+   * `ciphertextsMax`, so nodes at different steps of a secret rotation don't undo each other's writes.
    */
   reencrypt({ account, entries }: AcmeState): AcmeState | null {
     const own = this.#cipher.fingerprints()

@@ -100,8 +100,8 @@ export class Renewer {
   }
 
   /**
-   * Returns the certificate to serve. After a change of the CA, that is the former CA's until the new one has
-   * issued.
+   * Returns the certificate to serve. After the operator has switched to another CA, the old CA's certificate
+   * is served until the new CA has issued one.
    */
   current(): Certificate | null {
     const state = this.#read()

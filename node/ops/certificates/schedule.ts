@@ -5,9 +5,10 @@ import { exponentialDelayMs } from '#util/timing.ts'
 import type { Attempt, Reach, StoredCertificate } from './state.ts'
 
 /**
- * How many failed validations per hour may be used, by the reason for the attempt. Let's Encrypt allows five.
- * Plain retries use only three, which leaves attempts for when more addresses answer (`improved`) or the
- * cause is `fixed`.
+ * How many failed validations per hour are allowed before the next attempt must wait, by the reason for that
+ * attempt. Let's Encrypt allows five. Plain retries stop at three. That saves one attempt for when more of
+ * the domain's addresses respond (`improved`), and one for when all respond or the operator asks for a retry
+ * (`fixed`).
  */
 export const validationsPerHour = { retry: 3, improved: 4, fixed: 5 } as const
 const backoff = { minMs: 5_000, maxMs: hourMs }
@@ -17,8 +18,8 @@ const backoff = { minMs: 5_000, maxMs: hourMs }
  */
 const lastingFailure = { attempts: 100, delayMs: 6 * hourMs }
 /**
- * The delay between attempts at the first certificate while some addresses don't answer, as before all hosts
- * have joined.
+ * The delay between attempts to get the first certificate while some of the domain's addresses don't respond,
+ * for example because not all hosts have joined yet.
  */
 const incompleteDelayMs = hourMs / 4
 const retryAfterMsMax = 24 * hourMs

@@ -5,7 +5,10 @@ import { ascending } from '#util/lists.ts'
 
 /** The most names besides the domain and the admin's. */
 export const aliasesMax = 4
-/** Nodes disagree about the names or the CA during a rolling restart, so each name may have two entries. */
+/**
+ * The most stored entries. There is room for two per name, because nodes may disagree about the names or the
+ * CA during a rolling restart.
+ */
 const entriesMax = 2 * (2 + aliasesMax)
 
 const ciphertexts = z.record(text(), text())

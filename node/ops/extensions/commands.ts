@@ -6,10 +6,13 @@ import type { ProgressTable } from '#node/shop/events/delivery/progress-table.ts
 
 /** The most extensions that get events, including those that were removed lately. */
 export const subscriptionsMax = 60
-/** How many dropped events a checkpoint remembers for each extension. */
+/** How many dropped events are remembered in each extension's stored delivery progress. */
 export const droppedEventsMax = 10
 
-/** Replaces the checkpoints of all extensions' event handlers. Voters apply it without any extension. */
+/**
+ * Stores how far the event handlers of all extensions have got in the event feed. Voters can apply this
+ * command without having loaded any extension.
+ */
 export const saveHandlerProgress = command('extensions.checkpoint', {
   level: 1,
   body: createCheckpointSchema(subscriptionsMax, droppedEventsMax),

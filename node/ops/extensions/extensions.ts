@@ -34,8 +34,8 @@ export class ExtensionService {
   /** The last failure of each extension on this node, in monotonic time. */
   readonly #failures = new Map<string, { readonly part: string; readonly atMs: number }>()
   /**
-   * For each subscribed extension that no live member has loaded, the monotonic time since which that has
-   * been so.
+   * For each extension that has a subscription but is loaded on no live member, the monotonic time at which
+   * this node first noticed that.
    */
   readonly #absentSinceMs = new Map<string, number>()
   #own: readonly ExtensionReport[]
@@ -182,8 +182,8 @@ export class ExtensionService {
   }
 
   /**
-   * Deletes the subscriptions of extensions that no member has loaded for three days. Otherwise an extension
-   * that returns after months would get all events since then.
+   * Deletes the subscription of an extension that has not been loaded on any member for three days.
+   * Otherwise, if the extension were installed again months later, it would get all events of those months.
    */
   async #deleteAbandoned(): Promise<void> {
     const { clock, logger, records } = this.#context

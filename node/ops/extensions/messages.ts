@@ -22,7 +22,10 @@ const reportSchema = z.object({
    * error's text.
    */
   failing: text().max(partLengthMax).optional(),
-  /** How many of its records the member can't read. */
+  /**
+   * How many of the extension's stored records the member can't read, because they don't match the
+   * extension's schema.
+   */
   invalidCount: z.int().min(1).optional(),
 })
 /** What a member tells the others about one of its extensions. */

@@ -11,9 +11,9 @@ export type DiskSamples = readonly (readonly [atMs: number, freeBytes: number])[
 
 const sampleIntervalMs = 10 * minuteMs
 /**
- * The time scales on which the disk's trend is measured. A trend counts only if the disk has filled in each
- * of the last three steps, so a single large import is not a trend. Shorter steps are extrapolated to a
- * shorter horizon.
+ * The time scales on which the disk's trend is measured. Each scale compares the free space at intervals of
+ * `stepMs`, and warns if the disk will be full within `horizonMs`. The free space must have shrunk in each of
+ * the last three intervals, so a single large import is not a trend.
  */
 const trends = [
   { stepMs: sampleIntervalMs, horizonMs: 6 * hourMs },
@@ -33,7 +33,10 @@ function computeReserveBytes(sizeBytes: number): number {
   return Math.min(Math.max(10e9, 0.05 * sizeBytes), 0.1 * sizeBytes)
 }
 
-/** Returns the bytes per millisecond by which the disk has filled in each step, or null without samples. */
+/**
+ * Returns how fast the disk has filled, in bytes per millisecond, in each of the last three intervals of
+ * `stepMs`. Returns null if the samples don't go back that far.
+ */
 function listRates(samples: DiskSamples, now: DiskSamples[number], stepMs: number): number[] | null {
   const rates: number[] = []
   let later = now
@@ -107,8 +110,9 @@ export class DiskForecast {
   #forecast(freeBytes: number, nowMs: number): number {
     const forecasts = trends.map(({ stepMs, horizonMs }) => {
       const rates = listRates(this.#samples, [nowMs, freeBytes], stepMs) ?? [0]
-      // Start a warning by the slowest step's rate, but keep it by the average rate, so that one quiet step,
-      // such as a Sunday, doesn't end it.
+      // To start a warning, the disk must have filled fast enough in every interval, so use the lowest rate.
+      // To continue a warning, use the average rate, so that one quiet interval, such as a Sunday, doesn't
+      // end it.
       const rate = this.#isFilling ? sum(rates) / stepCount : Math.min(...rates)
       const limitMs = horizonMs * (this.#isFilling ? hysteresis.time : 1)
       return freeBytes < rate * limitMs ? freeBytes / rate : Infinity

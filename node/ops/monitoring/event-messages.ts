@@ -141,8 +141,8 @@ export function explainPrimaryChange(former: FormerPrimary, isFinal: boolean): s
   const { node, term, absence, report, hasStalled, isDraining, isEligible } = former
   const trouble = transferReasons[report?.trouble ?? '']
   const transferredTerm = report?.transferredTerm ?? 0
-  // Also report a handover if the former primary is alive but in trouble: with a full disk, it can lose its
-  // role without recording a transfer.
+  // Describe the change as a handover if the former primary has recorded a transfer of its role, or if it is
+  // alive and reports a problem. A primary with a full disk can lose its role without recording a transfer.
   if (transferredTerm >= term || (absence === null && trouble !== undefined)) {
     if (report?.movedTerm === term) return `${node} handed over, because orders commit sooner there`
     const ineligible = isEligible ? null : 'it is no longer eligible to vote'

@@ -84,8 +84,8 @@ export class EventMonitor {
     const former = this.#primary
     this.#primary = primary
     this.#flushPendingChange(true)
-    // A node that has just started does not record who the primary is. It copies that event from a peer,
-    // whose version also says why the primary changed.
+    // Record no event for the first primary that this node learns of after its start, unless that is this
+    // node. `#backfill` fetches that event from a peer, whose version also says why the primary changed.
     if (former === null && primary.id !== this.#options.selfId) return
     if (former === null || former.id === primary.id) return this.#recordPrimary(primary, null)
     this.#pendingChange = { primary, former, sinceMs: this.#options.clock.monotonicMs() }

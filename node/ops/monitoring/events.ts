@@ -53,7 +53,8 @@ export class ClusterEvents {
     const isOwn = ({ at, sentence }: ClusterEvent): boolean =>
       at > this.#startedAt && this.#events.some((own) => own.sentence === sentence)
     const earlier = events.filter((event) => first === undefined || (event.at < first.at && !isOwn(event)))
-    // Prefer the peer's `primary` event, which includes the cause.
+    // If the peer and this node have both recorded the same new primary, keep only the peer's event, which
+    // includes the cause.
     const primary = earlier.findLast(({ kind }) => kind === 'primary')?.sentence
     const isNotDuplicate = ({ kind, sentence }: ClusterEvent): boolean =>
       kind !== 'primary' || primary?.startsWith(sentence.slice(0, -1)) !== true

@@ -36,7 +36,7 @@ const memberIssueKinds = [
 export type HealthIssue = Omit<Trouble, 'sentence' | 'remedy'> & {
   readonly sentence: string
   readonly remedy: string | null
-  /** The values in the sentence of `wrong-clock`. */
+  /** Only for the kind `wrong-clock`: the two dates that its sentence mentions. */
   readonly dates?: DoubtedDates
 }
 
@@ -101,14 +101,17 @@ export type HealthInput = {
   /** The nodes of other live clusters that stem from the same shop, for example through a restored backup. */
   readonly siblings: readonly string[]
   /**
-   * Set while the members' clocks contradict the cluster's own calendar. It has the date that each shows,
-   * such as `2027-01-31`.
+   * Set while the members' clocks contradict the date that the cluster has kept itself. It has both dates, in
+   * the form `2027-01-31`.
    */
   readonly doubtedDates?: DoubtedDates | undefined
   readonly bucket?: BucketStatus | null
   /** The members that don't see the same backup directory as the others. */
   readonly unsharedBackups?: readonly string[]
-  /** The ids of the clusters and forked histories that have changes in the bucket which this shop lacks. */
+  /**
+   * The ids of other logs in the backup bucket, such as a replaced cluster's or a cloned host's, that have
+   * changes which this shop lacks.
+   */
   readonly abandoned?: readonly string[]
   readonly backupDamage?: Damage | null
   /** The troubles that modules have registered. */
@@ -220,8 +223,8 @@ function describeHold(cause: HoldCause, dead: readonly string[]): HealthIssue {
     typeof cause === 'string'
       ? holdTexts[cause]
       : `an old copy of the disk was started at ${formatList(stale, 'and')}`
-  // Advise starting the voters that are merely down before recovering. One of them may have the current data,
-  // and its return then ends the hold.
+  // If some voters are just down, and not known to have an old disk, advise starting them before running
+  // `souk recover`. One of them may have the current data, and then the shop resumes without a recovery.
   const absent = dead.filter((node) => !stale.includes(node))
   const first = absent.length === 0 ? '' : `First try to start ${formatList(absent, 'and')}. `
   return blockingIssue('on-hold', [], `the shop is on hold, because ${why}`, first + holdRemedy)

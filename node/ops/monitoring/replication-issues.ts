@@ -27,7 +27,8 @@ export function findLagIssues(reports: readonly BacklogReport[]): ReplicationIss
 /** Returns the replication issues of the whole cluster, most severe first. */
 export function findReplicationIssues(reports: readonly BacklogReport[]): ReplicationIssue[] {
   const everywhere = countUnavailable(reports)
-  // Data that one member can't fetch counts as lost only if no member can. Otherwise, count it as pending.
+  // Data that one member can't fetch counts as lost only if no member can fetch it. Otherwise, count it as
+  // data that the member still has to copy.
   const adjust = (backlog: Backlog & DataKind): Backlog & DataKind => {
     const excess = (backlog.unavailable ?? 0) - (everywhere.get(backlog.label) ?? 0)
     return excess > 0 ? { ...backlog, pending: backlog.pending + excess, isBehind: true } : backlog

@@ -13,8 +13,8 @@ import { localTroublesMax, troublesHeartbeat, troublesRpc, type LocalTroubles } 
 const pollIntervalMs = 1_000
 const requestTimeoutMs = 2_000
 /**
- * How long a shop-wide trouble is still listed after the member that found it has gone silent. By then the
- * next primary has found the trouble too.
+ * How long a health issue of the whole shop is still listed after the member that reported it (the primary)
+ * has gone silent. By then the next primary has found the issue too.
  */
 const handOverMs = minuteMs
 const none: LocalTroubles = { digest: '', troubles: [] }

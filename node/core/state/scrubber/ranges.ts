@@ -150,8 +150,8 @@ export class RowRanges {
 }
 
 /**
- * Returns the key after which the next range starts: that of row number `limit`. Returns null if there are
- * fewer rows, because the table has ended.
+ * Returns the primary key of the last of `limit` rows. The next range starts after that key. Returns null if
+ * there are fewer than `limit` rows, because the table has ended.
  */
 function findNext({ keys }: Table, rows: readonly Row[], limit: number): RowKey | null {
   const last = rows[limit - 1]

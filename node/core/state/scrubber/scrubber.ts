@@ -69,8 +69,8 @@ export class Scrubber {
   /** Start time of the latest pass over all rows that found no corruption. */
   #verifiedAtMs = Number.NEGATIVE_INFINITY
   /**
-   * The scrubber owes another voter a pass that starts after this time. That voter is corrupt, and copies
-   * this node's rows only once such a pass has found them intact.
+   * Set when a voter with corrupt rows wants a snapshot from this node. The voter waits until a pass that
+   * began after this time has found this node's rows intact.
    */
   #wantedAfterMs = Number.NEGATIVE_INFINITY
   #fileReplacedAtMs = Number.NEGATIVE_INFINITY
@@ -255,8 +255,8 @@ export class Scrubber {
 
   /**
    * Compares one range of rows with the voters. Returns null if no majority responds or scrubbing is no
-   * longer possible. If a majority responds only when counting voters whose release doesn't compare this
-   * table, skips the rest of the table.
+   * longer possible. A voter on another release may refuse to compare this table. If such refusals leave less
+   * than a majority, the result has `next: null`, which skips the rest of the table.
    */
   async #compare(request: RangeRequest): Promise<{ verdict: Verdict; next: RowKey | null } | null> {
     const { clock, random, selfId, shop, primaryTracker } = this.#options

@@ -20,9 +20,9 @@ export type Round = { readonly own: Sample; readonly voters: ReadonlyMap<MemberI
 export type Verdict = 'confirmed' | 'outvoted' | 'disputed' | 'unknown'
 
 /**
- * The number of rounds in which a voter's digest must differ to count as a real mismatch, if the two nodes
- * never sampled at the same log index or catalog version. A single mismatch may come from a row that changed
- * and changed back (ABA).
+ * If two nodes never read a range at the same log index or catalog version, their digests must differ in this
+ * many rounds to count as a real mismatch. A single difference may come from a row that changed and changed
+ * back (ABA).
  */
 const repeatsMin = 6
 
@@ -41,8 +41,9 @@ export function evaluateRange(rounds: readonly Round[]): Verdict {
 }
 
 /**
- * Returns whether a voter's `digest` differs from this node's for a reason other than lag: the voter read it
- * at the same log index or catalog version as one of this node's samples, or repeatedly between two samples.
+ * Returns whether a voter's `digest` differs from this node's for a reason other than lag. That is certain if
+ * both nodes read the range at the same position (log index or catalog version). It is assumed if, in
+ * `repeatsMin` rounds, the voter's position lay between this node's first and last position.
  */
 function differs(rounds: readonly Round[], digest: Digest): boolean {
   const positions = rounds.map(({ own }) => own.position)

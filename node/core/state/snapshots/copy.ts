@@ -110,8 +110,8 @@ export function checkNotOlder(copy: ShopState, own: ShopState, kind: SnapshotKin
 }
 
 /**
- * Validates a received snapshot and its catalog digest, and marks it as fed by the log or by catalog
- * broadcasts.
+ * Validates a received snapshot and its catalog digest. It also stores in the snapshot how the node gets
+ * later changes: from the log after a full snapshot, and from broadcasts after a catalog snapshot.
  * @throws `conflict` if the snapshot is rejected.
  */
 export function validateSnapshot(

@@ -25,7 +25,9 @@ import {
 import { snapshotRejected } from './format.ts'
 import { copyPublicRows } from './public-rows.ts'
 
-/** `path` is the compressed snapshot. */
+/**
+ * The files of a snapshot job: `shopFile` is the node's live database, and `path` is the compressed snapshot.
+ */
 type JobFiles = { readonly shopFile: string; readonly path: string; readonly layout: Layout }
 /** Creates a snapshot of `shopFile`. */
 export type MakeJob = JobFiles & { readonly kind: 'make'; readonly snapshot: CopyKind }

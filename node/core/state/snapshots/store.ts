@@ -16,7 +16,7 @@ const readersMax = 64
  */
 const shareableMs = 10_000
 const stallTimeout = { minMs: 20_000, maxMs: 300_000 }
-/** The sender keeps an idle download this much longer than its receiver tries to resume it. */
+/** The sender keeps an idle download open for this long after the receiver would have stopped retrying. */
 const expiryMarginMs = 10_000
 
 /**
@@ -74,7 +74,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Returns the oldest index of a full snapshot in use, beyond which the log must not be compacted, or null.
+   * Returns the lowest log index of any full snapshot that is being downloaded, or null. The log must retain
+   * the entries after that index, because the receiver needs them next.
    */
   pinnedIndex(): LogIndex | null {
     const indexes = [...this.#snapshots].flatMap(({ kind, source, base }) =>
@@ -84,8 +85,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Returns the oldest catalog version of a snapshot in use, after which all versions must be retained, or
-   * null.
+   * Returns the lowest catalog version of any snapshot that is being downloaded, or null. All later versions
+   * must be retained, because the receiver needs them next.
    */
   pinnedVersion(): CatalogVersion | null {
     const versions = [...this.#snapshots].flatMap(({ kind, source, base }) =>

@@ -31,8 +31,9 @@ const installTimeoutMs = 10_000
 /** Total time for which a snapshot request that keeps timing out is resent to a live member. */
 const retryDeadlineMs = 15 * 60_000
 /**
- * How long a node ignores catalog broadcasts after it is told to install a full snapshot, so that the
- * snapshot is not outdated on arrival. Twice the snapshot's creation time is added. Short, because the node
+ * How long a node ignores catalog broadcasts after the primary has told it to install a full snapshot.
+ * Applying them would make the node's catalog newer than the snapshot's, so the snapshot would be rejected.
+ * The pause is this time plus twice the time that creating the snapshot took. It is short, because the node
  * serves a stale catalog meanwhile.
  */
 const catalogPauseMs = 10_000

@@ -1,11 +1,17 @@
-/** Decides whether the next backup is a full or a differential one. */
+/**
+ * Decides whether the next backup is a full or a differential one. A differential backup stores only the
+ * changed carts, and relies on the uploaded log for all other changes.
+ */
 
 import { dayMs } from '#util/durations.ts'
 import type { LogIndex } from '#util/ids.ts'
 import { sumBy } from '#util/lists.ts'
 import { readSizeBytes, type Stored, type StoredObject, type StoredTimeline } from './keys.ts'
 
-/** The default of `replayShareMax`. */
+/**
+ * By default, replaying the changes since the last full backup may make a restore 20% slower. Beyond that, a
+ * new full backup is taken.
+ */
 const defaultReplayShareMax = 0.2
 /**
  * Estimates of the time that a restore needs to apply changes: per downloaded object, per byte of log and per
@@ -13,13 +19,13 @@ const defaultReplayShareMax = 0.2
  */
 const costs = { object: 32 * 1024, logByte: 8, cartByte: 2 }
 /**
- * The most log segments after the newest full backup. This bounds the writer's listing of the bucket. A shop
- * that is busy around the clock writes 43,200 segments a day.
+ * The most log segments (uploaded pieces of the log) that may follow the newest full backup. This bounds the
+ * time to list the bucket. A shop that is busy around the clock writes 43,200 segments a day.
  */
 export const segmentsMax = 50_000
 /**
- * A full backup is taken once this many segments follow the last one. Even if the busiest possible day then
- * adds 43,200, the total stays within `segmentsMax`.
+ * The next backup is a full one if more than this many log segments follow the last full backup. Even if the
+ * busiest possible day then adds 43,200, the total stays within `segmentsMax`.
  */
 const segmentsPerFullMax = 5_000
 
@@ -34,7 +40,10 @@ function sumBytes(objects: readonly StoredObject[]): number {
   return sumBy(objects, ({ key }) => readSizeBytes(key))
 }
 
-/** Returns the newest cart list of a full backup. */
+/**
+ * Returns the newest cart list that builds on the backup `full`. A cart list is an object that describes all
+ * carts by their differences from a full backup.
+ */
 export function findCartList({ carts }: StoredTimeline, full: Stored<'full'>): Stored<'carts'> | undefined {
   return carts.findLast(({ upload }) => upload === full.upload)
 }

@@ -10,7 +10,10 @@ import { summarySchema } from '#node/ops/backup/file.ts'
 import { cartCopySchema, type CartCopy } from '#node/ops/backup/messages.ts'
 import { text } from '#util/id-schemas.ts'
 
-/** Larger chunks need fewer digests, but one changed cart uploads more of its neighbors. */
+/**
+ * The average number of users whose carts form one chunk. Larger chunks need fewer digests, but a change to
+ * one cart uploads its whole chunk again.
+ */
 const usersPerChunkMean = 16
 const chunkSizeBytesMax = 128 * 1024
 /** The length of a chunk's digest in Base64 characters, which is 72 bits. */

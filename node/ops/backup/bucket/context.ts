@@ -36,8 +36,9 @@ export type BucketContext = Core<AccountRows> &
   }
 
 /**
- * Returns the ids of this node's timeline, and the generations that its objects' keys are stamped with. Call
- * it only after the node has applied the start of its log.
+ * Returns what this node puts into the keys of the objects that it uploads: the id of the shop's first
+ * cluster, the current cluster's id, and the log's generations (the random ids of its Raft terms). Call it
+ * only after the node has applied the start of its log.
  */
 export function getTimelineId({ stores: { shop } }: BucketContext): WriterId {
   return { origin: shop.timelines.origin()!, cluster: shop.clusterId()!, writtenBy: shop.generations() }
@@ -61,8 +62,9 @@ async function uploadOnce(context: BucketContext, stem: string, bytes: Uint8Arra
 }
 
 /**
- * Returns the index through which the log should be uploaded: that of the last applied entry that is not
- * housekeeping. Later housekeeping entries are uploaded together with the next real change.
+ * Returns the index through which the log should be uploaded, which is that of the last applied change to the
+ * shop. Housekeeping entries, which even an idle shop writes, don't count as changes. They are uploaded
+ * together with the next change.
  */
 export function findEndIndex({ log, shop }: Core['stores']): LogIndex {
   const { index, term } = shop.applied()

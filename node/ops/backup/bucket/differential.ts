@@ -71,9 +71,9 @@ async function readDigests({ bucket, clock }: BucketContext, key: string): Promi
 }
 
 /**
- * Returns whether this node lacks an image that is in use. A full backup is then needed, because only its
- * manifest shows a restore that the shop itself lacked the image. Otherwise the restore would take the
- * missing image for damage.
+ * Returns whether this node lacks an image that is in use. If so, a full backup is needed, because its
+ * manifest lists the images that the shop has. From that list, a restore can tell that the image was already
+ * missing, and doesn't report the backup as damaged.
  */
 async function lacksImage({ clock, imageInventory, imageMaintenance }: BucketContext): Promise<boolean> {
   await imageInventory.load()
@@ -86,8 +86,9 @@ async function lacksImage({ clock, imageInventory, imageMaintenance }: BucketCon
 }
 
 /**
- * Uploads the cart list that follows `previous`. Returns false if a full backup is needed instead, because
- * `previous` is damaged, an image is missing, or too many carts have changed.
+ * Uploads a differential backup: a new list of all carts, which refers to the unchanged carts of the full
+ * backup by their digests. `previous` is the list that was uploaded last. Returns false if a full backup is
+ * needed instead, because `previous` is damaged, an image is missing, or too many carts have changed.
  * @throws `storage-failed`, `no-primary`
  */
 export async function uploadDifferential(
@@ -104,8 +105,8 @@ export async function uploadDifferential(
     list.add(batch)
     if (list.sizeBytes > listSizeBytesMax) return false
   }
-  // Catch up with the log after reading the carts. If a checkout has removed an entry from one of these
-  // carts, its order is then at or before `changedIndex`.
+  // Catch up with the log only after reading the carts. A checkout may already have removed items from those
+  // carts, and `changedIndex` must include the order that now has the items.
   await backups.catchUp()
   const changedIndex = stores.shop.lastChange().index
   const fields = { ...start, upload: previous.upload, number: previous.number + 1, changedIndex }

@@ -57,8 +57,8 @@ export class DirectoryMonitor {
     const groups = Map.groupBy(reports, ({ location }) => location)
     groups.delete(null)
     const [largest] = [...groups.values()].toSorted(descending(({ length }) => length))
-    // Report nobody if no member can read the directory, because the backup writer reports that error. A
-    // restored copy of the shop doesn't use the directory.
+    // Report no member in two cases. If no member can read the directory, the backup task already reports
+    // that error. If this is a test copy of the shop (`souk restore --copy`), it doesn't use the directory.
     if (largest === undefined || fence.isCopy()) return []
     return reports.filter((report) => !largest.includes(report)).map(({ node }) => node)
   }

@@ -59,9 +59,9 @@ export async function putFencingRecord(
 }
 
 /**
- * Wraps a bucket so that writes and deletions fail unless this cluster is the live shop. A cluster that has
- * just been replaced may still upload its last log entries, erasures and images, because the takeover waits
- * for them. Each upload first awaits `prepare`.
+ * Wraps a bucket so that writes and deletions fail unless this cluster is the live shop. There is one
+ * exception: a cluster that has just been replaced may still upload log entries, erasures and images, because
+ * the command that replaces it waits for its last changes. Each upload first awaits `prepare`.
  */
 export function guardBucket({ fence }: Core, bucket: Bucket, prepare: () => Promise<void>): Bucket {
   const checkPermit = async (isLastEntries: boolean): Promise<void> => {

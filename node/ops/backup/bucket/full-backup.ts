@@ -54,12 +54,13 @@ export async function uploadFullBackup(context: BucketContext, imageShipper: Ima
     changedAtMs,
     erasedIndex,
   }
-  // Reread the generations (the random ids of Raft terms) that keys are stamped with, because an election may
-  // have begun a new one during the upload.
+  // Read the ids for the object keys again. They include a random id of the current Raft term, and an
+  // election may have begun a new term during the upload.
   id = getTimelineId(context)
   await upload(context, formatStem(id, 'full', fields), await imageShipper.encodeManifest())
-  // Upload the cart list on which differential backups build. If this fails, the full backup is still valid,
-  // but the next backup has to be a full one too.
+  // Upload the digests of this backup's carts, which later differential backups use to find the changed
+  // carts. If this upload fails, the full backup is still valid, but the next backup has to be a full one
+  // too.
   await upload(context, formatStem(id, 'carts', { ...fields, number: 0 }), cartList.finish())
   metrics.add('backups_taken_total')
   logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')

@@ -86,9 +86,10 @@ export class ImageShipper {
   }
 
   /**
-   * Returns the images that may be deleted: those that an `expired` manifest names, but neither a `kept`
-   * manifest nor this node's inventory. An image that no manifest names is not returned, because it may be
-   * too new for this node to know.
+   * Returns the images that may be deleted from the bucket. Each full backup has a manifest that lists its
+   * images. An image may be deleted if an `expired` manifest lists it, no `kept` manifest lists it, and this
+   * node doesn't have it. An image that no manifest lists is never returned, because it may be too new for
+   * this node to know.
    */
   async findUnused(expired: readonly StoredObject[], kept: readonly StoredObject[]): Promise<Set<ImageName>> {
     const { imageInventory } = this.#context

@@ -42,19 +42,20 @@ const fieldNames = {
   /** The ids of the accounts, guests and orders that a range of the log erased. */
   erased: ['from', 'through'],
   /**
-   * A cart list, which describes all carts relative to the full backup `upload`. Its carts were read after
-   * the log entry `index`, and no order after `changedIndex` has changed them. Number 0 describes the full
-   * backup itself, and each higher number is a differential backup.
+   * A cart list, which describes all carts by their differences from the full backup `upload`. The carts were
+   * read after log entry `index` was applied. Every checkout that had removed items from them is in the log
+   * through `changedIndex`. List number 0 describes the full backup itself, and each higher number is a
+   * differential backup.
    */
   carts: ['index', 'atMs', 'upload', 'number', 'changedIndex'],
   /**
-   * A history record, which lists the generations of one log as of `index`. `startedAtMs` is the time of its
-   * upload.
+   * A history record, which lists the generations (the random ids of the Raft terms) of one log through
+   * `index`. `startedAtMs` is the time of its upload.
    */
   history: ['index', 'startedAtMs'],
 } as const
 
-/** The kinds of object that a timeline has. */
+/** The kinds of object that a cluster writes to its folder in the bucket. */
 export type Kind = keyof typeof fieldNames
 const kinds = Object.keys(fieldNames) as Kind[]
 type Fields<K extends Kind> = Readonly<Record<(typeof fieldNames)[K][number], number>>
@@ -69,7 +70,7 @@ export type StoredObject = Omit<ListedObject, 'sizeBytes'> & { readonly isWhole:
  * term) of that entry.
  */
 export type Stamp = { readonly index: LogIndex; readonly generation: string }
-/** An object of a timeline. Its `stamp` is null if release 1.0.0-rc.2 wrote it. */
+/** An object that one cluster has written. Its `stamp` is null if release 1.0.0-rc.2 wrote it. */
 export type StampedObject = StoredObject & { readonly stamp: Stamp | null }
 /** An object with the fields of its key. */
 export type Stored<K extends Kind> = StampedObject & Fields<K>
@@ -79,16 +80,19 @@ export type Stored<K extends Kind> = StampedObject & Fields<K>
  */
 export type TimelineId = { readonly origin: ClusterId; readonly cluster: ClusterId }
 /**
- * A timeline's ids. A writer adds `writtenBy`, the generations of its log, from which it stamps the keys of
- * its objects.
+ * The ids that a node needs to build the keys of its uploads. `writtenBy` has the generations (the random ids
+ * of the Raft terms) of the node's log, one of which goes into each key.
  */
 export type WriterId = TimelineId & { readonly writtenBy?: Generations }
-/** The objects of one timeline, each kind in log order. */
+/** The objects of one timeline (the life of one cluster id), by kind. Each list is in log order. */
 export type StoredTimeline = TimelineId & { readonly [K in Kind]: Stored<K>[] } & {
   /** `log` has every segment with an entry after this index, and may lack the earlier segments. */
   readonly listedAfter: LogIndex
 }
-/** An image of the shop `origin`, which all its timelines share. */
+/**
+ * An image in the bucket. Images are stored under the id of the shop's first cluster (`origin`), so restored
+ * and recovered clusters share them.
+ */
 export type StoredImage = StoredObject & { readonly origin: ClusterId; readonly name: ImageName }
 /** The objects that a listing has found in a bucket. */
 export type Listing = {
@@ -100,8 +104,9 @@ export type Listing = {
 export const root = 'shops/'
 const checksumLength = 32
 /**
- * The length of a key's signature in hex digits, which is 80 bits. That is enough because each guess takes an
- * upload, and it must be short because a file name may have only 255 bytes.
+ * The length of the signature in an object key, in hex digits (80 bits). That is enough, because an attacker
+ * has to upload an object for each guess. The signature must be short, because a file name may have only 255
+ * bytes.
  */
 const signatureLength = 20
 const signaturesMax = 2
@@ -149,7 +154,8 @@ export function formatFencingPrefix(origin: ClusterId): string {
 }
 
 /**
- * Returns whether a key belongs to a fencing record or a liveness probe. Those objects are never encrypted.
+ * Returns whether a key belongs to a fencing record (which tells a replaced cluster to stop) or to a probe
+ * (which asks whether a shop is still running). Those objects are never encrypted.
  */
 export function isFencingKey(key: string): boolean {
   return key.includes('/fencing/') && !key.includes('/history/')
@@ -164,8 +170,8 @@ export function describeEncryption(key: string): string | null {
 }
 
 /**
- * Checks that no manifest or image is encrypted with a key that this host lacks. The writer replaces objects
- * that it can't read, which is acceptable only for unencrypted objects.
+ * Checks that no manifest or image in the bucket is encrypted with a key that this host lacks. Otherwise this
+ * node would treat those objects as damaged and replace them.
  * @throws `conflict` if an object is encrypted with another key.
  */
 export function checkEncryption(timelines: readonly StoredTimeline[], images: readonly StoredImage[]): void {
@@ -178,7 +184,10 @@ export function checkEncryption(timelines: readonly StoredTimeline[], images: re
   )
 }
 
-/** The checksum covers the key too, so that a renamed object is refused. */
+/**
+ * Returns the checksum of an object's content and the start of its key. Including the key detects a renamed
+ * object.
+ */
 function computeChecksum(keyStart: string, bytes: Uint8Array): string {
   return createHash('sha256').update(keyStart).update(bytes).digest('hex').slice(0, checksumLength)
 }

@@ -37,8 +37,9 @@ const endIndex = 10 ** 15 - 2
 /** Fewer objects than this fit into one page of a listing, even if each has a delete marker. */
 const objectsPerPage = 500
 /**
- * A listing includes at least this many segments before its start index. Two writers may upload overlapping
- * segments, so the segment that reaches furthest is not always the one that begins last.
+ * A listing includes at least this many log segments that begin before the requested index. Two nodes may
+ * upload overlapping segments, so the segment that contains the index is not always the last one that begins
+ * before it.
  */
 const earlierSegmentsMin = 20
 /**
@@ -150,8 +151,9 @@ async function listLog(bucket: Bucket, id: TimelineId, range: Range): Promise<St
 }
 
 /**
- * Returns `history` with the log segments after `index` added, including deleted ones. Sends no request if
- * `history` already has those segments, which is the case from its cluster's newest backup on.
+ * Returns `history` (the listed objects of one log) with the log segments after `index` added, including
+ * deleted ones. It sends no request if `history` already has those segments. `listBucket` always lists the
+ * segments after the cluster's newest full backup.
  * @throws `storage-failed`
  */
 export async function extendLog<One extends StoredTimeline & Partial<Pick<History, 'generations'>>>(
@@ -170,8 +172,9 @@ export async function extendLog<One extends StoredTimeline & Partial<Pick<Histor
 }
 
 /**
- * Lists a folder other than the log's. If the folder has more than a page, the listing skips the deleted
- * objects before the oldest existing one, unless `isThorough` is set.
+ * Lists a folder of any kind of object except log segments. A bucket with versioning also lists deleted
+ * objects. So if the folder is longer than a page, the listing starts at the oldest object that still exists,
+ * unless `isThorough` is set.
  */
 async function listFolder(bucket: Bucket, folder: string, { isThorough }: ListingScope) {
   const page = await take(bucket.list(folder), isThorough ? Infinity : objectsPerPage)
@@ -186,8 +189,9 @@ async function listFolder(bucket: Bucket, folder: string, { isThorough }: Listin
 async function listTimeline(bucket: Bucket, id: TimelineId, scope: ListingScope): Promise<StoredTimeline> {
   const list = (kind: Kind) => listFolder(bucket, formatFolder(id, kind), scope)
   const isWanted = ({ isDeleted }: StoredObject): boolean => scope.withDeleted || !isDeleted
-  // List manifests and segments first, and the objects that they depend on afterward. The writer uploads them
-  // in the opposite order, so even while the shop runs, every listed manifest has its parts listed too.
+  // List the manifests and log segments first, and the objects that they depend on (such as a backup's parts)
+  // afterward. Uploads happen in the opposite order. So even if a backup is being uploaded right now, a
+  // manifest is never listed without its parts.
   const { full } = await parseTimeline(bucket, id, await list('full'))
   const listedAfter = full.at(-1)?.index ?? 0
   const log = await listLog(bucket, id, { from: listedAfter + 1 })
@@ -196,10 +200,10 @@ async function listTimeline(bucket: Bucket, id: TimelineId, scope: ListingScope)
     { ...(await parseTimeline(bucket, id, others.flat())), full, log, listedAfter },
     isWanted,
   )
-  // Also list the segments at the start of each generation (Raft term). So far the log was listed only from
-  // the newest backup on, but a second history, such as a cloned host's, may have ended before that backup,
-  // and histories always fork where a generation begins. Skip the indexes before the oldest backup: if a
-  // history had forked there, retention would have kept an older backup for it.
+  // Also list the log segments at the start of each Raft term, to detect a forked log such as that of a
+  // cloned host. A fork always begins with a new term. Its segments may all be older than the newest backup,
+  // and the listing above starts only at that backup. Terms that began before the oldest backup can be
+  // skipped, because retention would have kept an older backup for a fork there.
   const oldestIndex = (full.find(({ isDeleted }) => !isDeleted) ?? full[0])?.index ?? 0
   const starts = (await splitHistories(bucket, timeline))
     .flatMap(({ generations }) => generations.map(({ index }) => index))
@@ -222,8 +226,9 @@ async function listClusterIds(bucket: Bucket, folder: string): Promise<Set<Clust
 }
 
 /**
- * Lists the timelines and images in a bucket. Of a timeline's log, it lists only the segments since the
- * newest full backup, and those that show a second history. `extendLog` lists more.
+ * Lists the timelines (the objects of each cluster) and the images in a bucket. To keep the listing short, it
+ * includes only the log segments since each cluster's newest full backup, and those that reveal a forked log.
+ * `extendLog` lists more.
  * @throws `storage-failed`
  */
 export async function listBucket(bucket: Bucket, scope: ListingScope = {}): Promise<Listing> {

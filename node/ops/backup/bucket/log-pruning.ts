@@ -39,9 +39,9 @@ export async function deleteSegments(
     !segment.isDeleted && segment.through <= (through ?? Infinity) && isUnwanted(segment)
   let from = 0
   if (through !== undefined) {
-    // Skip the already deleted start of the log, unless the oldest existing segment is itself due for
-    // deletion. Such a segment may be left among deleted ones, for example because a second history needed it
-    // until now.
+    // Deleted segments still appear in a versioned bucket's listing, so normally start near the last deleted
+    // segment. But list the whole log if the oldest existing segment is due for deletion. That segment may
+    // lie among long-deleted ones, for example if it was kept for the forked log of a cloned host.
     const [first] = await take(bucket.list(formatFolder(id, 'log'), { skipsDeleted: true }), 1)
     const oldest = first && ((await parseObject(bucket, first))?.object as Stored<'log'> | undefined)
     const isLeft = oldest && isWanted(oldest) && (await bucket.get(oldest.key)) !== null

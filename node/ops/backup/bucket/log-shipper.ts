@@ -42,8 +42,9 @@ export class LogShipper {
   }
 
   /**
-   * Skips the entries that were not uploaded, and continues at the applied index. The later segments become
-   * useful only with a new full backup.
+   * Gives up on the log entries that were compacted away before they were uploaded, and continues uploading
+   * at the applied index. The bucket's log then has a gap, so later segments can be restored only on top of a
+   * new full backup.
    */
   async skipToEnd(): Promise<void> {
     const { progress, raftDriver } = this.#context
@@ -56,8 +57,9 @@ export class LogShipper {
   async ship(): Promise<void> {
     const { progress, stores, tasks } = this.#context
     const end = findEndIndex(stores)
-    // End a segment at the latest erasure of personal data. Segments are deleted as a whole, so later entries
-    // in the same segment would keep the erased data in the bucket longer.
+    // Upload the log in two steps, so that a segment ends exactly at the latest erasure of personal data.
+    // Retention can delete a segment only as a whole. If the segment also had later entries, the erased data
+    // would stay in the bucket for as long as those entries are needed.
     for (const through of [Math.min(stores.shop.erasedIndex(), end), end])
       while (progress.shippedIndex < Math.min(through, findEndIndex(stores)) && !this.isDetached()) {
         using _timing = tasks.timeUpload('log')

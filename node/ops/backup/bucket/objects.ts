@@ -1,6 +1,6 @@
 /**
- * The contents of segments, manifests and erasure lists: the format version (1 byte), then JSON arrays in
- * zstd blocks.
+ * The format of log segments, manifests and erasure lists in the bucket: the format version (1 byte), then
+ * JSON arrays in zstd blocks.
  */
 
 import { crc32, zstdCompressSync, zstdDecompressSync } from 'node:zlib'

@@ -36,16 +36,16 @@ export class BucketPeers {
   }
 
   /**
-   * The hash that identifies this node's bucket. It is null if the node has no bucket, or belongs to a
-   * restored copy of the shop; the node then only shows what other members report.
+   * The hash that identifies this node's bucket. It is null if the node has no bucket, or runs a test copy of
+   * the shop (`souk restore --copy`). The node then only shows what other members report.
    */
   get #location(): string | null {
     return this.#core.fence.isCopy() ? null : this.#urlHash
   }
 
   /**
-   * Records the id hash of the backup directory that this node's path currently leads to. Null means that the
-   * directory can't be read.
+   * Records which backup directory this node's `--backup-to` path leads to now, for example after a mount has
+   * changed. `location` is the hash of the directory's id, or null if the directory can't be read.
    */
   relocate(location: string | null): void {
     this.#urlHash = location ?? this.#urlHash
@@ -58,8 +58,9 @@ export class BucketPeers {
   }
 
   /**
-   * Returns whether this node should run a task, which is when every voter before it is dead or can't write
-   * to the bucket. It is harmless if two voters run a task at once.
+   * Returns whether this node should run a backup task. The voters have a fixed order with the primary first,
+   * and a voter runs the task if all voters before it are dead or can't write to the bucket. It is harmless
+   * if two voters run a task at once.
    */
   isWriter(task: Task): boolean {
     const { selfId, raftDriver, primaryTracker, failureDetector } = this.#core
@@ -80,16 +81,17 @@ export class BucketPeers {
   }
 
   /**
-   * Sets the abandoned histories that this node reports in its heartbeat. The writer passes those of its last
-   * listing, and other nodes pass none.
+   * Sets the names of the abandoned histories (see `listAbandoned`) that this node reports in its heartbeat.
+   * Only the node that uploads the backups reports any, because only that node lists the bucket.
    */
   reportAbandoned(clusters: readonly string[]): void {
     this.#abandoned = clusters.slice(0, abandonedMax)
   }
 
   /**
-   * Returns the names of the abandoned histories: those with changes in the bucket that this shop lacks, and
-   * that no operator has discarded.
+   * Returns the names of the abandoned histories. An abandoned history is another log in the bucket, such as
+   * a replaced cluster's or a cloned host's, with changes that this shop lacks and that no operator has
+   * discarded.
    */
   listAbandoned(): string[] {
     return [...new Set(this.#listVoters().flatMap((id) => this.#readReport(id)?.abandoned ?? []))]

@@ -51,8 +51,8 @@ export type BucketSettings = {
   /** For how many days the first full backup of each day is kept too. */
   readonly keepDays: number
   /**
-   * How much longer a restore may take because it has to replay the changes since the last full backup, as a
-   * fraction. Beyond that, a new full backup is taken. The default is 0.2.
+   * The most that replaying the changes since the last full backup may slow down a restore, as a fraction.
+   * Beyond that, a new full backup is taken. The default is 0.2, which is 20%.
    */
   readonly replayShareMax?: number | undefined
   /** Set if the bucket is a directory. */

@@ -6,7 +6,8 @@ import type { Position } from './retention.ts'
 import { getElapsedMs } from './tasks.ts'
 
 /**
- * How long compaction of erased or damaged log entries may be delayed because they are not in the bucket yet.
+ * The log is normally compacted promptly to remove erased personal data or a damaged entry. If those entries
+ * are not in the bucket yet, the compaction waits at most this long for their upload.
  */
 const compactionDelayMsMax = 20_000
 const waitingMax = 1_000
@@ -19,7 +20,7 @@ type Mark = { readonly index: LogIndex; readonly sinceMs: number }
  */
 export class BucketProgress {
   readonly #core: Core
-  /** Changes that can't be restored yet, oldest first. */
+  /** The changes that can't be restored from the bucket yet, oldest first. */
   #waiting: Mark[] = []
   #delayedCompaction: Mark | null = null
   /**
@@ -36,7 +37,7 @@ export class BucketProgress {
     this.#core = core
   }
 
-  /** The next segment begins after this index. 0 until it is known. */
+  /** The log index through which the log has been uploaded, or 0 until that is known. */
   get shippedIndex(): LogIndex {
     return this.#shippedIndex
   }
@@ -51,7 +52,9 @@ export class BucketProgress {
     return this.#copied?.index ?? 0
   }
 
-  /** Whether some shipped entries are not known to continue a full backup. */
+  /**
+   * Whether the uploaded log may have a gap after the newest full backup, so that its end can't be restored.
+   */
   get hasGap(): boolean {
     return this.copiedIndex < this.shippedIndex
   }
@@ -69,7 +72,10 @@ export class BucketProgress {
     return getElapsedMs(this.#core.clock, this.#waiting[0]?.sinceMs)
   }
 
-  /** The index after which the log must be kept for the bucket, or null if compaction can't wait. */
+  /**
+   * The log entries after this index must not be compacted, because they are not uploaded yet. It is null if
+   * compaction has waited too long, and must go ahead.
+   */
   get retainedAfter(): LogIndex | null {
     const delayedMs = getElapsedMs(this.#core.clock, this.#delayedCompaction?.sinceMs)
     return delayedMs > compactionDelayMsMax ? null : this.#shippedIndex
@@ -101,7 +107,7 @@ export class BucketProgress {
       this.#delayedCompaction ??= { index: unwanted, sinceMs }
   }
 
-  /** Records that the log is shipped through an index, and that `copied` can be restored. */
+  /** Records that the log is uploaded through `shippedIndex`, and that the state `copied` can be restored. */
   advance(shippedIndex: LogIndex, copied: Position | null): void {
     this.#shippedIndex = Math.max(this.#shippedIndex, shippedIndex)
     if (this.#shippedIndex >= (this.#delayedCompaction?.index ?? 0)) this.#delayedCompaction = null
@@ -112,7 +118,7 @@ export class BucketProgress {
     this.#waiting = this.#waiting.filter(({ index }) => index > this.copiedIndex)
   }
 
-  /** Records that this node has shipped the entries after an index. */
+  /** Records that this node has uploaded a segment with the log entries after `after` and through `end`. */
   addSegment(after: LogIndex, end: Position): void {
     this.#run = { after: this.#run?.end.index === after ? this.#run.after : after, end }
     this.advance(end.index, null)

@@ -73,14 +73,14 @@ export async function* readSegments(reader: BucketReader, segments: readonly Sto
 }
 
 /**
- * A history with the time span of its backups. `isDeleted` is true if all objects that it doesn't share with
- * another history are deleted.
+ * A history (the objects of one log) with the time span of its backups. `isDeleted` is true if all of its
+ * objects are deleted, apart from those that it shares with another history.
  */
 type DatedHistory = History & ReturnType<typeof findSpan> & { readonly isDeleted: boolean }
 
 /**
- * Returns whether cluster `one` has taken over from `other`, and `other` has not written anything later than
- * `one`.
+ * Returns whether a signed record says that cluster `one` has replaced `other`, and the newest object of
+ * `other` is not newer than that of `one`.
  */
 function hasReplaced(one: DatedHistory, other: DatedHistory, records: readonly FencingRecord[]): boolean {
   return (
@@ -90,11 +90,13 @@ function hasReplaced(one: DatedHistory, other: DatedHistory, records: readonly F
 }
 
 /**
- * Returns `all` histories that have a backup, oldest first, and the subset that was not given up (`kept`).
+ * Returns `all` histories (the objects of one log each) that have a backup, oldest first. `kept` leaves out
+ * those that the operator seems to have deleted on purpose.
  *
  * A bucket with versioning still lists deleted objects, such as those of a discarded history, or of a trial
- * shop from before the bucket was emptied. A deleted history counts as given up if it competes with a history
- * that still exists. Without such a competitor it is kept, because an attacker may have deleted it.
+ * shop from before the bucket was emptied. A deleted history is left out if a restore would otherwise have to
+ * choose between it and a history that still exists. Any other deleted history is kept, because an attacker
+ * may have deleted it.
  */
 export function dateHistories(histories: readonly History[], records: readonly FencingRecord[]) {
   const all = histories
@@ -133,8 +135,8 @@ export function describeHistory(
 }
 
 /**
- * Returns the ids of all clusters that have written to the bucket, each with index 0, which means that none
- * of its log has been given up.
+ * Returns the ids of all clusters that have written to the bucket. Each id maps to log index 0, which means
+ * that the operator has not agreed to lose any of that cluster's changes.
  */
 export function listClusters(
   timelines: readonly StoredTimeline[],
@@ -149,8 +151,8 @@ function selectNamed<One extends History>(histories: readonly One[], start: stri
 }
 
 /**
- * Chooses the history to restore: `target` is the one that was running at `toMs`, and `head` is the one with
- * the shop's newest state.
+ * Chooses which of the bucket's histories (the objects of one log each) to restore. `target` is the history
+ * that was being written at `toMs`, and `head` is the one with the shop's newest state.
  * @throws `not-found` if there is no backup, or none of `cluster`.
  * @throws `conflict` if two clusters wrote at the same time, unless the one that wrote last had replaced the
  * other. Only the operator knows which was production.
@@ -163,8 +165,8 @@ export function chooseHistory(
   const { all, kept } = dateHistories(histories, records)
   if (all.length === 0) throw new SoukError('not-found', `${url} holds no backup`)
   const choices = all.map((history) => `\n  ${describeHistory(history, records)}`).join('')
-  // Prefer histories that were not discarded. If `--cluster` matches none of those, also consider the
-  // discarded ones.
+  // Look for the `--cluster` name among the histories that the operator has not deleted. If none matches,
+  // also consider the deleted ones, which a bucket with versioning still has.
   const named = selectNamed(selectNamed(kept, cluster).length > 0 ? kept : all, cluster)
   const head = named.at(-1)
   if (head === undefined)

@@ -36,7 +36,10 @@ export function listCompleteBackups({ full, part }: StoredTimeline): Stored<'ful
   )
 }
 
-/** Returns how far the segments continue a full backup without a gap. */
+/**
+ * Returns the last log position that a restore can reach from `backup`, by replaying log segments until the
+ * first gap.
+ */
 export function findReach({ log }: Pick<StoredTimeline, 'log'>, backup: Position): Position {
   let { index, atMs } = backup
   for (const segment of log) {
@@ -54,21 +57,25 @@ export function findSpan({ full, part, log }: StoredTimeline): { startMs: number
     span.startMs = Math.min(span.startMs, atMs)
     span.endMs = Math.max(span.endMs, atMs)
   }
-  // Also consider the time of each backup's last change. Just after a start, the cluster's calendar may lag
-  // the real time, so a backup's own date can be too early.
+  // Also consider the time of the last change in each backup. A backup's own date (`atMs`) can be too early,
+  // because the cluster's clock may lag the real time just after a start.
   for (const { changedAtMs } of full) span.endMs = Math.max(span.endMs, changedAtMs)
   return span
 }
 
-/** Returns the index of the last change of a timeline that is in the bucket, even beyond a gap, or 0. */
+/**
+ * Returns the log index of a cluster's last change in the bucket, or 0. The change counts even if a gap in
+ * the log keeps it from being restored.
+ */
 export function findLastChange({ full, log }: StoredTimeline): LogIndex {
   const indexes = [...full.map(({ changedIndex }) => changedIndex), ...log.map(({ through }) => through)]
   return indexes.reduce((one, other) => Math.max(one, other), 0)
 }
 
 /**
- * Returns whether a timeline has changes that the current cluster neither contains nor has given up.
- * `replaces` maps each earlier cluster to the log index through which its changes are accounted for.
+ * Returns whether another cluster has changes in the bucket that the current cluster lacks, and that the
+ * operator has not agreed to lose. For each earlier cluster, `replaces` gives the log index through which its
+ * changes were either taken over or knowingly discarded.
  */
 export function isAbandoned(timeline: StoredTimeline, replaces: ClusterIndexes = {}): boolean {
   return findLastChange(timeline) > (replaces[timeline.cluster] ?? 0)
@@ -88,8 +95,9 @@ export function listBackups({ carts }: StoredTimeline, full: readonly Stored<'fu
 }
 
 /**
- * Returns the cart lists that may be deleted. A list stays if it is a `recent` backup on top of a `kept` full
- * backup, or if it is the last list of the `newest` full backup, from which the writer continues.
+ * Returns the cart lists (the objects of differential backups) that may be deleted. Two kinds of list stay:
+ * - A list that is among the `recent` backups, if its full backup is `kept`.
+ * - The last list of the `newest` full backup, because the next differential backup is computed from it.
  */
 function findExpiredLists(
   own: StoredTimeline,
@@ -100,8 +108,9 @@ function findExpiredLists(
   const uploads = new Set(kept.map(({ upload }) => upload))
   const needed = new Set([...recent.filter(({ upload }) => uploads.has(upload)), findCartList(own, newest)])
   const listed = new Set(own.full.map(({ upload }) => upload))
-  // Keep a list without a manifest if it isn't older than the newest full backup. Listings aren't atomic, so
-  // one may show a new backup's cart list but miss its manifest.
+  // If the manifest of a cart list's full backup isn't in the listing, delete the list only if it is older
+  // than the newest full backup. A newer list may belong to a backup that was completed during the listing,
+  // which isn't atomic.
   return own.carts.filter(
     (list) => !needed.has(list) && (listed.has(list.upload) || list.index < newest.index),
   )
@@ -109,11 +118,14 @@ function findExpiredLists(
 
 type RetentionInput = Omit<BucketSettings, 'bucket'> & {
   readonly own: StoredTimeline
-  /** The other timelines of the same shop. */
+  /** The objects of the shop's other clusters, such as those from before a restore. */
   readonly others: readonly StoredTimeline[]
-  /** The histories, of any cluster, that may hold the only copy of some changes. */
+  /**
+   * Other logs, of this or another cluster, with changes that the running shop lacks. Their objects must not
+   * be deleted.
+   */
   readonly abandoned?: readonly StoredTimeline[]
-  /** The objects of the other histories of this cluster. */
+  /** The objects that have this cluster's id but come from a forked log, such as a cloned host's. */
   readonly foreign?: StoredTimeline
   readonly replaces: ClusterIndexes | undefined
   readonly nowMs: number
@@ -122,15 +134,15 @@ type RetentionInput = Omit<BucketSettings, 'bucket'> & {
 /** What retention deletes. */
 export type Expired = {
   readonly objects: Set<StoredObject>
-  /** The shop's segments that end at or before this index have expired, unless another history needs them. */
+  /** The log segments that end at or before this index have expired, unless an `abandoned` log needs them. */
   readonly logThrough: LogIndex
-  /** The timelines whose whole log has expired. `objects` has their other objects. */
+  /** The earlier clusters whose log segments have all expired. `objects` has their other objects. */
   readonly replaced: readonly StoredTimeline[]
 }
 
 /**
  * Returns what retention should delete. However stale the listing is, the result never includes the newest
- * complete backup, the log after it, or an abandoned timeline.
+ * complete backup, the log after it, or another cluster's changes that the running shop lacks.
  */
 export function findExpired({
   own,
@@ -148,23 +160,25 @@ export function findExpired({
   const newest = complete.at(-1)
   if (newest === undefined) return { objects: new Set(), logThrough: 0, replaced: [] }
   const isOld = (atMs: number): boolean => nowMs - atMs >= keep * everyMs
-  // Expire backups from before an erasure by age too: once a backup with the erasure is older than `keep`
-  // intervals, all backups without it go. A quiet shop takes few backups, so a limit on their number alone
-  // would keep erased data indefinitely.
+  // Find the latest erasure of personal data that has been in a backup for `keep` backup intervals. The
+  // backups from before that erasure no longer count as recent. A quiet shop takes few backups, so a limit on
+  // their number alone would keep the erased data indefinitely.
   const erasedIndex = complete.findLast(({ atMs }) => isOld(atMs))?.erasedIndex ?? 0
   const recent = listBackups(own, complete).slice(-keep)
   const recentUploads = new Set(recent.map(({ upload }) => upload))
   const kept = complete.filter(({ index, upload }) => index >= erasedIndex && recentUploads.has(upload))
   // Also keep the first backup of each UTC day, as far back as needed to restore the state of `keepDays` days
-  // ago. Leave out a backup that a wrong clock dated in the future, which would keep erased data until then.
+  // ago. Skip a backup that a wrong clock dated in the future. It would be kept until after that date, along
+  // with any personal data that has since been erased.
   const dated = complete.filter(
     ({ atMs }) => keepDays > 0 && atMs <= nowMs && nowMs - atMs < (keepDays + 1) * dayMs,
   )
   const daily = [...Map.groupBy(dated, ({ atMs }) => Math.floor(atMs / dayMs)).values()].map(
     ([first]) => first!,
   )
-  // Log segments are kept only from the oldest recent backup on. The lists of erasures are kept back to the
-  // oldest daily backup too, because a restore of any backup must repeat all later erasures.
+  // Keep the log segments back to the oldest of the `kept` backups. The lists of erased personal data (below)
+  // must go back to the oldest `daily` backup too, because a restore of any backup must repeat all later
+  // erasures.
   const oldest = kept[0] ?? newest
   // In a backup directory, keep all lists of erasures, because the directory may also hold backup files of
   // any age.
@@ -180,8 +194,8 @@ export function findExpired({
       isAbandoned(other, replaces) || abandoned.some(({ cluster }) => cluster === other.cluster)
     return mayReplace && isPast && endMs < newest.atMs && !isNeeded
   })
-  // Delete the objects of this cluster's other histories once they are old, if those histories made no
-  // changes of their own. For example, a clone that took no order leaves such objects.
+  // A clone of a host writes objects under this cluster's id (`foreign`). Delete them once they are old, but
+  // only if the clone made no changes of its own, such as taking an order.
   const foreignEndMs = foreign.history.reduce(
     (endMs, { startedAtMs }) => Math.max(endMs, startedAtMs),
     findSpan(foreign).endMs,

@@ -48,8 +48,9 @@ export function toBucketStatus(
     return location === null ? null : { location, copiedAt: null, ageMs: null, lagMs: 0, error, isBehind }
   }
   const { copied, error, failingMs } = report
-  // Report a lag of at least 1 ms if this node has a change that the report doesn't cover. A report is up to
-  // two seconds old, and a lag of 0 must mean that everything is backed up.
+  // Report a lag of at least 1 ms if this node has applied a change that, according to `report`, is not in
+  // the bucket yet. The report's own `lagMs` may be two seconds old, and a lag of 0 must mean that everything
+  // is backed up.
   const lagMs = Math.max(report.lagMs, Number(stores.shop.lastChange().index > (copied?.index ?? 0)))
   return {
     location: report.location,

@@ -20,8 +20,8 @@ const roundIntervalMsMax = 600_000
 
 /**
  * How much one verification round may download from each group of objects, because providers charge for bytes
- * and for requests. An object is checked again after `recheckIntervals` times `--backup-every` (or times one
- * hour, if that is shorter).
+ * and for requests. An object is checked again after `recheckIntervals` intervals. An interval is
+ * `--backup-every`, but at most one hour.
  */
 const budgets = {
   newest: { sizeBytes: 8 * mebibyte, objects: 400, recheckIntervals: 1 },
@@ -42,8 +42,8 @@ function isRestorable(own: StoredTimeline, index: LogIndex): boolean {
 
 /**
  * Finds objects that have disappeared from the bucket or fail their checksum. It changes nothing in the
- * bucket. Instead it marks a damaged object as not whole in listings, so the writer replaces it like a
- * missing one.
+ * bucket. Instead it sets `isWhole: false` on a damaged object in listings, so that `BucketWriter` treats the
+ * object as missing and uploads a replacement.
  */
 export class BucketVerifier {
   readonly #context: BucketContext
@@ -78,8 +78,8 @@ export class BucketVerifier {
     let listing = this.#mark(await list())
     const isLost = (): boolean => !isRestorable(listing.own, copiedIndex) || this.#lacksBackup(listing.own)
     if (damage === null && isLost()) {
-      // List again before reporting a loss. A listing isn't atomic: it can miss both a backup that another
-      // writer is adding and the old backup that the same writer then deletes.
+      // List the bucket again before reporting a loss, because a listing isn't atomic. If another node adds a
+      // new backup and deletes the old one while the listing runs, the listing can miss both.
       listing = this.#mark(await list())
       if (isLost() && backupDamage.unrepaired() === null) {
         backupDamage.report(`objects are missing from ${bucket.url}`, null)

@@ -49,8 +49,9 @@ const segmentIntervalMsMin = 1.5 * tickMs
 /** How often the writer checks that the bucket still has everything, and applies retention. */
 const listingIntervalMsMax = 10 * 60_000
 /**
- * After finding a new record of another history, the writer keeps relisting the bucket for this long, because
- * that history uploads its changes just after its record.
+ * After a sign of a forked log appears in the bucket, such as from a cloned host, the bucket is listed
+ * repeatedly for this long. The first sign is the fork's history record (the list of its Raft terms), and its
+ * changes are uploaded just afterward.
  */
 const otherHistoryWaitMs = 3_000
 /**
@@ -70,11 +71,11 @@ const retryDelaysMsMax: Record<Task, number> = {
 /** This shop's objects in the bucket. */
 type ShopListing = {
   readonly own: StoredTimeline
-  /** The shop's other timelines, such as those before a restore. */
+  /** The objects of the shop's other clusters, such as those from before a restore. */
   readonly others: readonly StoredTimeline[]
-  /** The histories with changes that this shop lacks, and that nobody has given up. */
+  /** Other logs in the bucket with changes that this shop lacks, and that no operator has discarded. */
   readonly abandoned: readonly History[]
-  /** The objects of this cluster's other histories. */
+  /** The objects that have this cluster's id but come from a forked log, such as a cloned host's. */
   readonly foreign: StoredTimeline
   readonly images: readonly StoredImage[]
 }
@@ -163,8 +164,8 @@ export class BucketWriter {
     const listedAtMs = this.#listed?.atMs ?? -Infinity
     const isListed = this.#isListed()
     const isDetached = this.#log.isDetached()
-    // Detect that another writer has skipped log entries since the last listing, which leaves a gap that
-    // needs a new full backup.
+    // Check whether the uploaded log has a gap that the last listing didn't show. A gap arises when a node
+    // has to skip log entries that were compacted before their upload. Only a new full backup closes it.
     const hasNewGap = progress.hasGap && this.#listed?.base !== null
     const hasNewHistory = listedAtMs < historyMonitor.foundOtherAtMs + otherHistoryWaitMs
     const isOld = nowMs - listedAtMs >= Math.min(everyMs, listingIntervalMsMax)
@@ -173,8 +174,8 @@ export class BucketWriter {
     this.#run('log', isLogDue, () => this.#shipLog())
     this.#run('images', isListed, () => this.#images.ship())
     this.#run('retention', isListed, () => this.#prune())
-    // Take no backup while log uploads fail. A snapshot is expensive, and a bucket that refuses a small
-    // segment would refuse it too.
+    // Take no backup while uploads of the log are failing. Creating a backup is expensive, and a bucket that
+    // refuses a small log segment would refuse the backup too.
     this.#run('full', isListed && !tasks.isFailing('log'), () => this.#takeIfDue())
     this.#run('listing', isListingDue, () => this.#list())
     this.#run('verification', isListed && this.#verifier.isDue, async () => {
@@ -237,9 +238,9 @@ export class BucketWriter {
     const listing = await this.#verifier.inspect(() => this.#listShop())
     const { own, abandoned } = listing
     peers.reportAbandoned(abandoned.map(({ name }) => name))
-    // Upload this history's record again if the bucket has no intact, signed record that covers the uploaded
-    // log. A starting node trusts a change in the bucket only if such a record names the change's generation
-    // (the random id of its Raft term).
+    // Check that the bucket has an intact, signed history record, which is the list of this log's Raft terms.
+    // If the record is missing or lacks the term of the last uploaded entry, upload it again. A starting node
+    // that checks the bucket for newer changes needs the record to tell which log they belong to.
     const { shop } = this.#context.stores
     const sinceIndex = shop.generations().findLast(({ index }) => index <= expectedIndex)?.index ?? 0
     if (
@@ -262,16 +263,19 @@ export class BucketWriter {
     const isIntact =
       reach !== null && reach.index >= expectedIndex && newest?.upload === own.full.at(-1)?.upload
     const isLogTooLong = (own.log.at(-segmentsMax)?.from ?? 0) > (newest?.index ?? 0)
-    // Require a new full backup if the newest isn't signed with the current cluster secret, because a
-    // starting node ignores objects whose signature it can't verify.
+    // Require a new full backup if the newest backup isn't signed with the current cluster secret. A starting
+    // node checks the bucket for changes that it lacks, and that check ignores objects whose signature it
+    // can't verify.
     const isUsable = isIntact && !isLogTooLong && isSigned(newest!.key, signer)
     this.#listed = { atMs, own, base: isUsable ? newest! : null }
     this.#unpruned = listing
   }
 
   /**
-   * Lists the bucket, and separates this history's objects from those of other histories and timelines.
-   * @throws `conflict` if the bucket holds another shop, or if writing would mix two histories of this shop.
+   * Lists the bucket, and separates the objects of this node's log from those of forked logs and of earlier
+   * clusters.
+   * @throws `conflict` if the bucket holds another shop, or has entries of this log that this node lacks.
+   * Uploading would then mix two different logs.
    */
   async #listShop(): Promise<ShopListing> {
     const { bucket, backups, historyMonitor, raftDriver, stores } = this.#context
@@ -294,15 +298,15 @@ export class BucketWriter {
     await backups.catchUp()
     const generations = stores.shop.generations()
     const selected = { ...selectHistory(whole, generations), generations }
-    // List the log from this history's own newest backup on. `listBucket` starts at the cluster's newest
-    // backup, which may belong to another history.
+    // List the log segments after this node's own newest backup. `listBucket` lists them only after the
+    // newest backup with this cluster's id, and a cloned host may have written that backup.
     const own = await extendLog(bucket, selected, selected.full.at(-1)?.index ?? Infinity, {
       through: raftDriver.appliedIndex + 1,
       isWanted: ({ isDeleted }) => !isDeleted,
     })
-    // Check that the bucket's last segment matches this node's log. A VM snapshot that includes memory
-    // resumes without an election, so its log forks within one generation (Raft term), and the generations in
-    // the keys don't reveal it.
+    // Check that the last log entry in the bucket equals this node's entry at the same index. This detects a
+    // host that was resumed from a VM snapshot with memory. Such a host continues in the same Raft term, so
+    // the term ids in the object keys don't show that its log has forked.
     const last = own.log.at(-1)
     const [entry] = last === undefined ? [] : stores.log.entries(last.through, last.through, 0)
     const isAhead = Math.max(last?.through ?? 0, own.full.at(-1)?.index ?? 0) > raftDriver.appliedIndex
@@ -388,8 +392,8 @@ export class BucketWriter {
       belongsTo(stores.shop.generations(), stamp) &&
       !abandoned.some(({ cluster, generations }) => cluster === own.cluster && belongsTo(generations, stamp))
     try {
-      // Delete a replaced timeline's segments before its manifests. If this is interrupted, the remaining
-      // manifests show the next listing that there is still something to delete.
+      // Delete an earlier cluster's log segments before the manifests of its backups. If this is interrupted,
+      // the next listing still finds the manifests, so the deletion is resumed.
       for (const timeline of replaced) await deleteSegments(bucket, timeline, () => true)
       await deleteSegments(bucket, own, isUnwanted, logThrough)
       const unused = await this.#images.findUnused(old, kept)

@@ -4,8 +4,8 @@ import type { Meta } from '#node/core/sqlite/meta.ts'
 import { generationIdSchema } from '#util/generations.ts'
 
 /**
- * The most histories of one cluster that are told apart in the bucket, and the most other histories that a
- * shop remembers.
+ * The most histories (diverging logs, such as those of cloned hosts) of one cluster that are told apart in
+ * the bucket. It also limits how many other histories a shop remembers.
  */
 export const historiesMax = 100
 
@@ -15,7 +15,10 @@ export const historiesMax = 100
  */
 type OtherHistory = { readonly id: string }
 
-/** The rows of `shop.db` about other histories. */
+/**
+ * The rows of `shop.db` that list the forked logs, such as those of cloned hosts, that this shop has found in
+ * its bucket.
+ */
 export type ForkRows = ReturnType<typeof createForkRows>
 
 /**
@@ -29,9 +32,12 @@ export function createForkRows(meta: Meta) {
 }
 
 /**
- * Records that this shop was running when it found another history in its bucket. The command also gives an
- * idle shop a change of its own. Without that change, a clone's test orders would look like the continuation
- * of the shop: the shop would go on hold at its next restart, and a restore would include those orders.
+ * Records that the running shop has found a forked log (another history) in its bucket.
+ *
+ * The main purpose is to add a change to the shop's own log. Suppose that a clone of a host takes a test
+ * order while the real shop is idle. Without this command, the clone's log would look like a newer state of
+ * the shop. At its next restart, the shop would consider itself outdated and refuse to elect a primary, and a
+ * restore would include the test order.
  */
 export const recordFork = command('backup.record-fork', {
   level: 1,

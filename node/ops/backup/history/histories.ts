@@ -30,25 +30,31 @@ import { ascending } from '#util/lists.ts'
 import { historiesMax } from './commands.ts'
 
 /**
- * The size limit of a history record, which is enough for the longest real one. A starting node reads these
- * records, and anybody with the bucket's access key could plant a huge one.
+ * The size limit of a history record (the list of a log's Raft terms), which is enough for the longest real
+ * one. A starting node reads these records, and anybody with the bucket's access key could plant a huge one.
  */
 const recordSizeBytesMax = 128 * 1024
 
 const recordSchema = z.object({
   generations: generationsSchema,
-  /** The other histories that this history has seen, each named by its last generation. */
+  /**
+   * The forked logs that the record's author has found in the bucket, each named by the random id of its last
+   * Raft term.
+   */
   rivals: z
     .array(z.object({ id: generationIdSchema }))
     .max(historiesMax)
     .readonly(),
 })
-/** The content of a history record. */
+/**
+ * The content of a history record, an object in the bucket that lists the generations (the random ids of the
+ * Raft terms) of one log.
+ */
 type HistoryRecord = z.infer<typeof recordSchema>
 
 /**
- * The objects of one history. Two histories share the objects from before their fork, as the same JavaScript
- * objects.
+ * The objects in the bucket that belong to one history (one sequence of log entries). If a log has forked,
+ * the objects from before the fork are in both histories, as the same JavaScript objects.
  */
 export type History = StoredTimeline &
   HistoryRecord & {
@@ -62,16 +68,17 @@ export type History = StoredTimeline &
   }
 
 /**
- * Returns whether an object with this `stamp` was written by the history with these `generations`. An object
- * from release 1.0.0-rc.2 has no stamp, and belongs to every history.
+ * Returns whether an object belongs to the log with these `generations` (the random ids of its Raft terms).
+ * It does if the log has the generation `stamp.generation` at `stamp.index`, or if `generations` doesn't go
+ * back that far. An object from release 1.0.0-rc.2 has no stamp, and belongs to every log.
  */
 export function belongsTo(generations: Generations, stamp: Stamp | null): boolean {
   return stamp === null || (findGeneration(generations, stamp.index) ?? stamp.generation) === stamp.generation
 }
 
 /**
- * Returns the objects of a cluster that the history with these `generations` has written, plus those for
- * which `isAdopted` returns true.
+ * Returns those of a cluster's objects that belong to the log with these `generations` (see `belongsTo`),
+ * plus those for which `isAdopted` returns true.
  */
 export function selectHistory(
   timeline: StoredTimeline,
@@ -79,16 +86,17 @@ export function selectHistory(
   isAdopted: (stamp: Stamp) => boolean = () => false,
 ): StoredTimeline {
   const isOwn = (stamp: Stamp | null): boolean => belongsTo(generations, stamp) || isAdopted(stamp!)
-  // Leave out the parts of backups whose manifest belongs to another history. A part's own stamp isn't
-  // enough, because it dates from the start of the backup, which may be before the fork.
+  // Leave out the parts of a full backup whose manifest belongs to a different fork of the log. The part's
+  // own key can't decide that. It has the log position at which the backup began, and the log may have forked
+  // after that position.
   const foreign = new Set(timeline.full.flatMap(({ stamp, upload }) => (isOwn(stamp) ? [] : upload)))
   const selected = filterObjects(timeline, ({ stamp }) => isOwn(stamp))
   return { ...selected, part: selected.part.filter(({ upload }) => !foreign.has(upload)) }
 }
 
 /**
- * Downloads a history record. Returns null if it is missing or damaged; the history's writer then uploads it
- * again.
+ * Downloads a history record (the list of a log's Raft terms). Returns null if it is missing or damaged. A
+ * running shop uploads its own record again in that case.
  */
 async function readRecord(
   bucket: Bucket,
@@ -106,7 +114,8 @@ async function readRecord(
 }
 
 /**
- * Returns every history of a cluster, at least one. It downloads one record for each.
+ * Divides a cluster's objects into histories, one for each fork of its log. It returns at least one history,
+ * and downloads one history record (the list of a log's Raft terms) for each.
  * @throws `storage-failed`
  */
 export async function splitHistories(bucket: Bucket, timeline: StoredTimeline): Promise<History[]> {
@@ -123,9 +132,10 @@ export async function splitHistories(bucket: Bucket, timeline: StoredTimeline): 
     const content = await readRecord(bucket, record)
     if (content?.generations.length) tips.push({ ...content, record })
   }
-  // Reconstruct the histories that have no record. A history that stayed in the same generation after a fork
-  // shares its record with the other side, whose retention may have deleted it as outdated. Its generations
-  // are then a prefix of the other side's.
+  // Add the forks of the log whose record (the list of their Raft terms) was deleted. For example, the real
+  // shop stays in term A, while a clone of it goes on to term B. The clone uploads the record [A, B] and
+  // deletes the record [A] as outdated. The shop's record is then rebuilt from the clone's, by cutting it off
+  // after A.
   for (const end of ends.values()) {
     if (tips.length >= historiesMax || tips.some(({ generations }) => belongsTo(generations, end))) continue
     const child = tips.find(({ generations }) => generations.some(({ id }) => id === end.generation))
@@ -136,27 +146,33 @@ export async function splitHistories(bucket: Bucket, timeline: StoredTimeline): 
   }
   const name = timeline.cluster
   if (tips.length === 0) return [{ ...timeline, name, generations: [], rivals: [], record: null }]
-  // Give objects of an unknown generation, whose record was deleted, to every history. Only the log's running
-  // checksum, which a restore verifies, can tell which history they continue.
+  // An object may come from a Raft term that no record lists, because the record was deleted. Add such an
+  // object to every fork of the log. A restore finds out whether the object really fits, because it verifies
+  // the log's running checksum.
   const known = new Set(tips.flatMap((tip) => [...tip.generations, ...tip.rivals].map(({ id }) => id)))
   const isOrphan = ({ generation }: Stamp): boolean => !known.has(generation)
   return tips.map((tip) => ({ ...selectHistory(timeline, tip.generations, isOrphan), ...tip, name }))
 }
 
-/** Returns whether `history` has changes after its fork from the history with the generations `other`. */
+/**
+ * Returns whether the log of `history` has changes after the point where it forked from another log. `other`
+ * has that log's generations (the random ids of its Raft terms).
+ */
 export function hasOwnChanges(history: History, other: Generations): boolean {
   const foreign = filterObjects(history, ({ stamp }) => !belongsTo(other, stamp))
   return findLastChange(foreign) > findForkIndex(history.generations, other)
 }
 
 /**
- * Returns the histories that have changes which no other history has, each with the name that the operator
- * sees. For example, this omits a clone that was deleted before it changed anything.
+ * Returns only those histories (forks of one cluster's log) that have changes which no other history has. For
+ * example, it omits the history of a clone that never changed anything. Each result has the name that the
+ * operator sees.
  */
 export function listDistinct(histories: readonly History[]): History[] {
   const kept = new Set(histories)
-  // Remove each history whose changes another history has too. Start with the oldest backup, so that of two
-  // histories with the same changes, the one with the newer carts remains.
+  // Remove each fork of the log whose changes are all contained in another fork. If two forks have the same
+  // changes, keep the one with the newer backup, because its carts are newer. That is why the loop starts
+  // with the oldest backup.
   for (const one of histories.toSorted(ascending(findBackupTimeMs))) {
     const end = findLastChange(one)
     const covers = (other: History): boolean =>
@@ -166,7 +182,10 @@ export function listDistinct(histories: readonly History[]): History[] {
   return [...kept].map((one) => (kept.size === 1 ? one : nameByGeneration(one)))
 }
 
-/** Returns the history named after its last generation, for use when its cluster has several histories. */
+/**
+ * Returns `history` with the random id of its last Raft term as its name. The cluster id can't serve as the
+ * name once the cluster's log has forked.
+ */
 export function nameByGeneration(history: History): History {
   return { ...history, name: history.generations.at(-1)!.id }
 }
@@ -176,7 +195,8 @@ function findBackupTimeMs({ full }: History): number {
 }
 
 /**
- * Returns the distinct histories of some clusters.
+ * Returns the histories (forks of the log) of the given clusters, without those that have no changes of their
+ * own.
  * @throws `storage-failed`
  */
 export async function listHistories(
@@ -189,8 +209,8 @@ export async function listHistories(
 }
 
 /**
- * Returns whether a history is one of several in its cluster, and has changes that the log with the
- * generations `own` lacks.
+ * Returns whether `history` is one of several forks of its cluster's log, and has changes that this node's
+ * log lacks. `own` has the generations (the random ids of the Raft terms) of this node's log.
  */
 export function isSideHistory(history: History, own: Generations): boolean {
   return history.name !== history.cluster && hasOwnChanges(history, own)

@@ -25,23 +25,31 @@ import { replyToProbes } from './signs-of-life.ts'
  * because the bucket has not responded yet.
  */
 const retryIntervalMs = 1_000
-/** The most objects that are read of the fencing folder, in which each election leaves a history record. */
+/**
+ * The most objects that are listed in the bucket's `fencing/` folder. The folder grows, because each election
+ * adds a history record (the list of the log's Raft terms).
+ */
 const listedMax = 20_000
 
 /**
- * Checks the bucket for signs that this node must not lead the shop. It finds fencing records (which say that
- * another cluster has replaced this one), and reports to the node's `Hold` whether the bucket has changes
- * that the node lacks. It also uploads the record of this node's history. It never changes the node's data.
+ * Checks the bucket for two signs that this node must not become primary:
+ * - A fencing record, which says that another cluster has replaced this one.
+ * - Changes that this node lacks, for example because it was started from an old disk snapshot. These are
+ *   reported to `Hold`, which keeps an outdated node out of elections.
+ *
+ * It also uploads the history record, the list of this log's Raft terms. It never changes the node's data.
  * See README.md.
  */
 export class HistoryMonitor {
   readonly #core: Core<ForkRows>
   readonly #bucket: Bucket
   readonly #fencingCache = new Map<string, FencingRecord | null>()
-  /** The first log index of the newest generation in the last uploaded history record. */
+  /** The log index at which the last Raft term in this node's last uploaded record began. */
   #publishedIndex = -1
   #otherRecordCount = 0
-  /** The monotonic time at which this node last found a new record of another history. */
+  /**
+   * The monotonic time at which this node last found a new record of a forked log, such as a cloned host's.
+   */
   foundOtherAtMs = -Infinity
   /**
    * Filters a listing to signed keys. Apply it before parsing, because parsing downloads each object that has
@@ -64,8 +72,8 @@ export class HistoryMonitor {
   }
 
   /**
-   * Checks the fencing folder, which takes one listing. If the node's `Hold` needs it, also checks whether
-   * the bucket has later changes, which takes a few more requests.
+   * Checks whether another cluster has replaced this one, which takes one listing. If `hold` asks for it,
+   * also checks whether the bucket has changes that this node lacks, which takes a few more requests.
    */
   async #check(): Promise<void> {
     const { hold, stores } = this.#core
@@ -75,9 +83,12 @@ export class HistoryMonitor {
   }
 
   /**
-   * Stops this node if another cluster has replaced it, keeps this cluster's own fencing record in the
-   * bucket, and replies to probes. Returns this cluster's signed history records, which are in the same
-   * folder.
+   * Lists the bucket's `fencing/` folder, and acts on it:
+   * - Stops this node if a fencing record says that another cluster has replaced this one.
+   * - Uploads this cluster's own fencing record if it is missing.
+   * - Replies to probes, with which `souk restore` and `souk recover` ask whether the shop is still running.
+   *
+   * Returns this cluster's signed history records (lists of Raft terms), which are in the same folder.
    */
   async #checkFencingFolder(): Promise<Stored<'history'>[]> {
     const { clock, fence, log, raftDriver, random, stores } = this.#core
@@ -88,7 +99,8 @@ export class HistoryMonitor {
     for (const record of fencing) fence.observe(record)
     if (raftDriver.isStopped) return []
     const own = fence.createRecord()
-    // Ignore failed uploads here, because the writer reports a bucket that can't be written.
+    // If this cluster has replaced others, keep the record that says so in the bucket. Ignore a failed upload
+    // here, because the backup tasks already report a bucket that can't be written.
     if (own !== null && !fencing.some((one) => one.cluster === cluster && fence.isAuthentic(one)))
       await putFencingRecord(bucket, origin, own, random).catch(ignoreExpected)
     if (log.isPrimary()) await replyToProbes(bucket, objects).catch(ignoreExpected)
@@ -102,8 +114,10 @@ export class HistoryMonitor {
   }
 
   /**
-   * Returns the histories that have a change after this node's last one. Only objects that the cluster secret
-   * has signed count, so somebody who has only the bucket's key can't put the shop on hold.
+   * Checks whether the bucket has a change with a higher log index than this node's last change. If so,
+   * returns each fork of the log with the index of its last change, and otherwise an empty list. Only objects
+   * that are signed with the cluster secret count, so somebody who has only the bucket's access key can't
+   * make the shop consider itself outdated.
    */
   async #readLaterHistories(records: Promise<Stored<'history'>[]>): Promise<StoredHistory[]> {
     const { stores } = this.#core
@@ -112,8 +126,10 @@ export class HistoryMonitor {
     if (findLastChange(signed) <= index) return []
     const histories = await splitHistories(this.#bucket, { ...signed, history: await records })
     const all = histories.flatMap(({ generations, record }) => (record === null ? [] : [generations]))
-    // Select each history's objects again, without those whose record is missing. Otherwise deleting the
-    // record of another history would make its changes look like this shop's.
+    // For this node's log and each fork of it, find the last change in the bucket. Use `selectHistory`
+    // instead of the objects in `histories`, because `splitHistories` adds objects of unknown origin to every
+    // fork. Otherwise an attacker could delete the record that identifies a cloned host's objects, and the
+    // clone's changes would look like changes that this node has lost.
     return [stores.shop.generations(), ...all].map((generations) => ({
       generations,
       changedIndex: findLastChange(selectHistory(signed, generations)),
@@ -126,16 +142,18 @@ export class HistoryMonitor {
   }
 
   /**
-   * Records in the log that this running shop has seen other histories of its cluster. See `recordFork`.
+   * Commits a `recordFork` command for each forked log (such as a cloned host's) that this shop has newly
+   * found in the bucket. See that command for the reason.
    * @throws `no-primary`
    */
   async recordForks(others: readonly History[]): Promise<void> {
     const { clock, hold, log, stores } = this.#core
     for (const other of others) {
-      // Record no fork while this node may itself be the outdated copy, because the new log entry would keep
-      // it from going on hold. This node may be outdated if it has yet to compare its data with the bucket,
-      // or if its `Hold` forbids it to lead. The same goes if the other history ends in the future: this node
-      // may have resumed from a VM snapshot, with its clock behind.
+      // Don't write to the log if this node, and not the other fork, may be the outdated one. A new log entry
+      // would hide that this node is outdated. It may be outdated in three cases: it has not yet compared its
+      // data with the bucket, `hold` forbids it to be primary, or the other fork has objects dated in the
+      // future. The last case suggests that this node was resumed from a VM snapshot, so that its clock is
+      // behind.
       const isInFuture = findSpan(other).endMs > clock.wallMs() + clockStepMsMax
       if (isInFuture || hold.isCheckDue() || !hold.mayLead()) return
       if (!stores.shop.otherHistories.list().some(({ id }) => id === other.name))
@@ -144,9 +162,9 @@ export class HistoryMonitor {
   }
 
   /**
-   * Uploads the record of this node's history, unless that was already done for the current generation. The
-   * record must be in the bucket before the generation's other objects. With `isLost`, uploads it again
-   * anyway.
+   * Uploads the history record, which lists the generations (the random ids of the Raft terms) of this node's
+   * log. Readers need it to tell which log an object belongs to, so call this before each other upload. It
+   * uploads only once per term, unless `isLost` is set.
    * @throws `storage-failed`
    */
   async publish({ isLost = false } = {}): Promise<void> {

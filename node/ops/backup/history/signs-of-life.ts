@@ -9,7 +9,10 @@ import type { Random } from '#util/clock.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import type { ClusterId } from '#util/ids.ts'
 
-/** A live primary replies to a probe within this time. */
+/**
+ * How long a running primary may take to reply to a probe, an object in the bucket that asks whether the shop
+ * is still running.
+ */
 export const watchMs = pollIntervalMs + 2_000
 const stepMs = 1_000
 const repliesMax = 4
@@ -31,7 +34,8 @@ export type LifePorts = {
 export type ReplacedShop = { readonly origin: ClusterId; readonly members: readonly FormerMember[] }
 
 /**
- * Replies to the probes in a listing of the fencing records. Call it on the primary.
+ * Replies to each unanswered probe among `objects`. A probe is an object that `souk restore` or `souk
+ * recover` writes to find out whether the shop is still running. Call this on the primary.
  * @throws `storage-failed`
  */
 export async function replyToProbes(bucket: Bucket, objects: readonly ListedObject[]): Promise<void> {

@@ -13,8 +13,9 @@ import { seePage } from '#util/pages.ts'
 import { findSignsOfLife, watchMs, type LifePorts, type ReplacedShop } from './signs-of-life.ts'
 
 /**
- * The most times that a takeover checks whether the old shop has stopped. Stopping can take two of the shop's
- * bucket checks, because its primary may first be succeeded by another voter.
+ * The most times that a takeover checks whether the old shop has stopped. One check may not be enough. When
+ * the old primary stops, another voter may succeed it, and that voter stops only after it has polled the
+ * bucket too.
  */
 const roundsMax = 5
 
@@ -72,8 +73,9 @@ export async function fenceShop(
   let obstacle: string | null
   try {
     obstacle = await findObstacle(shop, ports)
-    // Write the fencing record now only if the shop is running. If the shop is down, the new node writes the
-    // record when it starts, and until then a mistaken restore can still be abandoned.
+    // Write the fencing record, which stops the old cluster for good, only if that cluster is running now.
+    // Otherwise leave it to the new node's first start. Until then, the operator can still abandon a mistaken
+    // restore and restart the old cluster.
     if (obstacle === null && isRunning)
       await putFencingRecord(bucket!, shop.origin, signFencingRecord(successor, signer!), random)
   } catch (error) {

@@ -101,7 +101,7 @@ test('damage to the backup causes an alert even if it is repaired immediately', 
   expect(lines).toEqual(['5 Alert: backup-repaired', '65 Resolved: backup-repaired'])
 })
 
-test('a problem that was already alerted is not alerted again immediately when a partition heals and the other side’s last e-mail doesn’t list it', () => {
+test('a reported problem causes no immediate second alert if the node adopts another node’s latest alert e-mail that doesn’t list it, as after a partition', () => {
   const tracker = new TroubleTracker(afterMs)
   const present = new Set(['down n3'])
   for (const open of [[], [], ['down n3']]) tracker.observe(present, open, afterMs)

@@ -91,7 +91,7 @@ async function takeAround(
   return await cluster.run(takeBackup(host))
 }
 
-test('an order placed while a backup is being taken is restored with its cart emptied, and an order after the backup leaves its cart intact', async () => {
+test('after a restore, a cart is empty if it was checked out during the backup, and still has its items if it was checked out after the backup', async () => {
   const cluster = await stockedCluster(3)
   const [n1] = cluster.hosts as [Host]
   const early = cluster.guest()

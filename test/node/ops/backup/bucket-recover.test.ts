@@ -35,7 +35,7 @@ async function startAlone(cluster: SimulatedCluster, survivor: Host): Promise<vo
   await waitForCopy(cluster)
 }
 
-test('souk recover adds the later orders, with their numbers, and the images from the bucket, even on a node that the cluster had removed', async () => {
+test('souk recover copies the newer orders and images from the bucket to the surviving node and keeps the order numbers, even if the cluster had removed that node', async () => {
   const { cluster, bucket, survivor } = await loseSecondary()
   const image = await addPoster(cluster)
   await cluster.run(cluster.primary!.api.cluster.removeMember(survivor.name, true))
@@ -91,7 +91,7 @@ test('souk recover requires the -without-backup confirmation if the bucket has a
   expect(await recover({ withoutBackup: true })).toContain('with 1 order:')
 })
 
-test('recovering the original shop undoes a mistaken takeover, and the other cluster’s orders stay in the bucket', async () => {
+test('if a restored cluster has replaced the shop by mistake, souk recover on the original node makes it the live shop again, and the restored cluster’s orders stay in the bucket', async () => {
   const { cluster, bucket } = await startShop(1)
   const host = cluster.host('n1')
   const mistake = await bootFromBucket({ bucket }, cluster.nowMs + 1_000)
@@ -111,7 +111,7 @@ test('recovering the original shop undoes a mistaken takeover, and the other clu
   expect(await recoverHost(cluster, host, { bucket })).not.toContain('LACKS')
 })
 
-test('if a replaced cluster kept selling for a while, a restore takes its successor once that has written later, and notes the missing changes', async () => {
+test('if an old cluster kept taking orders after a new one replaced it, a restore chooses the new cluster once that has the newest backup data, and notes that the old cluster’s changes are missing', async () => {
   const { cluster, bucket } = await startShop(1)
   const old = cluster.primary!.stores.shop.clusterId()
   const successor = await bootFromBucket({ bucket }, cluster.nowMs + 1_000)
@@ -127,7 +127,7 @@ test('if a replaced cluster kept selling for a while, a restore takes its succes
   expect(notes).toContain(`not in it: changes of cluster ${old}, which stay in the bucket`)
 })
 
-test('a node recovered with --copy stops no other node, and stays a copy when it is recovered again', async () => {
+test('a node that souk recover --copy has turned into a test copy does not stop the live shop’s nodes, and stays a test copy after another souk recover without --copy', async () => {
   const { cluster, bucket, survivor } = await loseSecondary()
   for (const copy of [true, false]) {
     await recoverHost(cluster, survivor, { bucket, copy })

@@ -109,7 +109,7 @@ test('a restore ignores an unfinished upload that the server already lists', asy
   expect((await restore(bucket, { checksAll: true })).orders).toBe(1)
 })
 
-test('a damaged older backup fails only a full verification, and --allow-incomplete restores despite a missing newest backup and image', async () => {
+test('a restore ignores damage to an older backup unless it verifies all objects, and needs --allow-incomplete to fall back to the older backup if the newest one and an image are missing', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 10_000 })
   await addPoster(cluster)
   await sell(cluster)
@@ -129,23 +129,26 @@ test.each([
   ['{"v":2,', '{"v":1,', 'restore the shop with 1.0.0-rc.3'],
   ['{"v":2,', '{"v":3,', 'a format that this release does not read'],
   ['S-000001', 'S-000009', 'computed on another history'],
-])('a restore refuses a log segment in which %s was replaced by %s', async (written, read, refusal) => {
-  const { cluster, bucket } = await startShop(1)
-  await sellAndCopy(cluster)
-  const key = listKeys(bucket, 'log').at(-1)!
-  await cluster.runFor(30_000)
-  await sellAndCopy(cluster)
-  const misread = (entry: LogEntry) => ({ ...entry, data: entry.data.replace(written, read) })
-  const bytes = encodeObject([
-    encodeBlock([...decodeObject(bucket.objects.get(key)!, entrySchema)].map(misread)),
-  ])
-  await bucket.delete(key)
-  await bucket.put(createKey(key.split('-').slice(0, -3).join('-'), bytes, cluster.random), bytes)
-  await expect(restore(bucket)).rejects.toThrow(refusal)
-})
+])(
+  'a restore fails if the uploaded log was tampered with, by replacing %s with %s',
+  async (written, read, refusal) => {
+    const { cluster, bucket } = await startShop(1)
+    await sellAndCopy(cluster)
+    const key = listKeys(bucket, 'log').at(-1)!
+    await cluster.runFor(30_000)
+    await sellAndCopy(cluster)
+    const misread = (entry: LogEntry) => ({ ...entry, data: entry.data.replace(written, read) })
+    const bytes = encodeObject([
+      encodeBlock([...decodeObject(bucket.objects.get(key)!, entrySchema)].map(misread)),
+    ])
+    await bucket.delete(key)
+    await bucket.put(createKey(key.split('-').slice(0, -3).join('-'), bytes, cluster.random), bytes)
+    await expect(restore(bucket)).rejects.toThrow(refusal)
+  },
+)
 
 test.each(['nothing', 'the erasure list', 'the later log'])(
-  'restoring to a time before an erasure of personal data repeats the erasure, with %s missing from the bucket',
+  'restoring to a time before personal data was erased erases that data again, with %s missing from the bucket',
   async (lost) => {
     const { cluster, bucket } = await startShop(1)
     const { api } = cluster.primary!
@@ -186,7 +189,7 @@ test('restoring to a time when an order was still open erases its contact data i
   expect(orders.get(open.id)).toMatchObject({ erasure: 'pending', contact: { email } })
 })
 
-test('after several restores, a restore takes the newest timeline by default, and --to reaches each older timeline until retention deletes it', async () => {
+test('if repeated restores have left the backups of several clusters in one bucket, a restore uses the newest cluster’s, and --to can reach an older cluster’s until retention deletes them', async () => {
   const { cluster, bucket } = await startShop(1)
   await addPoster(cluster)
   const first = await sellAndCopy(cluster)
@@ -243,7 +246,7 @@ test.for([
   expect(new Map(old.objects)).toEqual(before)
 })
 
-test('objects written by release 1.0.0-rc.1 break neither restores nor retention of a later timeline in the same bucket', async () => {
+test('a cluster can be restored and can delete expired backups although its bucket also has an earlier cluster’s objects in the format of release 1.0.0-rc.1', async () => {
   const { cluster, bucket } = await startShop(1)
   await addPoster(cluster)
   await sellAndCopy(cluster, email)

@@ -39,7 +39,7 @@ function listExpired(own: StoredTimeline, more: Partial<Parameters<typeof findEx
   return Array.from(findExpired(input).objects, ({ key }) => key)
 }
 
-test('retention keeps backup parts without a manifest for as long as their upload may still complete', () => {
+test('retention keeps the parts of an unfinished backup for as long as its upload may still complete', () => {
   const own = createTimeline(1, 2)
   own.full.shift()
   expect(listExpired(own)).toEqual([])
@@ -52,12 +52,12 @@ test('retention does not delete an older backup in favor of a newer one that lac
   expect(listExpired(own)).toEqual([])
 })
 
-test('retention keeps the log from the oldest of the recent backups on', () => {
+test('retention keeps the log segments that follow the oldest retained recent backup', () => {
   const input = { others: [], replaces: {}, keep: 2, keepDays: 0, everyMs: hourMs, nowMs: hourMs }
   expect(findExpired({ ...input, own: createTimeline(1, 3, 5) }).logThrough).toBe(3)
 })
 
-test('retention keeps daily backups for at least 30 and at most 31 days, with the lists of erasures since the oldest', () => {
+test('retention keeps daily backups for 30 to 31 days, and keeps the records of erased personal data back to the oldest of those backups', () => {
   const own = createTimeline()
   const hours = 40 * 24
   for (let hour = 1; hour <= hours; hour += 1) {
@@ -89,7 +89,7 @@ test('retention keeps daily backups for at least 30 and at most 31 days, with th
   expect(own.full.length).toBeLessThanOrEqual(24 + 31)
 })
 
-test('retention keeps another timeline if it has changes that were not restored, if it is newer, or if the current timeline has no backup yet', () => {
+test('retention keeps another cluster’s backups if they have changes that the current cluster lacks, if they are newer than its backups, or if it has no backup yet', () => {
   const others = [createTimeline(2)]
   const through = (index: number) => ({ others, replaces: { [others[0]!.cluster]: index } })
   expect(listExpired(createTimeline(3), through(2))).toEqual(['full 2', 'part 2'])

@@ -23,7 +23,7 @@ async function upgrade(cluster: SimulatedCluster): Promise<void> {
   await cluster.poll('the upgrade is pending', () => host.api.cluster.view().upgrade.state === 'pending')
 }
 
-test('later releases can restore a bucket, and an older release that can’t names the release to install', async () => {
+test('a later release can restore from a bucket, and a release that is too old for the backup says which release to install', async () => {
   const { cluster, bucket } = await startShop(1)
   await sellAndCopy(cluster)
   await upgrade(cluster)

@@ -150,7 +150,7 @@ test.each(['down', 'hung', 'full'] as const)(
   },
 )
 
-test('an erasure purges the log even while the bucket is down, and a new full backup is taken when the bucket is back', async () => {
+test('erased personal data is purged from the node’s log even while the bucket is down, and a new full backup is taken when the bucket is back', async () => {
   const { cluster, bucket } = await startShop(3)
   const { api } = cluster.primary!
   const { id, history } = await sellAndCopy(cluster, email)
@@ -181,7 +181,7 @@ test('erased personal data disappears from the bucket of a quiet shop within --b
   expect((await restore(bucket, { checksAll: true })).orders).toBe(1)
 })
 
-test('restoring a daily backup whose log has expired still repeats the later erasures', async () => {
+test('restoring a daily backup erases the personal data that was erased after it, even if retention has deleted the log of that time', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep: 1, keepDays: 1 })
   const { api } = cluster.primary!
   const { id } = await sell(cluster, email)

@@ -37,7 +37,7 @@ test('if one node has a different backup directory, the status reports that, and
   for (const bucket of buckets) expect((await restore(bucket)).orders).toBe(1)
 })
 
-test('a backup directory that three nodes mount at different paths is reported only while a node can’t read it, and keeps its lists of erasures', async () => {
+test('three nodes that mount one backup directory at different paths are healthy except while a node can’t read it, and retention keeps the directory’s records of erased personal data', async () => {
   const mounts: Record<string, number> = { n1: 0, n2: 0, n3: 0 }
   const { cluster, buckets, waitForHealth } = await startWithMounts(mounts)
   await waitForHealth('The cluster is healthy.')

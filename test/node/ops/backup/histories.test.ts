@@ -18,7 +18,7 @@ test.for([
   ['a1 b5 c7 d9', 'c7 e8', 7],
   ['a1', 'c7 d9', 6],
 ] as const)(
-  'two histories with the generations %s and %s agree through log index %d',
+  'two logs whose Raft terms are %s and %s (each term’s id and first index) agree through log index %d',
   ([one, other, index]) => {
     const parse = (text: string) => text.split(' ').map((word) => ({ id: word[0]!, index: Number(word[1]) }))
     expect(findForkIndex(parse(one), parse(other))).toBe(index)
@@ -26,12 +26,12 @@ test.for([
   },
 )
 
-test('two copies of a log from a release without generations fork where the first of them was upgraded', () => {
+test('if two copies of a log were upgraded separately from a release without random term ids, they count as diverging at the earlier upgrade', () => {
   const upgrade = (index: number, data: string) => extendGenerations([], [{ index, kind: 'noop', data }])
   expect(findForkIndex(upgrade(50, 'a'), upgrade(90, 'b'))).toBe(49)
 })
 
-test('a planted history record that decompresses to more than any real record is ignored', async () => {
+test('a forged history record (the list of a log’s Raft terms) in the bucket is ignored if it decompresses to an excessive size', async () => {
   const { cluster, bucket } = await startShop(1)
   const list = async () => (await listBucket(bucket)).timelines[0]!
   const generations = [{ id: 'f'.repeat(16), index: 0 }]
@@ -64,18 +64,18 @@ async function forkShop() {
   return { cluster, bucket, host, otherRecords }
 }
 
-test('a restore from a bucket with two histories of one cluster requires --cluster', async () => {
+test('a restore requires --cluster if the bucket has two diverging logs of the same cluster', async () => {
   const { bucket } = await forkShop()
   await expect(restore(bucket)).rejects.toThrow(/choose one with --cluster ID:\n  history .+\n  history /)
 })
 
-test('a restore leaves out the orders of another known history, even if that history’s record was deleted', async () => {
+test('a restore leaves out the orders of a forked log that the shop had detected, even if the record that identifies that log was deleted from the bucket', async () => {
   const { bucket, otherRecords } = await forkShop()
   for (const key of otherRecords) await bucket.delete(key)
   expect((await restore(bucket)).orders).toBe(2)
 })
 
-test('a shop does not go on hold for another history’s later changes if all history records were deleted from the bucket', async () => {
+test('a restarted shop takes orders although a forked log in the bucket is longer than its own, even if the records that tell the two logs apart were deleted', async () => {
   const { cluster, bucket } = await startShop(1)
   const host = cluster.primary!
   const boot = takeSnapshot(host)
@@ -105,7 +105,7 @@ test('members refuse a clone of a member while the original is running, and admi
 })
 
 test.for([null, ['another']])(
-  'a takeover with a missing or wrong cluster secret (%s) warns that it can’t stop the old hosts',
+  'a forced takeover of a running shop with a missing or wrong cluster secret (%s) warns that it can’t stop the old hosts',
   async (keys) => {
     const { cluster, bucket } = await startShop(1)
     const origin = cluster.primary!.stores.shop.clusterId()!

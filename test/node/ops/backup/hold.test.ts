@@ -61,7 +61,7 @@ function startOnOtherMachine(host: Host): void {
 }
 
 describe('a host that boots from an old disk snapshot', () => {
-  test('goes on hold and advises souk recover in its status, but stays ready for shoppers', async () => {
+  test('goes on hold (takes no orders) and advises souk recover in its status, but still passes its readiness check', async () => {
     const { cluster } = await startShop(1)
     const host = cluster.primary!
     const boot = takeSnapshot(host)
@@ -111,7 +111,7 @@ describe('a host that boots from an old disk snapshot', () => {
     await expectHold(cluster)
   })
 
-  test('takes orders if the bucket’s later changes are not signed with its cluster secret, and reports them as a second history', async () => {
+  test('takes orders if the bucket’s newer changes are not signed with its cluster secret, and reports those changes as a forked log', async () => {
     const { cluster } = await startShop(1)
     const host = cluster.primary!
     const boot = takeSnapshot(host)
@@ -149,7 +149,7 @@ describe('a host that boots from an old disk snapshot', () => {
   })
 })
 
-test('three hosts that all boot from old disk snapshots stay on hold, even if one of them can’t reach the bucket', async () => {
+test('three hosts that all boot from old disk snapshots stay on hold (take no orders), even if one of them can’t reach the bucket', async () => {
   const { cluster, bucket } = await startShop(3)
   await cluster.runFor(3_000)
   const boots = cluster.hosts.map(takeSnapshot)
@@ -161,7 +161,7 @@ test('three hosts that all boot from old disk snapshots stay on hold, even if on
   expect(cluster.up.filter(isOnHold)).toHaveLength(3)
 })
 
-test('when all hosts boot from old disk snapshots, a non-voter also reports the hold', async () => {
+test('when all hosts boot from old disk snapshots, even a non-voter reports that the shop is on hold (takes no orders)', async () => {
   const { cluster } = await startShop(4)
   await cluster.runFor(3_000)
   const boots = cluster.hosts.map(takeSnapshot)
@@ -189,7 +189,7 @@ test('if one voter booted from an old disk and another is down, the status advis
   expect((await sell(cluster)).status).toBe('placed')
 })
 
-test('a lagging secondary that restarts alone reports a missing majority, not a hold', async () => {
+test('a lagging secondary that restarts alone reports a missing majority, and does not mistake its disk for an old snapshot', async () => {
   const { cluster } = await startShop(3)
   const secondary = cluster.hosts.find((host) => host !== cluster.primary)!
   secondary.kill()
@@ -236,7 +236,7 @@ test('a node that was moved to another machine does not make a peer with an olde
 })
 
 test.for(['the same', 'other'])(
-  'while the shop is on hold after a boot from disk snapshots on %s machines, the node with the newest disk still serves carts',
+  'if two of three hosts boot from old disk snapshots on %s machines, the shop takes no orders, but the third host still accepts cart changes',
   async (kind) => {
     const cluster = await stockedCluster(3)
     const newest = cluster.host('n1')
@@ -281,7 +281,7 @@ describe('after a jump of the clock, as when a VM resumes from a snapshot', () =
     expect(await cluster.until(() => shop.applied().index > index, 4_000)).toBe(false)
   })
 
-  test('a resumed process goes on hold even if its clock jumps only after it has seen the other history', async () => {
+  test('a resumed node goes on hold (takes no orders) even if it finds the newer changes in the bucket before its clock jumps', async () => {
     const { cluster } = await resumeFromMemory(async (original) => {
       await original.runFor(minuteMs)
       takeSnapshot(original.primary!)()
@@ -306,7 +306,7 @@ describe('after a jump of the clock, as when a VM resumes from a snapshot', () =
 })
 
 describe('a host without a bucket that starts on another machine', () => {
-  test('goes on hold, and takes orders again once it is back on its own machine', async () => {
+  test('goes on hold (takes no orders), and takes orders again once it is back on its own machine', async () => {
     const cluster = await stockedCluster(1)
     const host = cluster.primary!
     const { machineId } = host
@@ -320,7 +320,7 @@ describe('a host without a bucket that starts on another machine', () => {
     expect((await sell(cluster)).status).toBe('placed')
   })
 
-  test('stays on hold even if it starts once without a machine id', async () => {
+  test('keeps refusing orders even after a start on which the machine id can’t be read', async () => {
     const cluster = await stockedCluster(1)
     const host = cluster.primary!
     for (const machineId of ['clone', null, 'clone']) {
@@ -331,7 +331,7 @@ describe('a host without a bucket that starts on another machine', () => {
     }
   })
 
-  test('can’t be confirmed as only moved if it had crashed, because its disk may lack orders', async () => {
+  test('is refused the “moved” confirmation of souk recover if it had crashed on its old machine, because its disk may lack orders', async () => {
     const cluster = await stockedCluster(1)
     const host = cluster.primary!
     await cluster.run(host.stop())
@@ -343,7 +343,7 @@ describe('a host without a bucket that starts on another machine', () => {
     await expect(recover(cluster, { isMove: true })).rejects.toThrow('-moved is not the confirmation')
   })
 
-  test('takes orders as a copy after souk recover --copy, even on a third machine', async () => {
+  test('takes orders after souk recover --copy has turned it into a test copy, even if it then moves to a third machine', async () => {
     const cluster = await stockedCluster(1)
     const host = cluster.primary!
     host.kill()
@@ -358,7 +358,7 @@ describe('a host without a bucket that starts on another machine', () => {
   test.for([
     ['had no id', null, 'new'],
     ['has no id', 'old', null],
-  ] as const)('does not go on hold if the machine %s', async ([, before, after]) => {
+  ] as const)('keeps taking orders if the machine %s', async ([, before, after]) => {
     const cluster = await stockedCluster(1)
     const host = cluster.primary!
     host.stores.local.setHoldNote({ ...emptyHoldNote, machineId: before })
@@ -374,7 +374,7 @@ describe('souk recover', () => {
     ['the log', 24],
     ['a full backup, because retention has deleted the log', 1],
   ] as const)(
-    'adds the later images and erasures, and keeps the carts that were filled during the hold, when it catches up from %s',
+    'gives an outdated host the newer images and erasures of personal data, and keeps the host’s newer carts, when it catches up from %s',
     async ([, keep]) => {
       const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep })
       const host = cluster.primary!
@@ -422,7 +422,7 @@ describe('souk recover', () => {
     expect(await recover(cluster, { bucket, withoutBackup: true })).toContain('with 1 order:')
   })
 
-  test('adds the orders of its own history although another history has the newest full backup', async () => {
+  test('adds the missing orders of the host’s own log although the newest full backup in the bucket belongs to a forked log', async () => {
     const { cluster, bucket } = await startShop(1, { everyMs: 60_000 })
     const host = cluster.primary!
     const bootFirst = takeSnapshot(host)
@@ -443,7 +443,7 @@ describe('souk recover', () => {
     expect(await recover(cluster, { bucket, withoutBackup: true })).toContain('with 4 orders:')
   })
 
-  test('refuses the “moved” confirmation if the backup has later changes', async () => {
+  test('refuses the “moved” confirmation, which says that the shop only changed machines, if the backup has newer changes than the host', async () => {
     const { cluster, bucket } = await startShop(1)
     const host = cluster.primary!
     await cluster.run(host.stop())

@@ -169,7 +169,7 @@ describe('in a bucket with versioning', () => {
     expect(await measure(12_000)).toBeLessThanOrEqual(await measure(3_000))
   })
 
-  test('retention deletes an old segment that is left among deleted ones', async () => {
+  test('retention deletes an expired log segment even if thousands of already deleted segments follow it', async () => {
     const { server, bucket } = await connect({ hasVersioning: true })
     addLog(server, 1, 1)
     addLog(server, 2, 3_000, { isDeleted: true })
@@ -212,7 +212,7 @@ describe('in a bucket with versioning', () => {
     expect((await listBucket(bucket)).timelines[0]!.log).toEqual([])
   })
 
-  test('an attacker can’t hide deleted backup parts from verification by planting many keys after them', async () => {
+  test('verification still reads a deleted backup from its old versions if an attacker has planted many keys after it', async () => {
     const { server, bucket, flags } = await connect({ hasVersioning: true })
     const shop = await startShop(1)
     mirror(shop.bucket, server)
@@ -236,7 +236,7 @@ describe('in a bucket with versioning', () => {
     expect(await restore(bucket, { toMs })).toMatchObject({ orders: 1 })
   })
 
-  test('a restore chooses a cluster’s successor, even if an attacker has deleted all of the successor’s objects', async () => {
+  test('a restore chooses the cluster that has replaced an older one, even if an attacker has deleted all of the newer cluster’s objects', async () => {
     const { server, bucket } = await connect({ hasVersioning: true })
     const shop = await startShop(1)
     mirror(shop.bucket, server)
@@ -292,7 +292,7 @@ describe('the node that writes backups', () => {
   })
 })
 
-describe('a second history whose only object of its own is one log segment', () => {
+describe('when a host boots from an old snapshot and its lost order exists only in one log segment in the bucket', () => {
   /** Boots a snapshot while the bucket lacks the last order, and then adds the segment of that order. */
   async function fork() {
     const { cluster, bucket } = await startShop(1, { everyMs, keep: 1 })
@@ -315,7 +315,7 @@ describe('a second history whose only object of its own is one log segment', () 
     return { cluster, bucket, findName }
   }
 
-  test('can be restored with --cluster long after the fork', async () => {
+  test('a restore with --cluster gets the lost order, even after the shop has written many newer segments', async () => {
     const { cluster, bucket, findName } = await fork()
     const [timeline] = (await listBucket(bucket)).timelines
     const writer = { ...timeline!, writtenBy: cluster.primary!.stores.shop.generations() }
@@ -325,7 +325,7 @@ describe('a second history whose only object of its own is one log segment', () 
     expect(await restore(bucket, { cluster: await findName() })).toMatchObject({ orders: 1 })
   })
 
-  test('is ignored by a restore once it has been discarded, although the bucket keeps its old versions', async () => {
+  test('a restore ignores the lost order’s log after souk backup discard, although the bucket keeps the old versions of its objects', async () => {
     const { server, bucket, flags } = await connect({ hasVersioning: true })
     const shop = await fork()
     await sellSlowly(shop.cluster, 2)
@@ -338,7 +338,7 @@ describe('a second history whose only object of its own is one log segment', () 
     expect(notes).not.toContain('which stay in the bucket')
   })
 
-  test('stays in the status and stays restorable while retention deletes later backups', async () => {
+  test('the status keeps reporting the lost order’s log, and that log stays restorable, while retention deletes newer backups', async () => {
     const { cluster, bucket, findName } = await fork()
     await sellSlowly(cluster, 4)
     const name = await findName()

@@ -7,7 +7,7 @@ import { seed } from '#test/harness/settings.ts'
 import { rescues } from '#test/sim/faults/rescues.ts'
 
 test.each(Object.entries(rescues))(
-  'the simulated disaster scenario ends without a violation: %s',
+  'no guarantee is violated in this simulated disaster and recovery: %s',
   async (_name, rescue) => {
     expect(await rescue(seed)).toEqual([])
   },

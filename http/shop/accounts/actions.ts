@@ -45,9 +45,10 @@ export async function register(request: AppRequest, account: z.output<typeof acc
   const { shop, context } = request
   await requireUncommon(account.password, [shop.branding.brand.name, account.email])
   shop.attempts.count('registrationsPerHour', shop.clientIps.of(context))
-  // The deduplication id includes the password, so that someone who guesses the idempotency key can't replay
-  // the registration to get a session.
-  // It is signed, because the id is stored, and a plain hash would be a fast way to guess the password.
+  // Derive the deduplication id from the idempotency key, the email and the password. Without the password,
+  // someone who guessed the key could replay the registration and get a session. These values are signed
+  // instead of only hashed: the id is stored, and an attacker could quickly test password guesses against a
+  // plain hash.
   const typed = JSON.stringify([key, account.email.toLowerCase(), account.password])
   const content = shop.signer.sign('registration', typed).toSorted().slice(0, 1)
   const id = key === undefined ? undefined : computeCommandId('account', content)
@@ -97,7 +98,10 @@ export async function logIn(request: AppRequest, credentials: z.output<typeof lo
   )
 }
 
-/** Revokes all of the user's sessions. A guest has only the current session. */
+/**
+ * Revokes all of the user's sessions. For a guest, that is just the current session, because a guest can't
+ * log in elsewhere.
+ */
 export async function logOutEverywhere(shop: AppContext, claims: SessionClaims): Promise<void> {
   const { users } = shop.node
   if (isGuest(claims.user)) await users.revoke(claims.id, claims.expiresAtMs)

@@ -80,7 +80,8 @@ function startSession({ shop, context }: AppRequest, authenticated: Authenticate
 
 /**
  * Responds with the new session `fresh`, after a change of password or email has revoked all other sessions.
- * If building the response fails, the error says that `change` has happened nonetheless.
+ * `change` describes that change, such as "the password was changed". If loading the user fails, the error
+ * includes this text, so that the client knows that the change took effect.
  */
 async function renewSession(request: ShopperRequest, fresh: Shopper, change: string): Promise<JsonResult> {
   const { shop, context, session } = request

@@ -59,8 +59,8 @@ export type AddressFormOptions = {
   /** Rendered after the country, such as a button that shows its fields without JavaScript. */
   readonly afterCountry?: Html | ''
   /**
-   * Whether it is a form's second address. The names of its fields then start with `billing.`, and it has no
-   * phone.
+   * Whether this is the billing address, which shares a form with the shipping address. Its field names then
+   * start with `billing.`, and it has no phone field.
    */
   readonly isBilling?: boolean
 }

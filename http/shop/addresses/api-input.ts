@@ -24,8 +24,8 @@ export type ReadOptions = {
   /** A prefix for the field path of each error, such as `contact.`. */
   readonly prefix?: string
   /**
-   * Whether the address is only used for a price quote. It may then omit fields that are needed only to
-   * determine tax and shipping.
+   * Whether the address is only used for a price quote. If so, the extra fields that determine tax and
+   * shipping are optional. The fields that the country itself requires are checked as usual.
    */
   readonly isForQuote?: boolean
   /**
@@ -115,9 +115,11 @@ function describeInvalid(name: string, country: string): Message {
 }
 
 /**
- * Returns an address or a contact as it is stored, and an error for each field that breaks its country's
- * rules. Without a country there are no rules. An address in free text, or with neither street nor city,
- * needs only the fields that decide its tax and shipping.
+ * Validates and normalizes an address or a contact. Returns it in its stored form, with an error for each
+ * field that breaks its country's rules. An address without a country is always accepted.
+ *
+ * A partial address (see `isPartial`) may omit fields that its country requires, but not the fields that
+ * determine its tax or shipping.
  */
 export function readAddress<Given extends Contact>(
   shop: AppContext,

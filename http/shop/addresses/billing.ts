@@ -24,8 +24,8 @@ export type Billing = Pick<Contact, 'company' | 'vatId' | 'billingAddress'>
 const companyLengthMax = 100
 
 /**
- * Returns the valid billing fields of a form, and the errors of the others. `country` is that of the form's
- * first address.
+ * Validates a form's company, VAT ID and billing address, and returns their values and errors. `country` is
+ * the shipping address's country. It supplies a missing VAT ID prefix if there is no billing address.
  */
 export function validateBilling(
   i18n: I18n,

@@ -30,8 +30,8 @@ function getCountries(i18n: I18n): LocalCountries {
 }
 
 /**
- * Returns the country that an empty form shows: the shop's own or its locale's, or else the first one that is
- * `offered`.
+ * Returns the country that an empty form preselects: the shop's country or, if that isn't set, the country of
+ * the shop's locale. If that country is not in `offered`, returns the offered country whose name sorts first.
  */
 export function defaultCountry(i18n: I18n, offered?: readonly string[]): string {
   const { likely, options } = getCountries(i18n)

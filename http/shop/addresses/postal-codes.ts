@@ -6,7 +6,10 @@ import { getAddressRules, type PostalCodeRules } from './rules.ts'
 /** Countries whose postal codes have five digits, of which the first may be a zero. */
 export const fiveDigitCountries = new Set(['US', 'DE', 'ES', 'FI', 'FR', 'IT', 'MX'])
 
-/** Longer than any postal code with its prefix. */
+/**
+ * The length above which a text is rejected without being parsed. No postal code is this long, even with a
+ * country prefix.
+ */
 const lengthMax = 20
 const patterns = new WeakMap<PostalCodeRules, RegExp>()
 
@@ -30,9 +33,11 @@ function* spell(characters: string, examples: readonly string[]): Generator<stri
 }
 
 /**
- * Returns the candidate postal codes for a typed `text`, all without separators: the text itself, the text
- * without a country prefix such as `CH-`, and the text preceded by the two letters with which all of the
- * country's codes begin, if there are any.
+ * Returns the candidate postal codes for a typed `text`, all without separators:
+ * - the text itself;
+ * - the text without a country prefix such as `CH-`;
+ * - the text with a prefix added, in countries where every code begins with the same two letters, such as
+ *   `AD` in Andorra.
  */
 function listReadings(country: string, text: string, { pattern, prefix }: PostalCodeRules): string[] {
   const characters = compact(text)

@@ -1,4 +1,4 @@
-/** The states, provinces and other regions of each country. */
+/** Looks up the states, provinces and other regions of a country by code or name. */
 
 import { normalizeUnicode } from '#util/unicode.ts'
 import { getAddressRules, type Region } from './rules.ts'

@@ -29,15 +29,15 @@ type RegionType =
 /** A state, province or the like. */
 export type Region = {
   /**
-   * What addresses and tax rates store: the ISO 3166-2 code without the country, such as `NY`, or else a
-   * name.
+   * The value that addresses and tax rates store for the region: its ISO 3166-2 code without the country,
+   * such as `NY`, or its name if it has no such code.
    */
   readonly code: string
   /** The name in Latin letters. */
   readonly name: string
   /** The name in the country's own script. */
   readonly localName: string
-  /** Every name by which it is found, in all of the country's languages. */
+  /** All names that `findRegion` accepts for the region, in all of the country's languages. */
   readonly names: readonly string[]
   /**
    * The source of a regular expression that matches the start of the region's usual postal codes, or null if
@@ -138,7 +138,9 @@ const otherRegionNames: { readonly [isoCode: string]: readonly string[] } = {
   'UA-32': ['Kyiv oblast'],
   'US-DC': ['Washington DC'],
 }
-/** Regions that are newer than the data, by their codes. */
+/**
+ * Regions that were created after Google's address data was compiled. Maps country to region code to name.
+ */
 const newerRegions: { readonly [country: string]: { readonly [code: string]: string } } = {
   IT: { CI: 'Sulcis Iglesiente', OG: 'Ogliastra', OT: 'Gallura Nord-Est Sardegna', VS: 'Medio Campidano' },
 }

@@ -15,7 +15,10 @@ export function hasVatIdForm(text: string): boolean {
   return isCountry(prefix) || prefix === 'EL' || prefix === 'XI'
 }
 
-/** The seller's VAT ID as it is typed. */
+/**
+ * The schema of the seller's VAT ID. It removes spaces, dots and hyphens, converts to uppercase, and requires
+ * a country prefix.
+ */
 export const sellerVatIdField = z
   .string()
   .overwrite((text) => text.replaceAll(/[\s.-]/g, '').toUpperCase())
@@ -25,8 +28,8 @@ export const sellerVatIdField = z
 export const sellerResponse = z.object(sellerSchema.shape)
 
 /**
- * Returns the seller's VAT ID and national tax number. Either may be empty. Without a `vatId`, `taxId` may
- * hold one.
+ * Returns the seller's VAT ID and national tax number. Either may be empty. If `vatId` is not set and `taxId`
+ * looks like a VAT ID, then `taxId` is returned as the VAT ID.
  */
 export function getTaxIds({ vatId, taxId }: Seller): { vatId: string; taxId: string } {
   if (vatId !== undefined) return { vatId, taxId }

@@ -36,7 +36,7 @@ function* checkRegion(prefix: string, { country, region }: Place): Generator<Fie
   yield { path: `${prefix}region`, message }
 }
 
-/** A British area, district or whole postcode. */
+/** Matches a British postcode area (`SW`), district (`SW1A`) or whole postcode (`SW1A1AA`). */
 const postcodePattern = /^[A-Z]{1,2}(?:\d[A-Z\d]?(?:\d[A-Z]{2})?)?$/
 
 /**
@@ -81,8 +81,8 @@ function restoreZeros({ country, region }: Place, code: string): string | null {
 
 /**
  * Returns whether a four-digit code is ambiguous in a country with five-digit postal codes: `2134` could be
- * `02134` without its leading zero, or the prefix of `21340` to `21349`. It is ambiguous only if the place
- * has no region with known prefixes.
+ * `02134` without its leading zero, or the prefix of `21340` to `21349`. Returns false if the place has a
+ * region whose postal prefixes are known, because `restoreZeros` can then tell which is meant.
  */
 export function mayLackZero({ country, region }: Place, code: string): boolean {
   if (country === null || !fiveDigitCountries.has(country) || !/^[1-9]\d{3}$/.test(code)) return false

@@ -15,7 +15,10 @@ export type AddressProblems = { [name in PlaceField | 'country']?: 'missing' | '
 
 /** The longest telephone number that an address stores. */
 export const phoneLengthMax = 40
-/** The shortest numbers, such as those of Niue, have four digits. */
+/**
+ * The fewest digits that a telephone number may have. The shortest real numbers, such as those of Niue, have
+ * four.
+ */
 const phoneDigitsMin = 4
 
 /**

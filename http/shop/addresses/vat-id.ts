@@ -4,8 +4,8 @@ import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
 import { isCountry } from '#util/countries.ts'
 
 /**
- * Returns a VAT ID in capitals and with its prefix, which is that of `country` if it has none. Null if the
- * text can't be one.
+ * Normalizes a VAT ID: converts it to uppercase, removes separators, and prepends `country` if it has no
+ * country prefix. Returns null if the result doesn't have the form of a VAT ID.
  */
 export function normalizeVatId(typed: string, country = ''): string | null {
   const text = toPlainText(typed)

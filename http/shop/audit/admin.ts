@@ -28,7 +28,7 @@ import { actorKinds, fieldHtml, label, nameValue, nouns, subjects, verbs } from 
 const path = '/admin/audit-log'
 const unfoldedLengthMax = 3_000
 
-/** Matches the fields that hold an amount. */
+/** Matches the names of the audited fields whose values are amounts of money. */
 const amountField =
   /(^|\.)(total|paid|refunded|credited|amount|freeFrom|subtotalMin|subtotalBelow|priceMax|(unitP|p)rice)$/
 

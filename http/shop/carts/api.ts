@@ -25,7 +25,10 @@ const addItemBody = requestObject('AddItem', {
 
 const setItemBody = requestObject('SetItem', { quantity: z.int().min(0).max(quantityMax) })
 
-/** Returns the item in the path, which is its id, or its variant's id or SKU. */
+/**
+ * Returns the selector for the cart item in the URL path. The path parameter may be the item's id, its
+ * variant's id, or its SKU.
+ */
 function pathSelector(context: Context): { item: string } {
   return { item: parseSku(context.req.param('variant')) }
 }

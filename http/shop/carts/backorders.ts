@@ -19,7 +19,7 @@ export function findBackorder({ node }: AppContext, item: CartItemView): 'all' |
 
 /**
  * Removes the delivery time estimates from a cart's quote if any item is on backorder, because the shop could
- * not meet them.
+ * not deliver within those times.
  */
 export function omitDelayedDelivery(shop: AppContext, cart: CartView, quoted: CartQuote): CartQuote {
   if (cart.items.every((item) => findBackorder(shop, item) === null)) return quoted

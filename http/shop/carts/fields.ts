@@ -28,7 +28,7 @@ export type DeclaredField = {
   /** Whether the shopper can type arbitrary text into the field, as opposed to choosing a value. */
   readonly isFreeText: boolean
   readonly label: (i18n: I18n) => string
-  /** Returns a stored value as people read it. */
+  /** Formats a stored value for display. */
   readonly format: (i18n: I18n, value: string) => string
   /** Returns why a value is invalid, or null. */
   readonly check: (i18n: I18n, value: string) => string | null
@@ -98,7 +98,10 @@ export function listCheckoutFields(shop: AppContext, cart: CartView): DeclaredFi
     .flatMap(({ fields }) => fields)
 }
 
-/** Returns a key and its value as people read them. An undeclared key is its own label. */
+/**
+ * Returns the label and the formatted value to display for a metadata entry. If no custom field is declared
+ * for `key`, returns the key and the value unchanged.
+ */
 export function describeField(shop: FieldContext, place: Place, key: string, value: string) {
   const field = listFields(shop, place).find((one) => one.key === key)
   return { label: field?.label(shop.i18n) ?? key, value: field?.format(shop.i18n, value) ?? value }

@@ -26,8 +26,9 @@ export const newMetadataField = metadataPatchSchema
   .optional()
 
 /**
- * Returns a form's unvalidated metadata: its fields `metadata[KEY]`, or the JSON in `metadata`, which keeps
- * line breaks exact.
+ * Returns a form's metadata, without validating it. The form sends either one field `metadata[KEY]` per
+ * entry, or a single field `metadata` with JSON. Only JSON preserves line breaks exactly, because browsers
+ * convert them in form fields.
  */
 export function readMetadataFields(fields: FormValues): unknown {
   const json = fields['metadata']
@@ -62,8 +63,8 @@ export function chargeMetadata(
 export type TitledLine = { readonly title: string; readonly metadata?: Metadata | undefined }
 
 /**
- * Returns a line's metadata as `key: value`. As in Shopify, shoppers don't see the keys that start with an
- * underscore.
+ * Formats each metadata entry of a line as `label: value`. As in Shopify, shoppers don't see the entries
+ * whose keys start with an underscore.
  */
 export function listMetadata(
   shop: FieldContext,

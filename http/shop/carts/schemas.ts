@@ -51,7 +51,10 @@ export const priceChangesResponse = z.array(
   z.object({ ...variantFields, old: moneyResponse.nullable(), new: moneyResponse.nullable() }),
 )
 
-/** The fields of the problems about carts. */
+/**
+ * The extra fields that error responses about carts may have. Each description starts with the error codes
+ * that have the field.
+ */
 export const cartProblemFields = {
   changes: priceChangesResponse.optional().describe('price-changed, not-for-sale'),
   variants: z

@@ -9,7 +9,7 @@ import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
  */
 export const cartNotices = defineVisitorSlot<CartView>()
 
-/** A slot in the notice that appears after "Add to cart". */
+/** A slot in the confirmation message that appears after "Add to cart". */
 export const additionNotices = defineVisitorSlot<{
   readonly cart: CartView
   readonly item: CartItemView | undefined

@@ -40,7 +40,7 @@ const refusalMessages = {
 }
 type Refusal = keyof typeof refusalMessages
 
-/** The problems with which an order is refused. */
+/** The error codes with which an order can be refused. */
 export const refusalProblems = Object.keys(refusalMessages) as Refusal[]
 
 /** Returns the error that explains why the order was refused. */
@@ -101,8 +101,8 @@ export async function placeOrder(
       throw new SoukError(error.code, refusalMessages['out-of-stock'], { shortages: readShortages(error) })
     })
   const { status, number } = result.order
-  // An order that was canceled before it got a number was never placed, so report it as refused. A canceled
-  // order with a number was placed successfully first, and is returned as it is.
+  // Report an order as refused if it was canceled before it got a number, because it was never placed. A
+  // canceled order that has a number was placed successfully and canceled later, so it is returned normally.
   const isRefused = status === 'refused' || (status === 'cancelled' && number === null)
   if (isRefused) throw await toRefusalError(attempt, body, result)
   return result.order

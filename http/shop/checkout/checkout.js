@@ -48,7 +48,7 @@ function saveDraft(values) {
 }
 
 /**
- * Sets a control's value, unless it is a list without that option.
+ * Sets a control's value. Does nothing if the control is a dropdown list that has no option with that value.
  * @param {HTMLInputElement & { options?: HTMLOptionsCollection }} control
  * @param {string | boolean} value
  */
@@ -251,15 +251,19 @@ function holdUpdates() {
   })
 }
 
-/** Returns the values that the server rendered, whatever the browser or the shopper has entered since. */
+/**
+ * Returns the form's values as the server rendered them, ignoring anything that the browser or the shopper
+ * has entered since.
+ */
 function readRendered() {
   const page = new DOMParser().parseFromString(form.outerHTML, 'text/html')
   return readValues(/** @type {HTMLFormElement} */ (page.querySelector('form')))
 }
 
 /**
- * Restores the draft, except where the shopper has typed while the script was loading, and updates the page
- * for it.
+ * Fills the form with the input saved in sessionStorage (the draft). Skips any field that the shopper has
+ * changed while the script was loading. Then asks the server to render the form again if the restored values
+ * affect it.
  */
 function restoreDraft() {
   const rendered = readRendered()

@@ -30,9 +30,11 @@ export function isCheckoutExtended(shop: AppContext): boolean {
 }
 
 /**
- * Validates an order's custom fields, and calls the extensions' quote hooks. Returns the fields to add to the
- * order request: the hooks' `offer`, and `checkedLines`, a hash that restricts the request to the cart lines
- * that were checked here.
+ * Validates an order's custom fields, and calls the extensions' quote hooks. Returns two fields to add to the
+ * order request:
+ * - `offer`: what the hooks returned, such as shipping rates.
+ * - `checkedLines`: a hash of the cart lines that were checked here. The order can't be placed with any other
+ *   lines.
  *
  * If an order already exists for the idempotency key, the request is a retry, and passes even if a check
  * fails now.

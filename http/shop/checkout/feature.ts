@@ -15,7 +15,10 @@ import { checkoutPages } from './pages.ts'
 import { quoteRoutes } from './quote-api.ts'
 import { checkoutScript } from './view.ts'
 
-/** From a cart to an order: its quote, the choice of a payment method, and the checkout's form. */
+/**
+ * The checkout feature, which turns a cart into an order: the price quote, the choice of a payment method,
+ * and the checkout form.
+ */
 export const checkoutFeature = defineFeature({
   needs: [
     accountsFeature,

@@ -1,6 +1,6 @@
 /**
- * Limits new orders. A retry is never limited, so that a client always learns the outcome of its idempotency
- * key.
+ * Rate-limits new orders. A retry is never limited, so that a client can always find out whether its first
+ * request placed the order.
  */
 
 import { defineService } from '#http/core/context.ts'
@@ -16,8 +16,9 @@ import { LruMap } from '#util/lru.ts'
 import { sumMetadataSizeBytes } from '#util/metadata.ts'
 
 /**
- * How many ids of charged orders are remembered, so that retries are not charged again. If a rate-limited
- * client retries an order whose id was evicted, the order is looked up instead.
+ * How many order ids the limiter remembers, so that it doesn't charge their retries again. If an id has been
+ * evicted, a retry is charged like a new order. If that would exceed a rate limit, the limiter looks the
+ * order up instead, and admits the retry if the order exists.
  */
 const rememberedOrdersMax = 10_000
 /** Every ten order lines are charged as one more order, because they take as much storage. */
@@ -49,9 +50,11 @@ class OrderLimiter {
   }
 
   /**
-   * Calls `place` if the shopper may order, and charges for its outcome.
+   * Calls `place` if the shopper is within the rate limits, or if the request is a retry. Then charges the
+   * shopper's rate limits according to the outcome: a large order, a refused order and a wrong discount code
+   * each cost extra.
    *
-   * @throws `too-many-requests` for a new idempotency key beyond the budgets, and the errors of `place`.
+   * @throws `too-many-requests` for a new idempotency key beyond the rate limits, and the errors of `place`.
    */
   async limit(
     shopper: Shopper,
@@ -121,11 +124,11 @@ class OrderLimiter {
     const found = await this.#orders.get(id, shopper.user).catch(ignoreNotFound)
     if (found !== null) return { isOutcomeCharged: true }
     for (const budget of budgets) this.#limiter.require(budget, shopper)
-    // No limit threw above, so the shopper's rate limits refilled during the order lookup. Charge a new
-    // order.
+    // None of the `require` calls threw, so the shopper's rate limits have refilled during the order lookup.
+    // Admit the request, and charge it as a new order.
     return this.#admit(shopper, id, budgets) ?? { isOutcomeCharged: false }
   }
 }
 
-/** Returns the node's limiter of orders. */
+/** Returns this node's rate limiter for orders. */
 export const getOrderLimiter = defineService(({ limiter, node }) => new OrderLimiter(limiter, node.orders))

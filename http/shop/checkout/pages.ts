@@ -1,6 +1,6 @@
 /**
- * The routes of the checkout. Its one form updates the total, applies a code, adjusts the cart or places the
- * order.
+ * The routes of the checkout page. The page has a single form, which can update the total, apply a discount
+ * code, adjust the cart or place the order.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -61,7 +61,10 @@ const controlFields = z.object({
 })
 const quantitiesSchema = z.array(z.tuple([variantIdSchema, z.int().min(0)])).max(orderLinesMax)
 
-/** Errors that are final for an idempotency key, so the next attempt needs a new key. */
+/**
+ * The messages for errors that definitely mean that this submission placed no new order. After such an error,
+ * the form is shown with a new idempotency key, because the old key would return the same result.
+ */
 const finalErrors: ErrorMessages = {
   'price-changed': 'checkout.priceChanged',
   'cart-changed': 'checkout.cartChanged',
@@ -92,9 +95,9 @@ async function pricedView(checkout: Checkout, feedback?: Feedback): Promise<View
 }
 
 /**
- * Prices the checkout form after its order was refused. If the reason is that the discount code was already
- * used with this email address, the form is priced without the code, and shows that error. A quote can't
- * detect that case; only placing the order does.
+ * Prices the checkout form after its order was refused. If the discount code was refused because this email
+ * address has already used it, the form is priced without the code, and shows that error. This needs special
+ * handling, because a price quote doesn't detect such reuse; only placing the order does.
  */
 async function priceAfterRefusal(checkout: Checkout, error: SoukError): Promise<PricedCheckout> {
   if (error.data['reason'] !== 'already-used') return await priceCheckout(checkout)
@@ -111,9 +114,9 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
   const checkout = { ...before, cart: await shop.node.carts.view(user), key: isFinal ? randomUUID() : key }
   const priced = await priceAfterRefusal(checkout, error)
   const limit = unpaidLimitSchema.safeParse(error.data).data
-  // On `key-reused`, look up the earlier order with this idempotency key. It may have been refused, and the
-  // shopper may have changed the form since. Then nothing was ordered, so ask for a review instead of saying
-  // "already ordered".
+  // The error `key-reused` means that this form was submitted before with other values, so look up the order
+  // of that earlier submission. If that order was refused, nothing has been ordered. The message then asks
+  // the shopper to review the form, instead of saying "already ordered".
   const earlier = error.code === 'key-reused' ? await bestEffort(findOrderByKey({ shop, user, key })) : null
   const order = earlier?.id ?? error.data['order']
   const href = typeof order === 'string' ? `/orders/${order}` : '/orders'
@@ -134,9 +137,9 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
 }
 
 /**
- * Predicts from a quote whether the order would be refused because of its discount code, its shipping or a
- * changed total. If so, returns the form with that error, which saves a Raft log entry. Returns null if the
- * order should be submitted.
+ * Uses a price quote to predict whether the order would be refused because of its discount code, its shipping
+ * or a changed total. If so, returns the form with that error, so that a doomed order isn't written to the
+ * Raft log. Returns null if the order should be submitted.
  */
 async function findObjection(checkout: Checkout, hash: string): Promise<View | null> {
   const { shop, cart, key } = checkout
@@ -235,8 +238,9 @@ async function update(checkout: Checkout): Promise<View | Response> {
   }
   const priced = await priceCheckout(checkout)
   const { codeError } = priced
-  // The shopper pressed the order button or Enter, but nothing was ordered, such as when a typed discount
-  // code had yet to be applied. Show a message that asks the shopper to review the form.
+  // Detect whether the shopper tried to order, by pressing the order button or Enter. This function is called
+  // instead of ordering if, for example, a typed discount code has yet to be applied. The page then asks the
+  // shopper to review the form.
   const isHeldUp = typed['step'] === undefined || typed['step'] === 'enter'
   const message = shop.i18n.t(codeError === null ? 'checkout.review' : 'checkout.discountInvalid')
   const savedCode = readSavedCode(checkout)
@@ -247,7 +251,11 @@ async function update(checkout: Checkout): Promise<View | Response> {
   return codeError.cause === undefined ? { ...view, status: 422 } : withProblemStatus(view, codeError.cause)
 }
 
-/** Lowers the cart's quantities to those in `json`. It never raises one, so it needs no idempotency key. */
+/**
+ * Reduces the cart's quantities to the available stock. `json` has pairs of a variant id and the quantity
+ * that is left. No quantity is ever raised, so repeating the request is harmless and it needs no idempotency
+ * key.
+ */
 async function adjustCart(before: Checkout, json: string): Promise<View | Response> {
   const { shop, context } = before
   const { user, items } = before.cart
@@ -300,8 +308,8 @@ async function show({ shop, context, shopper }: Visit): Promise<View | Response>
   const countries = listOfferedCountries({ shop, cart })
   const isOffered = ({ country }: Contact): boolean =>
     country === undefined || (countries?.includes(country) ?? true)
-  // Prefill the address fields only if no address is saved. Otherwise the fields are for entering a new
-  // address.
+  // If the shopper has no saved address, prefill the address fields from the account and the last order. If
+  // there are saved addresses, leave the fields empty, because they are then for entering a new address.
   const last = saved.length === 0 ? { ...profile, ...(await lastContact(shop, cart.user, cart)) } : {}
   const contact: Contact = isOffered(last) ? last : { name: last.name, email: last.email }
   const typed = {
@@ -317,7 +325,7 @@ async function show({ shop, context, shopper }: Visit): Promise<View | Response>
   return { ...checkoutView(priced), profile, cookies }
 }
 
-/** The checkout form, and the route that takes it. */
+/** The routes that show the checkout form and handle its submission. */
 export const checkoutPages = [
   visitors.get('/checkout', { cost: costs.remote }, show),
   visitors.post('/checkout', { cost: costs.order }, submit),

@@ -14,8 +14,8 @@ import { type FieldError, invalidField } from '#util/field-errors.ts'
 import { quoteCart } from './quote.ts'
 
 /**
- * Returns the facts about a cart that determine its payment methods: the total, whether it needs shipping,
- * and the country. For a pickup, that is the shop's own country.
+ * Returns the properties of a purchase that determine its payment methods: the total, whether it needs
+ * shipping, and the destination country. For a pickup, the country is the shop's own.
  */
 export function toPurchase(
   { node }: AppContext,
@@ -45,8 +45,9 @@ async function findTotal({ shop, context }: AppRequest, cart: CartView, body: Or
 }
 
 /**
- * Returns the facts that determine an order's payment methods: total, need for shipping, and country. To save
- * reading the cart, returns an empty object if the requested method doesn't depend on them.
+ * Returns the properties of an order that determine its payment methods: total, need for shipping, and
+ * country. Returns an empty object if the requested payment method doesn't depend on them, which avoids
+ * reading the cart.
  */
 async function readPurchase(
   attempt: Attempt & AppRequest,

@@ -50,7 +50,7 @@ const countriesResponse = responseObject('ShippingCountries', {
   shopCountry: z.string().nullable().describe('The destination of the cart’s estimate'),
 })
 
-/** The endpoints that a storefront needs between the cart and the order. */
+/** The endpoints that price a cart for checkout, and that list the countries that the shop ships to. */
 export const quoteRoutes = [
   shopper.post('/api/cart/quote', {
     summary: 'Price the cart for a destination, shipping method and discount code. Changes nothing',

@@ -11,7 +11,7 @@ import { serializeShippingOption, type CartQuote } from '#http/shop/quotes/seria
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { listShippingCountries } from '#node/shop/quotes/checkout-settings.ts'
 
-/** The choices for which a cart is priced. */
+/** The request body of a price quote: the destination, shipping method, discount code and metadata. */
 export const quoteBody = requestObject('QuoteRequest', {
   contact: orderBody.shape.contact.describe(
     'As in the order, or just its `country`, `region` and `postalCode`',

@@ -32,7 +32,7 @@ import { quoteCart } from './quote.ts'
  */
 export const newAddress = '+'
 
-/** A shopper's checkout. */
+/** The state of one request to the checkout page: the shopper's cart, saved addresses and form values. */
 export type Checkout = AppRequest & {
   readonly cart: CartView
   readonly saved: readonly SavedAddress[]
@@ -74,7 +74,10 @@ export function listOfferedCountries({ shop, cart }: Pick<Checkout, 'shop' | 'ca
   return shop.node.quotes.listCountries(cart) ?? undefined
 }
 
-/** Returns the options of the checkout's address. */
+/**
+ * Returns the options for the checkout's address form: the countries to offer, and the extra fields that tax
+ * or shipping require.
+ */
 export function toAddressOptions(checkout: Checkout): AddressFormOptions {
   return {
     countries: listOfferedCountries(checkout),

@@ -36,7 +36,8 @@ function shippingRefusalText({ shop, quoted, destination, typed }: PricedCheckou
   if (refusal === null) return ''
   if (refusal.reason === 'declined') return refusal.message ?? ''
   // Don't report an error if the selected shipping method disappeared because an extension's rates replaced
-  // the merchant's own. The merchant's rate was only a placeholder until the shopper had entered an address.
+  // the merchant's rates. The form preselects one of the merchant's rates only as a placeholder, until the
+  // shopper enters an address for which the extension can quote.
   const isReplaced =
     quoted.offer?.replacesRates === true &&
     typed['step'] === 'update' &&
@@ -71,8 +72,8 @@ export function shippingFields(checkout: PricedCheckout): Html {
 }
 
 /**
- * Returns whether one provider is the shop's only payment method, so that the checkout has nothing to ask or
- * explain.
+ * Returns whether the shop's only payment method is online payment through a single provider. The checkout
+ * then shows no choice of a payment method.
  */
 function isOnlineOnly({ shop }: Checkout): boolean {
   return shop.node.payments.listMethods().join() === 'online' && shop.node.gateways.listOffered().length === 1
@@ -92,7 +93,10 @@ export function paymentRefusalText({ shop, cart, purchase }: PricedCheckout): st
   return i18n.t(`pay.none.${reason}`, { total: i18n.money(purchase.total ?? 0, cart.currency) })
 }
 
-/** Renders what follows the order button if the form has no choice of a payment method. */
+/**
+ * Renders the remark below the order button: why no payment method is available or, if the shop only takes
+ * online payment through one provider, that payment is the next step. Otherwise the element is empty.
+ */
 export function paymentRemark(checkout: PricedCheckout): Html {
   const refusal = paymentRefusalText(checkout)
   const isNext = isOnlineOnly(checkout) && checkout.quoted.quote.total > 0
@@ -204,7 +208,10 @@ export function summaryLines({ shop, cart, quoted: { quote } }: PricedCheckout):
   </ul>`
 }
 
-/** Returns whether a tax rate depends on a part of the address that the form lacks. */
+/**
+ * Returns whether the tax is not final yet, because it depends on a part of the address (region, postal code
+ * or city) that the shopper hasn't entered.
+ */
 function isTaxOpen({ shop, destination }: PricedCheckout): boolean {
   const lacking = (['region', 'postalCode', 'city'] as const).filter(
     (name) => destination[name] === undefined,
@@ -213,8 +220,8 @@ function isTaxOpen({ shop, destination }: PricedCheckout): boolean {
 }
 
 /**
- * Renders the totals together with the hidden `hash`, by which the order agrees to those totals. They share
- * one element, so that the script can never update one without the other.
+ * Renders the totals together with the hidden field `hash`. The order sends that hash to prove which total
+ * the shopper saw. Both are in one element, so that the script can never update one without the other.
  */
 export function summaryTotals(checkout: PricedCheckout): Html {
   const { shop, cart } = checkout

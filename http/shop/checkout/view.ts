@@ -48,8 +48,9 @@ export type Feedback = {
   /** Whether the order was refused because of the limits on unpaid orders. */
   readonly isLimited?: boolean
   /**
-   * The cart hash of a submission whose outcome is still open. A retry must send the same hash, or it would
-   * be refused as a different request with the same idempotency key (`key-reused`).
+   * The cart hash that the shopper submitted, if that submission failed in a way that may have placed the
+   * order. A retry must send the same hash. With another hash, it would be refused as a different request
+   * with the same idempotency key (`key-reused`).
    */
   readonly attemptedHash?: string
 }
@@ -160,9 +161,10 @@ function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]
 }
 
 /**
- * Returns the order button's label. In the EEA, the label must state the obligation to pay (Directive
- * 2011/83/EU, article 8(2)). If the merchant has customized only the general label, it is used in the EEA
- * too, because it may be the only one in the shop's language.
+ * Returns the order button's label. In the European Economic Area (EEA), the label must state the obligation
+ * to pay (Directive 2011/83/EU, article 8(2)), so the text `checkout.orderEea` is used. The exception is a
+ * merchant who has customized `checkout.order` but not `checkout.orderEea`: the custom text is used, because
+ * it may be the only label in the shop's language.
  */
 function orderButtonLabel({ i18n, node, branding }: AppContext): string {
   const { texts } = branding.brand
@@ -211,9 +213,9 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
     attemptedHash: hash = checkout.quoted.hash,
   } = feedback
   const filled: FormState = { typed, errors, optional: i18n.t('address.optional') }
-  // The form is a repeat if an earlier submission has an unknown outcome, and the quote has changed since,
-  // perhaps because that order emptied the cart or used up the discount code. A repeat resends the earlier
-  // hash and choices, and shows no new total.
+  // Detect whether the form must repeat an earlier submission whose outcome is unknown. That is the case if
+  // the quote has changed since that submission, perhaps because its order was placed and emptied the cart.
+  // The form then resends the earlier hash and choices in hidden fields, and shows no new total.
   const isRepeat = hash !== checkout.quoted.hash
   const isPriced = !isRepeat && isPricedByAddress(shop)
   const city = hasRatesByCity(node.quotes.settings().value) ? ' city' : ''

@@ -33,7 +33,10 @@ const recentMs = 2 * dayMs
 type Sales = { readonly days: readonly DailySales[]; readonly summary: OrderSummary }
 type Dashboard = Awaited<ReturnType<typeof loadDashboard>>
 
-/** Loads all sections. An unavailable one is null, so that it does not fail the page. */
+/**
+ * Loads the data for all sections of the dashboard. Data that is temporarily unavailable is returned as null
+ * or empty, so that the rest of the page still renders.
+ */
 async function loadDashboard(shop: AppContext) {
   const { orders } = shop.node
   const nowMs = shop.now()
@@ -212,8 +215,8 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
 }
 
 /**
- * The admin dashboard: orders to ship, sales, best sellers and recent problems. A packer gets only the orders
- * to ship.
+ * The admin dashboard: orders to ship, sales, best sellers and recent problems. Staff who may not read
+ * finances, such as packers, are redirected to the list of orders to ship.
  */
 export const dashboardPages = [
   adminPage('orders:read').get('/admin', (visit) =>

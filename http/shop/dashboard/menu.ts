@@ -35,7 +35,7 @@ async function readCounts({ shop, staff }: AdminVisit): Promise<Response> {
   })
 }
 
-/** The routes of the menu's counts and of its language switch. */
+/** The routes that return the counts shown next to menu items, and that switch the admin's language. */
 export const menuPages = [
   adminPage('profile').get('/admin/counts', { isUnlisted: true }, readCounts),
   adminPage('profile').post('/admin/language', setLanguage),

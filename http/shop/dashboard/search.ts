@@ -27,8 +27,9 @@ async function findOrderByNumber(shop: AppContext, q: string): Promise<OrderReco
 }
 
 /**
- * Returns the URL of the full list of results. If the search stopped before it had filled the section, the
- * URL includes the cursor, so that the list continues from there.
+ * Returns the URL of the full list of results. A search scans a limited number of entries, so it may stop
+ * before it has found `resultsShownMax` results. In that case the URL includes the cursor, so that the list
+ * continues where the search stopped.
  */
 export function resultsHref(
   path: string,
@@ -39,7 +40,10 @@ export function resultsHref(
   return `${path}${toQueryString(isUnfinished ? { q, cursor: next } : { q })}`
 }
 
-/** Renders the results of one kind. `more` is the text of the link to `href`, if there are further ones. */
+/**
+ * Renders one section of the search page, such as the matching orders. `more` is the text of the link to the
+ * full list at `href`, or null if there are no further results.
+ */
 export function resultsSection(
   title: string,
   rows: (Html | string)[][],

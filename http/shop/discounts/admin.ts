@@ -302,8 +302,9 @@ const formPages = editPages({
       hint: t('Shoppers are told that a disabled code has expired.'),
     }),
   }),
-  // A new discount is saved with revision 0, which fails if the code already exists. An edit must never send
-  // 0, so a missing revision becomes one that matches nothing.
+  // Pass the expected revision. For a new discount that is 0, which means "create", and fails if the code
+  // already exists. For an edit, replace a missing or zero revision with `unmatchedRevision`, so that the
+  // save fails as a conflict.
   save: (discount, { shop, stored, revision }) =>
     shop.node.discounts.put(discount, stored ? revision || unmatchedRevision : 0),
   remove: ({ shop, context }, revision) =>

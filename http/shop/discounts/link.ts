@@ -63,7 +63,7 @@ function toTarget(link: URL): string {
 }
 
 /**
- * Checks a code for an empty cart.
+ * Checks a discount code as if the cart were empty, within the rate limit on guessing codes.
  * @throws `too-many-requests`, `no-primary`
  */
 async function checkCode(visit: Visit, code: string) {
@@ -89,8 +89,8 @@ function codeView(
 
 /**
  * The route `/discount/CODE`, which saves the code in a cookie. If the link has a `redirect` parameter and
- * the code is usable, it redirects at once. Otherwise it shows a page with the code's status, which the
- * catalog pages can't show, because they are identical for all shoppers.
+ * the code is usable, it redirects at once. Otherwise it shows a separate page that says whether the code is
+ * valid. Catalog pages can't show that message, because they are identical for all shoppers.
  */
 export const discountLink = visitors.get('/discount/:code', { cost: costs.remote }, async (visit) => {
   const { shop, context } = visit
@@ -99,8 +99,8 @@ export const discountLink = visitors.get('/discount/:code', { cost: costs.remote
   const target = toTarget(link)
   const checked = await bestEffort(checkCode(visit, code))
   const refusal = checked?.discountRefusal ?? null
-  // Save the code in the cookie unless it is permanently refused. In that case, a code from an earlier link
-  // stays in the cookie.
+  // Save the code in the cookie, unless the code can never apply, such as an expired code. A code that isn't
+  // saved leaves the cookie unchanged, so a code from an earlier link stays in effect.
   const isSaved = !isFinalRefusal(refusal) && discountCodeSchema.safeParse(code).success
   const cookies = isSaved ? [createCookie(visit, code)] : []
   const isUsable = refusal === null || refusal.reason === 'below-minimum'

@@ -70,8 +70,8 @@ async function serializePage<Item>({ events }: FeedPage, serialize: Serialize<It
 }
 
 /**
- * Sends `first` and then every later event to one client, page by page, with backpressure. Returns the stop
- * function.
+ * Streams the event feed to one client: the page `first`, and then every later event. It reads the next page
+ * only when the client can take more data. Returns a function that stops the stream.
  */
 function streamFeed<Item extends { id: string; type: string }>(
   shop: AppContext,
@@ -93,8 +93,8 @@ function streamFeed<Item extends { id: string; type: string }>(
     isSending = true
     try {
       while (hasMore && (await stream.waitForCapacity())) {
-        // Yield to the event loop. On a node that reads the feed from its own database, and with a fast
-        // client, nothing else in this loop waits for I/O, so it would block other requests.
+        // Yield to the event loop. Without this, the loop could block other requests: if the node reads the
+        // feed from its own database and the client is fast, nothing else here waits for I/O.
         await setImmediate()
         // Clear `hasMore` before reading, so that an event that arrives during the read sets it again and is
         // not missed.

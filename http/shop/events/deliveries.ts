@@ -52,7 +52,10 @@ function eventCell({ event, type, subject }: Delivery): Html {
     <small class="nowrap">${isOrder ? textLink(`/admin/orders/${subject}`, t('order')) : subject}</small>`
 }
 
-/** Renders delivery attempts. `action` renders the last cell of an attempt that is not a test. */
+/**
+ * Renders a table of delivery attempts. `action` renders the last cell of each row, except for test
+ * deliveries, which have no event.
+ */
 export function deliveriesHtml<Attempt extends Delivery>(
   shop: AppContext,
   deliveries: readonly Attempt[],

@@ -14,10 +14,10 @@ export function listEventSubjects({ events }: AppContext): string[] {
 }
 
 /**
- * Checks that each item of a filter is an event type (`order.placed`) or a subject (`order`) of this shop,
- * because a typo would silently match nothing. `filters` has each filter under the name of its field, and
- * `what` names the part of the request, such as `query`.
- *
+ * Checks that each item of a filter is a known event type (`order.placed`) or subject (`order`), because a
+ * typo would silently match nothing.
+ * @param filters Maps the name of a request field, such as `types`, to its items.
+ * @param what The part of the request to name in the error, such as `query`.
  * @throws `invalid-request`
  */
 export function checkEventFilters(shop: AppContext, filters: Record<string, string[]>, what: string): void {

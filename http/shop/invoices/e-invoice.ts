@@ -1,6 +1,7 @@
 /**
- * Maps a document to the data model of EN 16931, in the UBL names that `@e-invoice-eu/core` converts to
- * Factur-X.
+ * Converts an invoice or credit note to the data model of EN 16931, the European standard for electronic
+ * invoices. The result uses the element names of UBL, which the library `@e-invoice-eu/core` converts to the
+ * Factur-X format.
  */
 
 import type { Invoice as Ubl } from '@e-invoice-eu/core'
@@ -36,8 +37,8 @@ type Item = {
 type Source = Invoice & { readonly i18n: I18n; readonly digits: number }
 
 /**
- * Returns why a document for a buyer with a VAT ID can't be an e-invoice, or null if it can. `digits` are the
- * currency's.
+ * Returns why a document for a buyer with a VAT ID can't be an e-invoice, or null if it can. `digits` is the
+ * number of decimals of the currency.
  */
 export function findEInvoiceProblem(
   { seller, sellerCountry, buyer }: Invoice,
@@ -54,9 +55,10 @@ export function findEInvoiceProblem(
 
 /**
  * Returns the e-invoice lines for one tax rate: the goods, that rate's share of the shipping, and any further
- * amount that a credit note adds or deducts. The lines' net amounts must add up to the rate's net amount
- * (rule BR-S-08 of EN 16931), so that amount is distributed among them, instead of rounding each line
- * separately.
+ * amount that a credit note adds or deducts.
+ *
+ * The lines' net amounts must add up exactly to the rate's net total (rule BR-S-08 of EN 16931). Rounding
+ * each line separately could miss that total, so the total is distributed among the lines instead.
  */
 function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
   const { i18n, lines, shipping, fee, adjustment, pricesIncludeTax } = source
@@ -150,8 +152,8 @@ function toAddress({ address = '', postalCode, city, region, country }: Address)
 }
 
 /**
- * Returns a party's legal entity. In France, its SIREN identifies it, and is its electronic address (BR-FR-10
- * to 13).
+ * Returns the legal entity element of the seller or buyer. On a French invoice, it includes the party's SIREN
+ * (the French company number), both as identifier and as electronic address (rules BR-FR-10 to BR-FR-13).
  */
 function toLegalEntity(source: Source, name: string | undefined, siren: string | undefined) {
   const entity = { 'cbc:RegistrationName': name }
@@ -203,9 +205,9 @@ function findDeliveredAt({ formatVersion, shippedAt, requiresShipping, paidAt }:
  * Returns the document's type code from UNTDID 1001: 380 for an invoice, 386 for a prepayment invoice, and
  * 381 for a credit note.
  *
- * A German document without a delivery date must be a prepayment invoice or state a period (rule
- * BR-FX-EN-04). A credit note can't be a prepayment invoice, so it states the period from the order's date to
- * its own.
+ * A German document without a delivery date must either be a prepayment invoice or state a billing period
+ * (rule BR-FX-EN-04). A credit note can't be a prepayment invoice, so it states a period: from the order date
+ * to the credit note's date of issue.
  */
 function toType(source: Source) {
   const { formatVersion, kind, sellerCountry, orderedAt, issuedAt, timeZone } = source
@@ -303,7 +305,8 @@ function prune(value: unknown): unknown {
 }
 
 /**
- * Returns the e-invoice of a document, or null if its buyer has no VAT ID or `findEInvoiceProblem` finds one.
+ * Returns the e-invoice data for an invoice or credit note. Returns null if the buyer has no VAT ID, or if
+ * `findEInvoiceProblem` reports a problem.
  */
 export function toEInvoice(i18n: I18n, invoice: Invoice, sheet: Sheet, digits: number): Ubl | null {
   const { buyer, kind, corrects, replaces, timeZone } = invoice

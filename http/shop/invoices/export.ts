@@ -78,8 +78,8 @@ export async function* formatInvoicesCsv(
 }
 
 /**
- * Streams the matching documents as CSV or JSON Lines. A failure to read the first page still gets an error
- * response.
+ * Streams the matching invoices and credit notes as CSV or JSON Lines. The first page is read before
+ * streaming starts, so that a failure to read it can be sent as an error response.
  */
 export async function exportInvoices(
   { shop, context }: AppRequest,

@@ -6,7 +6,10 @@
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 
-/** Returns whether a document has the French terms and fields. */
+/**
+ * Returns whether a document must have the French payment terms and fields, because a French seller issued it
+ * to a company. Documents without a `formatVersion` predate these terms.
+ */
 export function isFrench({ formatVersion, sellerCountry, buyer }: Invoice): boolean {
   return formatVersion !== undefined && sellerCountry === 'FR' && Boolean(buyer?.vatId || buyer?.company)
 }

@@ -53,7 +53,10 @@ const foundForm = shopperForm({
   },
 })
 
-/** Shows the order with its documents, or the one that the form names. */
+/**
+ * Responds to a successful order lookup. Shows the order with a list of its invoices and credit notes or, if
+ * the form has the field `invoice`, the document with that number.
+ */
 export const lookupWithInvoices = lookupResponses.fill({
   respond: (visit, typed) =>
     (typed['invoice'] === undefined ? foundForm.show : foundForm.submit)(visit, typed),

@@ -1,4 +1,7 @@
-/** The endpoints and the form that set the prefixes and first numbers of documents. */
+/**
+ * The API endpoints and the admin form that configure how invoices and credit notes are numbered: the prefix
+ * and the first number of each series.
+ */
 
 import { z } from '@hono/zod-openapi'
 import { responseObject } from '#http/core/routes/response-schemas.ts'

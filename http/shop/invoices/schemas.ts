@@ -33,7 +33,7 @@ const filterQuery = z.object({
   order: idSchema(parseOrderId).optional().openapi({ type: 'string', description: 'The `id` of an order' }),
   ...orderFilterQuery.pick({ from: true, to: true, sort: true }).shape,
 })
-/** The paging parameters of a list of documents. */
+/** The paging parameters of a list of invoices and credit notes. */
 export const invoicePageQuery = pageQuery.extend({ cursor: numberField.optional() })
 /** The query of the admin's list of documents. */
 export const invoicesQuery = invoicePageQuery.extend(filterQuery.shape)
@@ -51,7 +51,7 @@ export function toInvoiceQuery(
   return { ...omitUndefined(query), ...resolvePeriod(query, timeZone), oldest: sort === 'oldest' }
 }
 
-/** Returns whether a text has the form of a document's number. */
+/** Returns whether a text has the form of an invoice or credit note number. */
 export function isInvoiceNumber(text: string): boolean {
   return numberPattern.test(text)
 }
@@ -150,7 +150,7 @@ export function sumLines({ lines }: Invoice): { subtotal: number; discount: numb
   return { subtotal, discount: subtotal - sumBy(lines, ({ amount }) => amount) }
 }
 
-/** Returns the start of the day on which an invoice is due, if it has one. */
+/** Returns the start of the day on which an invoice is due, or undefined if it has no due date. */
 export function findDueAt({ due, timeZone }: Invoice): string | undefined {
   return due && toStartOfDay(toDay(due.from, timeZone), timeZone, due.days)
 }

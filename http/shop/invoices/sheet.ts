@@ -19,7 +19,10 @@ export type SheetRow = { readonly label: string; readonly value: string; readonl
 /** An address under its heading. */
 export type Party = { readonly label: string; readonly lines: readonly string[] }
 
-/** The texts of a document, from top to bottom. They may have line breaks, and an empty one is not shown. */
+/**
+ * The texts of an invoice or credit note, from top to bottom. A text may have line breaks. An empty text is
+ * not shown.
+ */
 export type Sheet = {
   readonly seller: Party
   /** The buyer and the recipient. */
@@ -133,8 +136,8 @@ function listTaxes({ taxes }: Source) {
 }
 
 /**
- * Returns the label for an adjustment: an `amount` that is part of a document's total, but of neither its
- * lines nor its shipping. It may be negative.
+ * Returns the label for an adjustment: an `amount` that is included in a document's total, but belongs to
+ * neither its lines nor its shipping. The amount may be negative.
  */
 export function formatAdjustmentLabel(
   i18n: I18n,
@@ -146,7 +149,10 @@ export function formatAdjustmentLabel(
   return i18n.t(amount > 0 ? 'sheet.reduction' : 'sheet.credited')
 }
 
-/** Returns the label of the difference between the lines' prices and their amounts. */
+/**
+ * Returns the label for the discount row, which shows by how much the lines' amounts are below their list
+ * prices. It names the discount code if there is one.
+ */
 export function formatDiscountLabel(i18n: I18n, invoice: Invoice): string {
   const { discountCode: code, formatVersion, kind, isReversal } = invoice
   if (code !== null) return i18n.t('sheet.discount', { code })
@@ -200,8 +206,9 @@ function toTaxes(source: Source): Sheet['taxes'] {
 }
 
 /**
- * Returns why a document has no tax, or '' if it does not say. The standard text of an export is only for
- * goods that are shipped.
+ * Returns the sentence that explains why no tax was charged, or '' if the document records no exemption. The
+ * standard sentence for an export applies only to shipped goods, so an export that needs no shipping gets the
+ * general sentence instead.
  */
 export function formatExemption(i18n: I18n, { exemption, requiresShipping }: Invoice): string {
   if (exemption === undefined) return ''
@@ -209,7 +216,10 @@ export function formatExemption(i18n: I18n, { exemption, requiresShipping }: Inv
   return exemption.note || i18n.t(`sheet.exempt.${reason}`)
 }
 
-/** States payment and delivery as they were at the time of issue. */
+/**
+ * Returns the sentences that state how much of an invoice was paid and due, and whether the order had
+ * shipped, when the invoice was issued. Returns '' for a credit note.
+ */
 function formatTerms(source: Source): string {
   const { i18n, money, kind, total, paidAt, amountPaid = 0, amountDue, shippedAt, requiresShipping } = source
   if (kind !== 'invoice') return ''
@@ -222,7 +232,10 @@ function formatTerms(source: Source): string {
   ]).join(' ')
 }
 
-/** States how to pay what was due at the time of issue. */
+/**
+ * Returns the instructions for paying the amount that was due when the invoice was issued. Returns '' if
+ * nothing was due, or for an online payment.
+ */
 function formatInstructions({ i18n, payment, amountDue, orderNumber: reference }: Source): string {
   if (payment === undefined || payment.method === 'online' || amountDue === 0) return ''
   const name = payment.method === 'bank-transfer' ? 'sheet.transfer' : 'sheet.onDelivery'
@@ -248,7 +261,10 @@ export function formatInvoiceTitle(i18n: I18n, { kind, number }: InvoiceHead): s
   return `${i18n.t(kind === 'invoice' ? 'sheet.invoice' : 'sheet.creditNote')} ${number}`
 }
 
-/** Returns the texts of a document. It reads no setting: `i18n` must be that of the document. */
+/**
+ * Returns the texts of an invoice or credit note. It reads none of the shop's current settings, so `i18n`
+ * must have the locale and time zone that are stored in the invoice.
+ */
 export function toSheet(i18n: I18n, invoice: Invoice): Sheet {
   const money = (amount: number): string => formatSignedMoney(i18n, amount, invoice.currency)
   const source = { ...invoice, i18n, money, isTaxed: invoice.taxes.some(({ rate }) => rate !== '0') }

@@ -38,7 +38,7 @@ export async function loadInvoiceHeads(
   return await node.invoices.listOfOrder(order.id, { stale }).catch(ignoreExpected)
 }
 
-/** How a list opens its documents. */
+/** Callbacks that render the controls of a list of invoices, which may be links or form buttons. */
 type Controls = {
   /** Renders the control that opens a document. */
   readonly open: (number: string, label: string) => Html
@@ -79,7 +79,10 @@ export const orderInvoices = shopperOrderDocuments.fill({
   },
 })
 
-/** Returns the page of a document. `controls` return to the order, and download the PDF. */
+/**
+ * Returns the storefront page of an invoice or credit note. `controls` are the links or buttons that go back
+ * to the order and download the PDF.
+ */
 export function invoiceView(shop: AppContext, invoice: Invoice, controls: Html): View {
   const title = formatInvoiceTitle(shop.branding.getI18n(invoice), invoice)
   const print = html`<button class="print secondary" hidden>${shop.i18n.t('order.print')}</button>`

@@ -13,7 +13,7 @@ export const audienceField = z.enum(audiences)
 /** An event id in a path or a query. */
 export const eventIdField = z.string().regex(/^[1-9]\d{0,14}$/, 'the `id` of an event')
 
-/** An e-mail as it would be sent now. */
+/** A preview of an email, rendered with the shop's current settings and branding. */
 export type Preview = { readonly event: ShopEvent; readonly audience: Audience; readonly mail: Mail }
 
 /**
@@ -44,9 +44,9 @@ export async function requireMail(shop: AppContext, context: Context, staff: Sta
   const preview = await shop.node.mail.previews.get(...pathMail(context))
   if (!mayReadMail(staff, preview.event))
     throw new SoukError('forbidden', 'only an owner may read an email about an account')
-  // Redact the order links for staff who can't change orders. Such a link grants access to the order, and
-  // would still work after the reader's API key was revoked. Staff who can change orders could have the link
-  // sent to any address anyway.
+  // Redact the email's order links unless the staff member may change orders. Such a link grants access to
+  // the order, and would still work after the reader's API key was revoked. Staff who may change orders see
+  // the links, because they could have them emailed to any address anyway.
   if (hasPermission(staff, 'orders:write')) return preview
   const { text, html } = preview.mail
   return { ...preview, mail: { ...preview.mail, text: redactOrderLinks(text), html: redactOrderLinks(html) } }

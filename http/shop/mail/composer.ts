@@ -13,7 +13,10 @@ import { attachPhotos } from './photos.ts'
 
 type AttachedLogo = Logo & { readonly attachment: Attachment }
 
-/** Returns the text if it is exactly one address. The API accepts any text as an order's e-mail. */
+/**
+ * Returns the text if it is exactly one valid email address, and otherwise null. The check is needed because
+ * the API accepts any text as an order's email.
+ */
 function toAddress(text: string | null | undefined): string | null {
   return emailField.safeParse(text).data ?? null
 }

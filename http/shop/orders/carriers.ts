@@ -105,8 +105,8 @@ export function trackingUrl({ carrier = '', tracking = '', url = tracking }: Tra
 }
 
 /**
- * Splits a text into tracking numbers at commas, semicolons, bars and line breaks. A URL is not split at such
- * a character inside it.
+ * Splits a text into tracking numbers at commas, semicolons, vertical bars and line breaks. A URL that
+ * contains one of these punctuation marks stays in one piece.
  */
 export function splitTracking(text: string): string[] {
   const found = text.match(/https?:\/\/\S+?(?=[,;|]?(?:\s|$)|[,;|]https?:)|[^\s,;|][^,;|\r\n]*/gi) ?? []
@@ -114,8 +114,8 @@ export function splitTracking(text: string): string[] {
 }
 
 /**
- * Returns the tracking of a shipment, without empty fields. A carrier alone is valid: the shopper still sees
- * who delivers.
+ * Builds a shipment's `Tracking` from its carrier, tracking numbers and link, and omits empty fields. A
+ * carrier without a number is valid: the shopper still sees who delivers.
  */
 export function toTracking(carrier = '', numbers: readonly string[], url = ''): Tracking {
   const [tracking, ...additionalTracking] = numbers

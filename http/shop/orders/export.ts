@@ -44,9 +44,9 @@ type Row = {
 type Accounts = ReturnType<typeof computeAccounts>
 
 /**
- * Computes the amounts and quantities for an order's rows. The given items may already have credits
- * subtracted. That part is reported as `deducted`, and is left out of `credited` and `returned`, so that it
- * isn't counted twice.
+ * Computes the amounts and quantities for an order's CSV rows. The items in the second argument may already
+ * have some credits (returns and other reductions) subtracted. That amount is reported as `deducted`. It is
+ * left out of `credited`, and its units out of `returned`, so that nothing is counted twice.
  */
 function computeAccounts(order: OrderRecord, { lines, quote, total }: CurrentItems) {
   const ledger = getCashLedger(order)
@@ -202,14 +202,16 @@ function toRows(order: OrderRecord, { digits }: Currency, timeZone: string, isCu
 }
 
 /**
- * How many orders the export reads at a time. Validating a page blocks the event loop, and 200 orders took
- * over 100 ms in a new process.
+ * How many orders the export reads at a time. Validating a page of orders blocks the event loop: with 200
+ * orders, that took over 100 ms in a newly started process.
  */
 const ordersPerPage = 100
 
 /**
- * Streams the matching orders as CSV or JSON Lines. Either every page is a linearizable read, or the headers
- * mark the file as stale. The first page is read before streaming starts, so its failure still gets an error
+ * Streams the matching orders as CSV or JSON Lines. If the first page was read without a quorum, the response
+ * headers mark the file as stale. If only a later page is stale, the download is aborted.
+ *
+ * The first page is read before streaming starts, so that a failure to read it can be sent as an error
  * response.
  */
 export async function exportOrders(

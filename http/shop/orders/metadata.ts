@@ -9,7 +9,7 @@ import { metadataHtml } from '#http/shop/carts/metadata.ts'
 import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 
-/** Renders the metadata of the line with an index, as staff see it. */
+/** Renders the metadata of the order line at the index `line`, including the entries that only staff see. */
 export function lineMetadataHtml(shop: FieldContext, order: OrderRecord, line: number): Html[] {
   return metadataHtml(shop, { title: '', metadata: order.lineMetadata?.[line] ?? undefined }, 'staff')
 }
@@ -36,7 +36,7 @@ export function listOrderFields(shop: FieldContext, order: OrderRecord): { label
   })
 }
 
-/** Renders `listOrderFields`. */
+/** Renders the order's custom checkout fields as "label: value" paragraphs. */
 export function orderFieldsHtml(shop: FieldContext, order: OrderRecord): Html[] {
   return listOrderFields(shop, order).map(
     ({ label, value }) => html`<p class="breakable metadata">${shop.i18n.labeled(label, value)}</p>`,

@@ -13,7 +13,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { ignoreNotFound } from '#util/errors.ts'
 import type { UserId } from '#util/ids.ts'
 
-/** An attempt to order. Its retries have the same idempotency `key`. */
+/** One attempt by a user to place an order. Retries of the attempt have the same idempotency `key`. */
 export type Attempt = { readonly shop: AppContext; readonly user: UserId; readonly key: string }
 
 /**
@@ -64,7 +64,8 @@ export async function requireContact(attempt: Attempt, contact: Contact): Promis
 }
 
 /**
- * Checks that a new order that is paid on delivery says where to collect the money.
+ * Checks that a new order with payment on delivery has a name and an address at which to collect the money.
+ * The retry of an existing order always passes.
  * @throws `invalid-request`, `no-primary`
  */
 export async function requireRecipient(attempt: Attempt, contact: Contact | undefined): Promise<void> {

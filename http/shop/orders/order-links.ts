@@ -24,12 +24,19 @@ export const orderLinkLifetimeMs = 90 * dayMs
  */
 export type LinkScope = 'order' | 'payment'
 
-/** The URLs to which a provider returns the shopper, with and without a payment. They work in any browser. */
+/**
+ * The URLs to which a payment provider redirects the shopper: `paidUrl` after paying, and `unpaidUrl` after
+ * leaving without paying. They contain a signed token, so they also work in a browser without the shopper's
+ * session.
+ */
 export type ReturnUrls = { readonly paidUrl: string; readonly unpaidUrl: string }
 
 const lifetimesMs = { order: orderLinkLifetimeMs, payment: paymentLinkLifetimeMs }
 
-/** A token's order id (`o`), expiry (`e`), `emailChangeIndex` (`c`), and `sharesAddress` (`a`). */
+/**
+ * The claims in an order link's token: the order id (`o`), the expiry time in milliseconds (`e`),
+ * `emailChangeIndex` (`c`), and `sharesAddress` (`a`).
+ */
 const claimsSchema = z.object({
   o: orderIdSchema,
   e: z.int(),
@@ -37,14 +44,21 @@ const claimsSchema = z.object({
   a: z.literal(true).optional(),
 })
 
-/** What a token is bound to. */
+/**
+ * The order that a token opens. `emailChangeIndex` identifies the latest correction of the order's email
+ * address, so that another correction invalidates the token.
+ */
 type LinkTarget = Pick<OrderRecord, 'id' | 'emailChangeIndex'> & {
-  /** Lets a `payment` token give the shipping address to the provider, whose page may show it. */
+  /**
+   * Whether the holder of a `payment` token may have the shipping address sent to the payment provider. That
+   * is a privilege, because the provider's page may show the address.
+   */
   readonly sharesAddress?: true | undefined
 }
 /**
- * An order that was opened through a signed link. `linkSharesAddress` copies that link's `sharesAddress`, so
- * that the payment links on the order's pages grant no more than the link did.
+ * An order that was opened through a signed link. `linkSharesAddress` is that link's `sharesAddress`. The
+ * payment links on the order's pages inherit it, so that they grant no more than the link that the visitor
+ * came with.
  */
 export type LinkedOrder = OrderRecord & { readonly linkSharesAddress?: true | undefined }
 /** What a valid token grants. Check it against the order with `isCurrentLink`. */
@@ -135,12 +149,15 @@ export class OrderLinks {
   }
 
   /**
-   * Returns the same URL with `localhost` and `127.0.0.1` swapped, for a shopper who returns from a payment
-   * provider to a shop on the local machine. The session cookie may belong to the other host name. Returns
-   * null for any other URL, including an already swapped one, so redirects cannot loop.
+   * Returns the `requested` URL with `localhost` and `127.0.0.1` swapped. This helps a shopper who returns
+   * from a payment provider to a shop on the local machine: the session cookie may belong to the other of the
+   * two host names.
    *
-   * `token` is put back into the URL, because the cookie that holds the order link's token is missing on the
-   * other host too.
+   * Returns null unless `requested` is such a return URL on the shop's configured host. The swapped URL has
+   * another host, so redirects cannot loop.
+   *
+   * `token` is the order link's token, which is normally moved from the URL into a cookie. It is put back
+   * into the URL, because the other host doesn't have that cookie.
    */
   findOtherReturnUrl(requested: string, token = ''): string | null {
     const { hostname, pathname, search, searchParams } = new URL(requested)
@@ -156,7 +173,7 @@ export class OrderLinks {
   }
 }
 
-/** Returns the node's order links. */
+/** Returns this node's `OrderLinks` service, which signs and verifies links to orders. */
 export const getOrderLinks = defineService(
   ({ signer, shopUrl, node }) => new OrderLinks(signer, shopUrl, () => node.clusterTime.calendarMs()),
 )

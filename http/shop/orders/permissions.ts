@@ -1,4 +1,7 @@
-/** Who may do what to an order, for the pages and endpoints that can do several things. */
+/**
+ * The permission that each kind of order change requires. Routes that can make several kinds of change check
+ * it for each request.
+ */
 
 import { hasPermission, type Permission, type Staff } from '#http/core/auth/roles.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
@@ -21,13 +24,13 @@ const permissions = {
   reopened: 'orders:write',
 } as const satisfies { [to in OrderChange['to']]: Permission }
 
-/** Returns whether a staff member may make a transition. */
+/** Returns whether a staff member may make this kind of order change, such as `shipped` or `refunded`. */
 export function canChange(staff: Staff, to: OrderChange['to']): boolean {
   return hasPermission(staff, permissions[to])
 }
 
 /**
- * Requires a permission besides the one of the route.
+ * Checks that a staff member has a permission, in addition to the one that the route itself requires.
  * @throws `forbidden`
  */
 export function requirePermission(staff: Staff, permission: Permission): void {
@@ -39,14 +42,14 @@ export function requirePermission(staff: Staff, permission: Permission): void {
 }
 
 /**
- * Requires the permission for a transition.
+ * Checks that a staff member may make this kind of order change.
  * @throws `forbidden`
  */
 export function requireChange(staff: Staff, to: OrderChange['to']): void {
   requirePermission(staff, permissions[to])
 }
 
-/** Returns an order without its discount code. The amount stays. */
+/** Returns an order without its discount code. The amount of the discount is still included. */
 function omitDiscountCode(order: OrderRecord): OrderRecord {
   return order.quote?.discountCode ? { ...order, quote: { ...order.quote, discountCode: null } } : order
 }

@@ -11,8 +11,8 @@ import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
 import { toTracking } from './carriers.ts'
 
 /**
- * Fields that are kept although no page shows them. Some are needed to sign links, and the `OrderRecord` type
- * requires the others.
+ * Fields that the public view includes although no page shows them. Some are needed to sign links, and the
+ * `OrderRecord` type requires the others.
  */
 const internalFields = ['id', 'user', 'catalogVersion', 'emailChangeIndex'] as const
 const orderFields = [
@@ -75,7 +75,10 @@ const entryFields = [
   'paymentMethod',
   'exchange',
 ] as const
-/** The holds that the shopper's page explains. */
+/**
+ * The holds (reasons why an order must not ship for now) that the shopper's order page explains. All other
+ * holds are hidden.
+ */
 const shownHolds: readonly Hold[] = ['restored', 'cancellation-requested']
 
 function pick<Source extends object, Name extends keyof Source>(source: Source, names: readonly Name[]) {
@@ -111,9 +114,9 @@ function toPublicTracking(tracking: Tracking): Tracking {
 }
 
 /**
- * Returns an order's items, amounts, status, history and tracking numbers. It has nothing that the shopper
- * has typed, such as an address, a discount code or an engraving, and no pickup point, whose name may have
- * the postal code.
+ * Returns the public view of an order: its items, amounts, status, history and tracking numbers. It omits
+ * everything that the shopper has typed, such as the address, a discount code or an engraving. It also omits
+ * the name of a pickup point, which may contain the shopper's postal code.
  */
 export function toPublicOrder(whole: OrderRecord): OrderRecord {
   const order = omitOfferedTexts(whole)

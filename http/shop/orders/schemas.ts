@@ -460,7 +460,10 @@ export function pathOrder(context: Context): OrderId {
   return pathId(context, 'id', parseOrderId, 'order')
 }
 
-/** The fields of the problems about orders. */
+/**
+ * The extra fields that error responses about orders may have. Each description starts with the error code
+ * that has the field.
+ */
 export const orderProblemFields = {
   order: z
     .union([z.string(), orderResponse])

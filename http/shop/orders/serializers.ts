@@ -34,9 +34,10 @@ import { toVisibleOrder } from './permissions.ts'
 import { orderResponse, creditResponse } from './schemas.ts'
 
 /**
- * Returns an order's revision as clients see it: the length of its history, plus an offset that changes with
- * every restore or recovery. An ETag from before a restore therefore never matches a different change after
- * it.
+ * Returns an order's revision as clients see it, such as in its ETag: the length of the order's history, plus
+ * an offset that changes with every restore or recovery. A restore can drop history entries, so the same
+ * length may later describe a different state. The offset keeps an ETag from before the restore from matching
+ * that state.
  */
 export function formatRevision({ node }: AppContext, { history }: Pick<OrderRecord, 'history'>): string {
   return String(node.timelineOffset() + history.length)
@@ -61,7 +62,10 @@ export function serializeItems({ lines, total }: OrderItems, currency: Currency)
   }
 }
 
-/** Serializes the quote of `getCurrent`. */
+/**
+ * Serializes an order's current totals, which are the `quote` that `getCurrent` returns after subtracting
+ * edits and credits.
+ */
 export function serializeCurrentTotals(quote: Quote, currency: Currency) {
   return { ...serializeTotals(quote, currency), adjustment: serializeMoney(getAdjustment(quote), currency) }
 }
@@ -156,8 +160,8 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
 }
 
 /**
- * Serializes an order for its shopper, without staff's names and metadata, payment references, holds and the
- * erasure flag.
+ * Serializes an order for its shopper. It omits what only staff may see: staff names, staff metadata, payment
+ * references, holds and the erasure flag.
  */
 export function serializeOrderForShopper(
   { erasure: _erasure, staffMetadata: _added, editedMetadata: _edited, ...order }: OrderRecord,
@@ -187,7 +191,10 @@ export function orderHeaders(shop: AppContext, order: OrderRecord): HeaderList {
   return { ETag: `"${formatRevision(shop, order)}"` }
 }
 
-/** Responds to a change with what the staff member may see of the order. */
+/**
+ * Returns the response to an order change: the changed order, as far as the staff member may see it, with its
+ * ETag.
+ */
 export function respondWithOrder(
   { shop, staff }: { readonly shop: AppContext; readonly staff: Staff },
   order: OrderRecord,

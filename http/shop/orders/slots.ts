@@ -65,7 +65,10 @@ export const shopperOrderBlocks = defineVisitorSlot<ShopperOrder>()
 /** A slot at the end of an account's list of orders. */
 export const accountOrdersBlocks = defineVisitorSlot<UserId>()
 
-/** How an order's page was opened. `isNew` is set for the confirmation, in the session that has ordered. */
+/**
+ * How the visitor arrived at an order's page. `isNew` is set if the page shows the "thank you" confirmation
+ * to the order's own shopper. `isBackFromPaying` is set after a return from a payment provider.
+ */
 export type Arrival = { readonly isNew: boolean; readonly isBackFromPaying: boolean }
 
 /** A slot for functions that modify the finished view of the shopper's order page. */
@@ -81,9 +84,9 @@ export type LookupVisit = Visit & {
 }
 
 /**
- * A slot that takes over the response to an order lookup, instead of `foundOrderView`. It applies only if the
- * order has an address that the visitor can be asked about (`Challenge`). Only the first contribution is
- * used.
+ * A slot that takes over the response to a successful order lookup, instead of `foundOrderView`. It is used
+ * only if the order has an address, so that the visitor can be asked for a part of it as further proof
+ * (`Challenge`). Only the first contribution is used.
  */
 export const lookupResponses = defineSlot<{
   readonly respond: (visit: LookupVisit, typed: FormValues) => PageResult

@@ -152,7 +152,7 @@ async function readRecord({ node }: AppContext, id: OrderId, only?: string) {
   return encode(recordResponse, body, node.catalog.currency())
 }
 
-/** The endpoints about gateways. None makes a request to a provider. */
+/** The admin endpoints about payment gateways. None of them makes a request to a payment provider. */
 export const gatewayRoutes = [
   administrator('finances:read').get('/api/admin/gateways', {
     summary: 'Get each node’s payment gateways, and the refunds, disputes and payments that need attention',
@@ -242,8 +242,8 @@ const disabled = { enabled: false, instructions: '' }
 const methodResponse = z.object({ enabled: z.boolean(), instructions: z.string() })
 
 /**
- * The endpoints for the manual payment methods. Only owners write them, because they say where the money
- * goes.
+ * The endpoints for the settings of bank transfer and payment on delivery. Changing the settings needs the
+ * `system` permission, because they include the bank account that shoppers pay into.
  */
 export const paymentMethodRoutes = singletonEndpoints('/api/admin/payment-methods', {
   get: { permission: 'catalog:read', summary: 'Get the settings for bank transfer and payment on delivery' },

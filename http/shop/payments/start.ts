@@ -7,7 +7,10 @@ import { needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import type { Recipient } from '#node/shop/payments/gateway.ts'
 import { hourMs } from '#util/durations.ts'
 
-/** Returns who gets an order's parcel, or null if none is delivered or the address is incomplete. */
+/**
+ * Returns the recipient's name and shipping address for the payment provider. Returns null if the order needs
+ * no delivery, or if its address is incomplete.
+ */
 function toRecipient(order: OrderRecord): Recipient | null {
   const { name, address = '', postalCode = '', city = '', region = '', country } = order.contact ?? {}
   const [line1, ...rest] = address.split('\n').flatMap((line) => line.trim() || [])
@@ -16,8 +19,9 @@ function toRecipient(order: OrderRecord): Recipient | null {
 }
 
 /**
- * Returns the URL at which the shopper pays what is due for an order. If there is nothing to pay now, that is
- * the order's page. Unless `sharesAddress`, the gateway does not get the shipping address.
+ * Starts an online payment, and returns the URL at which the shopper pays the amount due. If there is nothing
+ * to pay now, returns the URL of the order's page instead. The gateway gets the shipping address only if
+ * `sharesAddress` is true.
  * @throws SoukError if the gateway can't take the payment now
  */
 export async function startPayment(
@@ -31,16 +35,16 @@ export async function startPayment(
   const { id, number, contact } = order
   const whole = contact === undefined ? (await node.orders.get(id)).order : order
   // Withhold the shipping address from the provider if this visitor may not see it, because the provider's
-  // page could show it. An order without a contact has no address to protect, and strangers can't find it by
-  // its number and email.
+  // page could show it. An order without contact details needs no such protection: it has no address, and
+  // strangers can't look it up by number and email.
   const isPublic = !sharesAddress && whole.contact !== undefined
   const recipient = isPublic ? null : toRecipient(whole)
   const urls = getOrderLinks(shop).returnUrls(
     // If the provider gets the address, let the return links share it too. A shopper who comes back and tries
     // to pay again then still has the address on the payment page.
     { ...order, sharesAddress: recipient === null ? undefined : true },
-    // Round the links' time of issue down to the hour. A retry at another node then builds the same URLs, and
-    // so sends the provider the same idempotency key.
+    // Round the links' time of issue down to the hour, so that a retry on another node builds the same URLs.
+    // The idempotency key for the provider depends on these URLs, so the retry then has the same key.
     Math.floor(node.clusterTime.calendarMs() / hourMs) * hourMs,
   )
   const page = {

@@ -42,7 +42,10 @@ async function receiveWebhook({ shop, context }: AppRequest, gateway: string) {
   return { received: true }
 }
 
-/** The endpoints for the shop's payment methods, and for the webhooks of providers, which any node takes. */
+/**
+ * The endpoints that list the shop's payment methods, and that receive webhooks from payment providers. Any
+ * node can handle a webhook.
+ */
 export const paymentRoutes = [
   anybody.get('/api/payment-methods', {
     summary: 'List the payment methods that the shop has. A cart’s quote lists those that can take it',

@@ -24,8 +24,9 @@ import { isSoukError } from '#util/errors.ts'
 import { startPayment } from './start.ts'
 
 /**
- * Redirects to the provider with a Refresh header and a link as the fallback, or says that the provider is
- * unavailable. Without the id of a gateway, the shopper chooses one.
+ * Renders the page that forwards the shopper to the payment provider, with a Refresh header and a link as the
+ * fallback. If the payment can't be started, the page says why. If `gateway` is undefined, the page shows a
+ * button for each gateway instead.
  */
 async function forwardView(shop: AppContext, access: OrderAccess, gateway?: string): Promise<View> {
   const { i18n } = shop
@@ -56,8 +57,8 @@ async function forwardView(shop: AppContext, access: OrderAccess, gateway?: stri
   }
 }
 
-// Rate-limit this page as `payments`. Each visit may cause a request to the payment provider, whose own rate
-// limit all shoppers share.
+// Count visits to this page toward the `payments` rate limit. Each visit may cause a request to the payment
+// provider, and all shoppers share the shop's quota there.
 const cost = { ...costs.remote, counts: 'payments' } as const
 
 /** The page that forwards the shopper to the payment provider. */
@@ -73,14 +74,15 @@ export const payPages = [
     const { gateways } = shop.node
     const offered = gateways.listOffered(getAmountDue(order))
     const wanted = context.req.query('gateway') ?? (offered.length === 1 ? offered[0]!.id : null)
-    // If a payment has been started and waits for the shopper, such as a voucher, pass any gateway.
-    // `startPayment` then returns that payment's URL, whichever gateway is named.
+    // Choose the gateway. If a payment has already been started and waits for the shopper, such as a voucher
+    // to pay in a store, any gateway will do: `startPayment` then returns the URL of that payment, whichever
+    // gateway is named.
     const gateway = order.isShopperActionNeeded ? gateways.list()[0] : offered.find(({ id }) => id === wanted)
     return withoutReferrer(access, await forwardView(shop, access, gateway?.id))
   }),
 ]
 
-/** Renders the brands that the shop takes, for the footer. */
+/** Renders the payment brands that the shop accepts, for the storefront's footer. */
 export function footerBrands({ node }: SharedContext): StorefrontParts {
   const marks = brandMarks(node.gateways.listBrands())
   return marks === '' ? {} : { footer: marks }

@@ -240,9 +240,9 @@ export const checkoutSettingsRoutes = singletonEndpoints('/api/admin/checkout-se
     const value = prepareSettings({ ...body, postalRates: current.postalRates })
     allowSellerNote({ shop, context, staff }, current, value)
     const revision = await shop.node.quotes.configure(value, ifMatch ?? undefined)
-    // Respond with the settings as they were stored, unless somebody has changed them again since. They
-    // differ from the request if a scheduled tax rate's first day has already come, because saving then
-    // applies it.
+    // Respond with the stored settings, which can differ from the request: saving immediately applies a
+    // scheduled tax rate whose first day has already come. If somebody has changed the settings again since,
+    // respond with the request's values instead.
     const stored = shop.node.quotes.settings()
     return stored.revision === revision ? stored : { value, revision }
   },

@@ -49,7 +49,7 @@ export async function quoteWithCode(
   return await limitGuesses(visit, cart.user, () => quotes.quote(cart, request))
 }
 
-/** Returns why a code does not apply. */
+/** Returns the message that tells the shopper why a discount code does not apply. */
 export function discountRefusalText(i18n: I18n, refusal: DiscountRefusal, currency: string): string {
   const { reason, subtotalMin = 0, startsAt } = refusal
   const time = startsAt === undefined ? '' : i18n.time(startsAt)

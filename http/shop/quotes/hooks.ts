@@ -20,7 +20,10 @@ export type HookInput = { readonly contact?: Contact | undefined; readonly metad
  */
 export type HookAnswer = { readonly offer?: Offer | undefined; readonly refusal?: string | undefined }
 
-/** The quote hooks. `ask` must not reject, and must settle within a few seconds. */
+/**
+ * The slot for quote hooks, with which extensions offer shipping options, exempt an order from tax, or refuse
+ * it. `ask` must not reject, and must settle within a few seconds.
+ */
 export const quoteHooks = defineSlot<{
   readonly ask: (request: AppRequest, cart: CartView, input: HookInput) => Promise<HookAnswer>
 }>()
@@ -40,7 +43,10 @@ function combine(one: Offer, other: Offer): Offer {
   }
 }
 
-/** Asks all hooks at once. Where they disagree, the earlier extension wins. */
+/**
+ * Calls all quote hooks concurrently, and merges their results. If two hooks return a shipping option with
+ * the same name, an exemption or a refusal, that of the earlier extension wins.
+ */
 export async function askHooks(request: AppRequest, cart: CartView, input: HookInput): Promise<HookAnswer> {
   const hooks = quoteHooks.list(request.shop)
   if (hooks.length === 0 || cart.items.length === 0) return {}

@@ -96,7 +96,7 @@ export const shippingRefusalResponse = responseObject('ShippingRefusal', {
   message: z.string().optional().describe('declined: the reason, for the shopper'),
 })
 
-/** The fields of the problems `discount-invalid` and `not-shippable`. */
+/** The extra fields of the error responses `discount-invalid` and `not-shippable`. */
 export const quoteProblemFields = {
   ...discountRefusalResponse.shape,
   reason: z

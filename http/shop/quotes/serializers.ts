@@ -49,7 +49,10 @@ export function serializeTotals(quote: Quote, currency: Currency) {
   }
 }
 
-/** Serializes a cart's quote: the totals, and the `hash` that orders the cart at this total. */
+/**
+ * Serializes a cart's quote: the totals, and the `hash` that a client sends with the order to confirm these
+ * items and this total.
+ */
 export function serializeCartQuote(
   { quote, missingForFreeShipping: missing, hash }: CartQuote,
   currency: Currency,

@@ -23,8 +23,8 @@ export type TaxGaps = {
    */
   readonly isEuOpen: boolean
   /**
-   * The countries of which some part has neither a rate nor a reason for no tax. `otherCountries` is the rest
-   * of the world.
+   * The countries in which some place has neither a tax rate nor a reason for charging no tax. The entry
+   * `otherCountries` stands for the rest of the world.
    */
   readonly countries: readonly string[]
   /**
@@ -71,8 +71,8 @@ function listServedRegions(
 }
 
 function findGaps(settings: CheckoutSettings, isWorldwide: boolean): Gaps {
-  // Ignore the imported table of rates by postal code. It lacks any postal codes that were introduced after
-  // the import, so it never covers a whole country.
+  // Look up rates without the imported table of rates by postal code. That table lacks any postal codes that
+  // were introduced after the import, so it never counts as covering a whole country.
   const findStandard = (place: Destination) => findTax({ settings, postalRates: '' }, place).rates.get(null)
   const isDecided = (place: Destination): boolean => {
     const standard = findStandard(place)
@@ -98,7 +98,7 @@ function findGaps(settings: CheckoutSettings, isWorldwide: boolean): Gaps {
   return { isEuOpen, countries: [...open] }
 }
 
-/** Returns what the merchant has yet to decide about tax. */
+/** Returns the places that the shop sells to, but for which the merchant has not set the tax. */
 export function findTaxGaps({ node }: AppContext): TaxGaps {
   const settings = node.quotes.settings().value
   const shipped = gapsOfDeliveries.getOrInsertComputed(settings, () => findGaps(settings, false))
@@ -125,7 +125,7 @@ export function describeLocationGap(settings: CheckoutSettings): string {
   )
 }
 
-/** Returns the gaps in a few sentences, or null if there are none. */
+/** Returns a few sentences that tell the merchant which tax settings are missing, or null if none are. */
 export function describeTaxGaps(shop: AppContext): string | null {
   const settings = shop.node.quotes.settings().value
   if (settings.country === null) return t('Choose your shop’s country, and then its tax rates.')
@@ -149,7 +149,10 @@ export function describeTaxGaps(shop: AppContext): string | null {
   return texts.filter(Boolean).join(' ') || null
 }
 
-/** Renders the gaps as a warning with a link to the tax settings, or nothing if there are none. */
+/**
+ * Renders a warning about missing tax settings, with a link to them. Renders nothing if none are missing, or
+ * if the shop has no country yet.
+ */
 export function taxGapsNotice(shop: AppContext): Html | '' {
   const text = shop.node.quotes.settings().value.country === null ? null : describeTaxGaps(shop)
   if (text === null) return ''

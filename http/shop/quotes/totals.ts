@@ -10,8 +10,9 @@ type Formats = Pick<I18n, 't' | 'money' | 'percent'>
 type Amount = { readonly label: string; readonly value: string }
 
 /**
- * Returns the rows `before` a quote's total (subtotal, discount, shipping and added taxes), and the taxes
- * `included` in it. A quote that is just its lines has none.
+ * Returns the rows to show around a quote's total. `before` has the rows above the total: subtotal, discount,
+ * shipping and added taxes. It is empty if the total is just the sum of the lines. `included` has the taxes
+ * that the prices already include.
  */
 export function listTotals(
   i18n: Formats,

@@ -41,7 +41,10 @@ type StockPage = { readonly items: StockItem[]; readonly next: string | null }
 
 /** How many products' stock is read in one step. */
 const productsPerStep = 100
-/** A page ends after this many steps, even if few of their variants matched. */
+/**
+ * The most steps for one page. A page ends after this many steps even if it isn't full, which bounds the work
+ * when few variants match the filter.
+ */
 const stepsMax = 50
 
 function hasState(level: StockLevel | null, state: StockQuery['state']): boolean {
@@ -94,7 +97,7 @@ async function listTracked(
   return { items: found.slice(0, limit), next }
 }
 
-/** Pages through the variants of one product, or with one SKU. */
+/** Returns a page of the variants of one product (`handle`), or of the variants with one `sku`. */
 async function listNamed(
   shop: AppContext,
   { handle, sku, state, cursor, limit }: StockQuery,
@@ -150,8 +153,8 @@ async function listByProduct(
 }
 
 /**
- * Returns a page of variants with their stock, in the order of the product list. Tracked variants alone are
- * in the order of their ids.
+ * Returns a page of variants with their stock. It is normally in the order of the product list. If the only
+ * filter is `tracked`, `low` or `sold-out`, it is in the order of the variant ids.
  * @throws `invalid-request`, `no-primary`
  */
 export async function listStock(shop: AppContext, query: StockQuery): Promise<StockPage> {

@@ -128,8 +128,9 @@ export function findBySku({ node }: AppContext, sku: Sku, path: string): Variant
 }
 
 /**
- * Runs `find`. If it throws `not-found`, waits until this node has the newest catalog and tries once more,
- * because the variant may be new, and a client takes a 404 as final.
+ * Runs `find`. If it throws `not-found`, waits until this node has caught up with the newest catalog, and
+ * tries once more. The variant may have just been created on another node, and a client would not retry after
+ * a 404.
  */
 async function findCurrent<Found>({ node }: AppContext, find: () => Found): Promise<Found> {
   try {
@@ -173,8 +174,8 @@ function toChange({ info, fields }: Requested): StockChange {
     delta,
     allowsOversell,
     expectedQuantity: expectedQuantity === '*' ? undefined : expectedQuantity,
-    // Require the variant to be tracked already, unless the request sets `tracked` or a quantity. Otherwise a
-    // delta of -1 would start tracking an untracked variant, and make it sold out.
+    // Require the variant to be tracked already, unless the request sets `tracked` or a quantity. Without
+    // this, a delta of -1 on an untracked variant would start tracking it, and make it sold out.
     mustBeTracked: (tracked === undefined && quantity === undefined) || undefined,
   })
 }
@@ -278,7 +279,7 @@ export const stockEvents: EventFormat = {
   }),
 }
 
-/** The fields of the problems about stock. */
+/** The extra fields that error responses about stock may have. */
 export const stockProblemFields = {
   conflicts: z
     .array(z.object({ ...variantFields, quantity: z.int().nullable() }))

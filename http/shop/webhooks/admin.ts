@@ -93,8 +93,8 @@ function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html
 }
 
 /**
- * Renders the button that redelivers an event and all later events. Resending a single event would deliver a
- * purchase's events out of sequence.
+ * Renders the button that redelivers an event and all later events. There is no button to resend a single
+ * event, because the receiver would then get an order's events out of sequence.
  */
 function replayForm(name: string, after: number): Html {
   return buttonForm(

@@ -27,7 +27,10 @@ const passwordLengthMax = 200
 /** The argument of a page's handler for a shopper with an account. */
 export type CustomerVisit = Visit & { readonly shopper: Shopper; readonly user: UserId }
 
-/** Defines pages that need an account. Everybody else is redirected to the login page, with `query`. */
+/**
+ * Returns a builder for pages that need an account. A visitor who isn't logged in to an account is redirected
+ * to the login page, with `query` as its query string.
+ */
 export function customers(query = 'next=/account') {
   return createPageBuilder<CustomerVisit>((shop, context, handler) =>
     serveVisitor(shop, context, ({ shopper }) =>

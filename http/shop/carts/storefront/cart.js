@@ -116,8 +116,9 @@
   })
 
   /**
-   * Finishes a cart change request: reports a refusal that would go unseen, and restores the last good cart
-   * if the request failed.
+   * Finishes a cart change request. If the server refused the change, but a newer request has superseded this
+   * one, the response is not rendered, so the refusal is shown as a separate message. If the newest request
+   * failed, the last cart that the server sent is restored.
    * @param {HtmxContext} ctx
    */
   const endChange = async (ctx) => {

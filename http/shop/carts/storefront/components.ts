@@ -89,8 +89,9 @@ export function estimateHtml(shop: AppContext, cart: CartView, estimate: CartQuo
 }
 
 /**
- * Returns the Set-Cookie value with the cart's item count. A script shows the count in the header, so pages
- * need no RPC to the home server and are identical for all shoppers.
+ * Returns the Set-Cookie value with the cart's item count, which a script shows in the page header. Pages
+ * therefore don't have to fetch the cart from the node that stores it, and their HTML is identical for all
+ * shoppers.
  */
 export function itemCountCookie(shop: AppContext, context: Context, cart: Pick<CartView, 'items'>): string {
   const count = sumBy(cart.items, ({ quantity }) => quantity)

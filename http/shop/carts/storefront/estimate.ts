@@ -11,8 +11,8 @@ import type { CartQuote } from '#http/shop/quotes/serializers.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 
 /**
- * A cart's quote. If a discount code is saved in a cookie but was not applied, `note` says why. `cookies` has
- * the Set-Cookie values that delete a code that will never apply.
+ * The result of pricing a cart. If the discount code in the shopper's cookie was not applied, `note` says
+ * why. If that code can never apply, `cookies` has the Set-Cookie values that delete it.
  */
 export type Estimate = { readonly quoted: CartQuote; readonly note: string; readonly cookies: string[] }
 

@@ -132,8 +132,8 @@ function quantityField(i18n: I18n, item: CartItemView, isEditable: boolean): Htm
 
 /**
  * Renders a cart item. `shown` is the same item with the prices that the product page displays, which may
- * have tax added. The line total uses the prices as the merchant entered them, so that the lines add up to
- * the subtotal.
+ * have tax added. The unit price comes from `shown`. The line total comes from `item`, which has the prices
+ * as the merchant entered them, so that the lines add up to the subtotal.
  */
 function itemRow(shop: AppContext, item: CartItemView, shown: CartItemView, currency: string): Html {
   const { i18n } = shop
@@ -333,8 +333,9 @@ const additionCookie = 'souk_addition'
  * Derives an idempotency key for an "Add to cart" form that has none. The form can't contain a key, because
  * the product page is identical for all shoppers.
  *
- * The key depends on `additionCookie`, which changes only when the browser receives the cart page that
- * confirms the addition. So a retry or a double click has the same key, and adds the item only once.
+ * The key depends on `additionCookie`, which changes whenever the browser receives the cart page, as it does
+ * after a successful addition. Until then, a retry or a double click has the same key, and adds the item only
+ * once.
  */
 function deriveAdditionKey({ shop, context }: AppRequest, shopper: Shopper, change: CartChange): string {
   return deriveIdempotencyKey(
@@ -383,8 +384,8 @@ function changedText(
 async function change({ shop, context, shopper, form }: CartFormRequest<z.output<typeof changeForm>>) {
   const { key, quantity: typed, step = 0, remove } = form
   const count = remove === undefined ? Math.min(requireQuantity(typed, 0) + step, quantityMax) : 0
-  // Add the quantity to the idempotency key. Successive edits send the same `key`, and would look like
-  // retries.
+  // Include the quantity in the idempotency key. If the shopper changes the quantity twice before the form is
+  // rendered again, both requests send the same `key`, and the second would look like a retry.
   const idempotencyKey = deriveIdempotencyKey(key, String(count))
   const selector = readLine(shop.i18n, form)
   const wanted = quantityChange('sku' in selector ? { item: selector.sku } : selector, Math.max(0, count))

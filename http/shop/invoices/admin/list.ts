@@ -51,9 +51,9 @@ async function resolveSearch({ node }: AppContext, q: string | undefined): Promi
   if (/^\d{1,10}$/.test(number)) {
     const { value, next } = await node.invoices.getNumbering()
     const current = formatNumber(next.invoices.replace(/-\d+$/, ''), Number(number))
-    // The search text is only digits, so add the prefix of the current number series. A restore from backup
-    // starts a new series, which may not have reached this number yet. Fall back to the configured prefix
-    // then.
+    // The search text is only digits, so add a prefix, such as `INV`. First try the prefix that new invoices
+    // get. After a restore from backup, that differs from the configured prefix, because a restore starts a
+    // new number series. If no invoice has the resulting number, use the configured prefix.
     const isIssued = (await node.invoices.get(current)) !== null
     return { number: isIssued ? current : formatNumber(value.invoices.prefix, Number(number)) }
   }

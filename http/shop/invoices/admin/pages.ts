@@ -153,15 +153,19 @@ function backToOrder(id: OrderId, number: string): Html {
   return html`<a href="${orderHref(id)}">← ${t('Order {number}', { number })}</a>`
 }
 
-/** Issues the invoices that the orders lack, and returns the printout of all their documents. */
+/**
+ * Issues an invoice for each order that has none, and returns a printable page with all invoices and credit
+ * notes of the orders.
+ */
 export async function printInvoices(shop: AppContext, orders: readonly OrderRecord[]): Promise<View> {
   const reason = t(
     'An order that was canceled, refunded or never placed gets none, nor one whose invoice a restore may have lost.',
   )
   const load = async (order: OrderRecord): Promise<Invoice[]> => {
     const issued = await loadInvoices(shop, order.id)
-    // Don't issue an invoice if the order already has a valid one, or if a restore may have lost one. Also
-    // skip a canceled or refunded order, whose invoice a credit note would void at once.
+    // Don't issue an invoice if the order already has a valid one. Don't either if an invoice may have been
+    // issued and then lost when the shop was restored from a backup. Also skip a canceled or refunded order,
+    // because a credit note would void its invoice at once.
     if (issued.length > (order.voidedDocuments ?? 0) || !isSale(order.status) || mayHaveLostInvoice(order))
       return issued
     await shop.node.orders.issueInvoice(order.id, shop.branding.brand.name)
@@ -180,8 +184,8 @@ export async function printInvoices(shop: AppContext, orders: readonly OrderReco
 }
 
 /**
- * The pages of one document and of all documents of an order, its PDF, and the forms that issue an invoice
- * and replace one.
+ * The admin routes that show an invoice or credit note, download its PDF, show all documents of an order, and
+ * issue or replace an invoice.
  */
 export const adminInvoicePages = [
   adminPage('finances:read').get('/admin/invoices/:number', async ({ shop, context }) => {

@@ -16,7 +16,10 @@ const properties = Object.entries({
   ConformanceLevel: 'EN 16931',
 })
 
-/** PDF/A allows only metadata whose schema is in the file. */
+/**
+ * The schema declarations of the Factur-X metadata properties. PDF/A allows custom metadata only if the file
+ * also contains its schema.
+ */
 const declarations = properties.map(
   ([name]) => `<rdf:li rdf:parseType="Resource">
     <pdfaProperty:name>${name}</pdfaProperty:name>

@@ -1,6 +1,6 @@
 /**
- * The PDF of an invoice or credit note. It follows from the stored document alone, so every node renders the
- * same bytes.
+ * Renders the PDF of an invoice or credit note. The PDF depends only on the stored document, so every node
+ * renders the same bytes.
  */
 
 import { defineService, type AppContext, type AppRequest } from '#http/core/context.ts'
@@ -17,9 +17,11 @@ export const getPdfThread = defineService(() => new PdfThread())
 const getLogos = defineService(() => new LruMap<string, PdfLogo | null>(2))
 
 /**
- * Loads an invoice's logo and converts it to pixels. Returns null if the logo is damaged, or is an SVG file
- * that an earlier release has stored, because every node then omits it alike. Any other failure is thrown,
- * because a temporary error must not change the PDF.
+ * Loads an invoice's logo and converts it to pixels.
+ *
+ * Returns null if the logo can never be converted: it is damaged, or is an SVG file that an earlier release
+ * stored. Every node then renders the same PDF without a logo. A temporary failure is thrown instead, because
+ * it must not change the PDF.
  */
 async function readLogo(shop: AppContext, hash: string): Promise<PdfLogo | null> {
   const logo = await shop.node.invoices.getLogo(hash)
@@ -57,8 +59,9 @@ export function formatPdfName({ number }: Invoice): string {
 }
 
 /**
- * Renders a document as PDF/A-3, and as Factur-X if its buyer has a VAT ID. To render many, await one after
- * the other.
+ * Renders an invoice or credit note as PDF/A-3, with an embedded Factur-X e-invoice if the buyer has a VAT
+ * ID. To render many documents, await each call before the next, because the queue of each kind of `caller`
+ * is limited.
  * @throws `overloaded` if the caller's queue is full, or `no-primary`
  */
 export async function renderInvoicePdf(

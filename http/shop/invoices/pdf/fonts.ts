@@ -17,13 +17,19 @@ const wordsMax = 2_000
  */
 const wordLifetimeMs = 60_000
 
-/** Returns a copy whose positions PDFKit can scale in place. */
+/**
+ * Returns a copy of a shaped word. PDFKit scales the glyph positions in place, which would corrupt the cached
+ * original.
+ */
 function copyRun(run: GlyphRun): GlyphRun {
   const positions = run.positions.map((position) => ({ ...position }))
   return Object.assign(Object.create(Reflect.getPrototypeOf(run)) as GlyphRun, run, { positions })
 }
 
-/** Parses a font, and makes it remember the words that it has shaped. */
+/**
+ * Parses a font, and wraps its `layout` method with a cache of shaped words (words converted to positioned
+ * glyphs).
+ */
 function openFont(url: string): Face {
   const font = openSync(fileURLToPath(url)) as Font
   let words: LruMap<string, GlyphRun> | null = null

@@ -20,7 +20,10 @@ const small: Style = { font: 'regular', size: 7.5, color: muted }
 const strong: Style = { font: 'bold', size: 10, color: ink }
 const heading: Style = { font: 'bold', size: 15, color: ink }
 
-/** A column's part of a row. Its lines start at `x`, or end there. */
+/**
+ * One cell of a row. `anchor` says whether its lines are left-aligned to start at `x`, or right-aligned to
+ * end at `x`.
+ */
 type Cell = { readonly x: number; readonly anchor: 'start' | 'end'; readonly lines: readonly Line[] }
 type Text = readonly [text: string, style: Style]
 
@@ -45,7 +48,10 @@ class Flow {
     this.#bottom = pdf.page.height - margin - gap
   }
 
-  /** Returns a cell with texts below each other, between `from` and `to`. */
+  /**
+   * Returns a cell in which the `texts` are stacked vertically, and wrapped to fit between the x positions
+   * `from` and `to`.
+   */
   cell(from: number, to: number, anchor: Cell['anchor'], ...texts: readonly Text[]): Cell {
     const lines = texts.flatMap(([text, style]) => this.typesetter.wrap(text, style, to - from))
     return { x: anchor === 'start' ? from : to, anchor, lines }
@@ -80,7 +86,7 @@ class Flow {
     this.row(rest)
   }
 
-  /** Draws a text over the whole width, after a space. */
+  /** Draws a text across the full width of the page, below a vertical gap of `space` points. */
   paragraph(text: string, style: Style, space = gap / 2): void {
     if (text === '') return
     this.y += space
@@ -107,13 +113,16 @@ function drawLogo(pdf: PDFKit.PDFDocument, { width, height, bytes }: PdfLogo): v
   const format = { Type: 'XObject', Subtype: 'Image', ColorSpace: 'DeviceRGB', BitsPerComponent: 8 }
   const obj = pdf.ref({ ...format, Width: width, Height: height, Filter: 'FlateDecode' })
   obj.end(zlibSync(bytes))
-  // PDFKit has no API for raw pixels. So embed the pixels as a PDF object above, and pass an object that
-  // looks to PDFKit like an image that it has already embedded.
+  // Draw the logo. PDFKit has no API for raw pixels, so the lines above embed them as a PDF object. `image`
+  // wraps that object so that PDFKit takes it for an image that it has already embedded.
   const image = { obj, label: 'Logo', width, height } as unknown as Buffer
   pdf.image(image, margin, margin, { fit: [logoBox.width, logoBox.height] })
 }
 
-/** Returns a cell of labels and one of values, in which each pair starts on the same line. */
+/**
+ * Lays out label and value pairs as two cells side by side: one with all labels, and one with all values.
+ * Blank lines are inserted where a text wraps, so that each value stays level with its label.
+ */
 function toFactCells(flow: Flow, rows: readonly SheetRow[], from: number, to: number): Cell[] {
   const label = { ...plain, color: muted }
   const widest = Math.max(0, ...rows.map((row) => flow.typesetter.measure(row.label, label)))
@@ -148,8 +157,8 @@ function drawHead(flow: Flow, { seller, parties, facts, title, intro }: Sheet): 
 }
 
 /**
- * Draws a table from `from` to the right margin. The other columns are as wide as their content, and the
- * first gets the remaining width, but at least `firstColumnWidthMin`.
+ * Draws a table from the x position `from` to the right margin. Every column but the first is as wide as its
+ * content. The first column gets the remaining width, but at least `firstColumnWidthMin`.
  */
 function drawTable(
   flow: Flow,
@@ -220,7 +229,7 @@ function drawAmounts(flow: Flow, { goods, sums, taxes }: Sheet): void {
   flow.row([flow.cell(left, flow.right, 'start', [taxes.caption, small])])
 }
 
-/** Draws the remarks and the account, with the QR code beside them. */
+/** Draws the payment remarks and the bank account, with the QR code beside them. */
 function drawPayment(flow: Flow, { remarks, account, qrCode }: Sheet): void {
   const left = flow.right - qrCodeSize
   const right = qrCode === null ? flow.right : left - gap

@@ -12,15 +12,17 @@ export type PdfTexts = {
   readonly sheet: Sheet
   readonly eInvoice: Ubl | null
   readonly locale: string
-  /** Printed if the font lacks a character. */
+  /**
+   * A note that is added at the end of the PDF if any character had to be replaced because the font lacks it.
+   */
   readonly unprintableNotice: string
 }
 
 /** All the input that the worker thread needs to render a PDF. */
 export type PdfRequest = PdfTexts & {
   /**
-   * The same texts in English. They are printed instead if they have fewer characters that the font lacks,
-   * such as `AZN 50.00` instead of `50,00 ₼`.
+   * The same texts in English, as a fallback. The PDF uses the English texts if the font lacks fewer of their
+   * characters. For example, English writes `AZN 50.00` instead of `50,00 ₼`.
    */
   readonly english?: PdfTexts
   readonly logo: PdfLogo | null
@@ -44,8 +46,8 @@ function createQueue(waitingMax: number): Semaphore {
 }
 
 /**
- * Renders PDFs one at a time on a worker thread, which starts with the first, and ends when it is idle or
- * fails.
+ * Renders PDFs one at a time on a worker thread. The thread is started on demand, and stopped when it has
+ * been idle for long or a PDF fails.
  */
 export class PdfThread {
   /**
@@ -86,7 +88,7 @@ export class PdfThread {
     }
   }
 
-  /** Ends the thread. The next PDF starts another. */
+  /** Stops the worker thread. The next call of `render` starts a new thread. */
   stop(): Promise<void> {
     return this.#thread.terminate()
   }

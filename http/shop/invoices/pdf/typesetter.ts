@@ -21,7 +21,7 @@ export function getLineHeight({ style }: Line): number {
   return style.size * 1.4
 }
 
-/** Sets the text of one PDF. */
+/** Measures, wraps and draws the text of one PDF. */
 export class Typesetter {
   /** Whether a character was replaced with U+FFFD, because the font lacks it. */
   hasReplaced = false
@@ -50,7 +50,9 @@ export class Typesetter {
     })
   }
 
-  /** Draws a line that starts at `x`, or ends there. */
+  /**
+   * Draws a line of text. With the anchor `start`, its left edge is at `x`, and with `end`, its right edge.
+   */
   draw({ text, style }: Line, x: number, y: number, anchor: 'start' | 'end'): void {
     const face = this.#use(style)
     const runs = rightToLeft.test(text) ? toVisualRuns(text, face) : [text]
@@ -77,7 +79,10 @@ export class Typesetter {
   }
 }
 
-/** Returns a text with U+FFFD for each character that the font lacks, and how many those are. */
+/**
+ * Replaces each character that the font lacks with U+FFFD. Returns the resulting text and the number of
+ * replaced characters.
+ */
 function toPrintable(text: string, face: Face): { text: string; missingCount: number } {
   const isInFont = (character: string): boolean => face.hasGlyphForCodePoint(character.codePointAt(0)!)
   let missingCount = 0
@@ -105,7 +110,10 @@ export function countUnprintable(text: string): number {
   return sumBy(Object.values(fonts), (face) => toPrintable(text, face).missingCount)
 }
 
-/** Splits a line into runs of one direction, from left to right (UAX #9). */
+/**
+ * Splits a line into runs of text that each have one writing direction, and returns the runs in their visual
+ * order from left to right. It follows the Unicode bidirectional algorithm (UAX #9).
+ */
 function toVisualRuns(text: string, face: Face): string[] {
   const embedding = bidi.getEmbeddingLevels(text)
   const { levels } = embedding
@@ -121,9 +129,9 @@ function toVisualRuns(text: string, face: Face): string[] {
       .toSorted((one, other) => one - other)
       .map((at) => mirrored.get(at) ?? text[at])
       .join('')
-    // fontkit decides from a run's script whether to reverse it, which is wrong for Arabic digits and for a
-    // run of only punctuation. If its direction differs from the bidi algorithm's, reverse the run here to
-    // compensate.
+    // The font library fontkit decides from a run's script whether to draw it right to left. That is wrong
+    // for Arabic digits, and for a run of only punctuation. If fontkit's direction differs from that of the
+    // bidirectional algorithm, reverse the run here to compensate.
     const isRight = (face.layout(logical).direction === 'rtl') === (levels[indexes[0]!]! % 2 === 1)
     return isRight ? logical : Array.from(logical).toReversed().join('')
   })

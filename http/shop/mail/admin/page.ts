@@ -133,8 +133,8 @@ function mailHtml(visit: AdminVisit, { status, page }: Overview, form: Html, mes
 function mailInputs(input: InputTypes) {
   const limit = (label: string, hint: string) => {
     const { definition } = input.integer(label, 1, mailLimitMax, { hint })
-    // Treat a limit that is absent from the request as not set, but reject an empty field. The API does the
-    // same.
+    // Make the limit optional: if the request lacks the field altogether, the limit is not set. A field that
+    // is present but empty is still an error. The API does the same.
     return new Input<number | undefined>({
       ...definition,
       parse: (typed, name) => (name in typed ? definition.parse(typed, name) : undefined),
@@ -206,8 +206,8 @@ const editor = new Editor({
 })
 
 /**
- * The admin pages about e-mail. Only an owner sets the addresses, because the merchant's copies have personal
- * data.
+ * The admin pages about email. Changing the addresses needs the `system` permission, because the merchant's
+ * address receives copies of orders, which contain personal data.
  */
 export const mailPages = [
   ...editor.routes({ read: 'customers:read', write: 'system', isSensitive: true }),

@@ -10,7 +10,10 @@ const slowMs = 300_000
 /** How long an undeliverable e-mail counts as a current problem. */
 const recentMs = 2 * 86_400_000
 
-/** The cause and the remedy of each problem. Pass it to `t`. */
+/**
+ * The message for each kind of email problem, which states its cause and remedy. Translate a message with `t`
+ * before showing it.
+ */
 export const remedies: { readonly [problem in MailProblem]: string } = {
   'no-smtp': msg('The server that sends emails has no SMTP URL. Give every node the same --smtp-url.'),
   'no-sender': msg('The shop has no sender address. Enter one on the Email page.'),
@@ -77,7 +80,7 @@ export function listMailProblems({ isOn, nodes, queues, problem }: MailStatus, n
 
 /**
  * Lists email problems on the dashboard, such as undeliverable messages. It lists nothing while sending fails
- * altogether, because the dashboard then already shows the `mail-failing` trouble.
+ * altogether. The node then reports the cluster problem `mail-failing`, which the dashboard already shows.
  */
 export const mailProblems = dashboardProblems.fill({
   position: 40,

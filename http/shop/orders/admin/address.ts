@@ -34,8 +34,8 @@ export function addressLink(staff: Staff, order: OrderRecord): Html | '' {
 }
 
 /**
- * Returns the options of the address form. If the order has a quote, its shipping and tax were computed for
- * its country, so the country can't be changed.
+ * Returns the options of the address form. If the order has a `quote` (its stored shipping and tax
+ * calculation), that calculation is only valid for the order's country, so no other country is offered.
  */
 function toOptions({ quote, contact }: OrderRecord): AddressFormOptions {
   return quote === undefined || contact?.country === undefined ? {} : { countries: [contact.country] }
@@ -113,8 +113,8 @@ const editor = new Editor({
 })
 
 /**
- * The page that edits an order's address. If the order has changed since the form was rendered, the status is
- * 409, as for the order's other forms, instead of the editor's usual 412.
+ * The routes of the page that edits an order's address. If the order has changed since the form was rendered,
+ * the generic `Editor` responds with status 412. That is replaced by 409, to match the order's other forms.
  */
 export const orderAddressPages = [
   adminPage('orders:write').get(path, async (visit) => {

@@ -208,7 +208,7 @@ export function trackingHtml(tracking: Tracking): Html | '' {
   return html`<small class="parcel breakable">${tracking.carrier}${links}</small>`
 }
 
-/** Renders the tracking of an order's latest shipment. */
+/** Renders the carrier and tracking numbers of an order's latest shipment. */
 export function shipmentHtml(order: OrderRecord): Html | '' {
   return trackingHtml(listShipments(order).at(-1) ?? {})
 }
@@ -247,7 +247,8 @@ export function actionMenu(label: string, items: readonly (Html | '')[]): Html |
 
 /**
  * Renders the checkbox that puts items back into stock. Browsers don't submit an unchecked box, so a hidden
- * field sends `false`, which distinguishes it from a form without the checkbox.
+ * field of the same name sends `false`. The server can then tell an unchecked box from a form that has no
+ * such checkbox.
  */
 export function restockCheckbox({ restock }: FormValues): Html {
   return html`<input type="hidden" name="restock" value="false" />
@@ -287,7 +288,8 @@ export function describeOrderError(error: unknown): string {
 export type Failure = { readonly status?: number; readonly message?: string; readonly errors?: Errors }
 
 /**
- * Explains why an order change failed, at the field if one is at fault. Rethrows anything but a SoukError.
+ * Converts the error of a failed order change to a `Failure`: an error at a form field if that field caused
+ * it, and otherwise a message for the whole page. Rethrows anything but a SoukError.
  */
 export function describeFailure(shop: AppContext, error: unknown): Failure {
   if (!isSoukError(error)) throw error

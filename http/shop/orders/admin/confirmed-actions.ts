@@ -1,4 +1,7 @@
-/** Marks the selected orders as paid, or confirms, cancels or deletes them, after a confirmation. */
+/**
+ * The bulk actions that first show a confirmation page: marking the selected orders as paid, and confirming,
+ * canceling or deleting them.
+ */
 
 import { html } from 'hono/html'
 import type { Permission } from '#http/core/auth/roles.ts'
@@ -31,7 +34,8 @@ type Action = {
   readonly permission: Permission
   readonly path: string
   /**
-   * The query parameter in which the redirect to the order list passes the number of orders that succeeded.
+   * The name of the query parameter that tells the order list, after the redirect, for how many orders the
+   * action succeeded.
    */
   readonly done: 'canceled' | 'confirmed' | 'deleted' | 'paid'
   readonly title: string
@@ -76,9 +80,9 @@ const payment: Action = {
   amount: { title: msg('Amount due'), read: getAmountDue },
   findObstacle: findPaymentObstacle,
   async apply({ shop, staff, form }, order) {
-    // Record the payment against the order's revision on the confirmation page, so that it fails if the
-    // amount due has changed since. The revision is also part of the payment's reference, so a second
-    // submission is recognized as a retry.
+    // Pass the order's revision (its version number) from the confirmation page, so that the payment is
+    // refused if the order, and perhaps its amount due, has changed since. The revision is also part of the
+    // payment's reference, so submitting the form twice records only one payment.
     const shown = form[`revision.${order.id}`] ?? ''
     const revision = readRevision(shop, { revision: shown })
     const obstacle = revision === order.history.length ? findPaymentObstacle(order) : null

@@ -6,8 +6,8 @@ import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
  * @throws `no-primary`
  */
 export function countOrders({ orders, payments }: NodeApi): Promise<OrderSummary> {
-  // Only the counts are needed, so ask for the sales since the year 9999. With no sales to add up, the
-  // summary only counts the entries of four indexes.
+  // Only the counts are needed, so ask for the sales from the year 9999 on. There are none to add up, which
+  // makes the query cheap: it only counts the entries of four indexes.
   return orders.summary({ from: '9999', hasProvider: payments.hasProvider })
 }
 

@@ -21,7 +21,7 @@ import { readMoney } from './payment.ts'
 import { parseTracking } from './ship.ts'
 import { readShipmentLines } from './shipments.ts'
 
-/** A submitted form. `revision` is the order's when the page was rendered. */
+/** A submitted form. `revision` is the revision that the order had when the page was rendered. */
 type Submission = {
   readonly shop: AppContext
   readonly order: OrderRecord
@@ -107,8 +107,9 @@ function readTracking(carrier: string, numbers: string, url: string) {
 
 function readShipment({ order, typed, revision = Infinity }: Submission): Reading {
   const { shipment: number, carrier, tracking, url, ...flags } = check(shipmentSchema, typed, 'form')
-  // Read the quantities against the order as it was at the form's revision. A second submission then yields
-  // the same change as the first, although those units have shipped since, and is recognized as a retry.
+  // Validate the quantities against the order as it was when the form was rendered (`revision`), not as it is
+  // now. If staff submit the form twice, the first submission has already shipped those units. The second
+  // must still yield the same change, so that it is recognized as a retry.
   const { lines, errors } = readShipmentLines(getOrderAtRevision(order, Math.max(1, revision)), typed)
   if (readTracking('', '', url) === null)
     return { errors: { ...errors, url: t('Enter a link that begins with https://.') } }

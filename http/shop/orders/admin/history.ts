@@ -92,14 +92,14 @@ function describeGoods(
 /** Renders an order's changes, newest first, with their amounts and items. */
 export function historyHtml(shop: AppContext, order: OrderRecord): Html {
   const { history, currency } = order
-  // Hide the initial `pending` entry once the order has a later one. To staff, submitting and placing an
+  // Hide the initial `pending` entry if the history has any later entry. To staff, submitting and placing an
   // order are one event; they are separate steps only inside the cluster.
   const items = history.map((entry, index) => {
     if (entry.status === 'pending' && history.length > 1) return ''
     const { status, at, reference, credit } = entry
-    // Show a requested refund's amount only on the entry where it succeeds, so that the column doesn't count
-    // the amount twice. A failed refund shows an amount only if it reverses a refund that had already
-    // succeeded.
+    // Choose the amount to show for this entry. A refund has one entry for its request and another for its
+    // success, and only the latter shows the amount, so that it isn't listed twice. A failed refund shows an
+    // amount only if it reverses a refund that had already succeeded.
     const reversed = status === 'refund-failed' && entry.wasPending !== true ? entry.amount : undefined
     const other = status === 'credited' ? credit?.total : reversed
     const amount = ['paid', 'refunded', 'payment-voided', 'written-off'].includes(status)

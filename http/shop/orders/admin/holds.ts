@@ -32,8 +32,10 @@ import { orderHref, stepForm } from './components.ts'
 export const reviewPath = '/admin/orders/review'
 
 /**
- * Renders the checkboxes that choose what happens when an order is released from the review after a restore:
- * whether to issue its withheld invoices, and whether to send its withheld emails and webhooks.
+ * Renders the checkboxes of the form that releases orders from review. After a restore from backup, older
+ * orders get no invoices, emails or webhooks until staff have reviewed and released them. The checkboxes
+ * choose whether the withheld invoices are then issued, and whether the withheld emails and webhooks are
+ * sent.
  */
 export const releaseCheckboxes = (): Html =>
   html`<fieldset>
@@ -76,7 +78,10 @@ function reopenCard(shop: AppContext, order: OrderRecord, isLimited: boolean): H
   return section(isExpired(order) ? t('Expired') : t('Canceled'), stepForm(shop, order, 'reopened', fields))
 }
 
-/** The title of each hold that staff can end, what to do about it, and the button that ends it. */
+/**
+ * The texts for each hold (a reason why an order must not ship) that staff can end: its title, advice on what
+ * to do, and the label of the button that ends it.
+ */
 const holdTexts = {
   disputed: [
     msg('Disputed'),
@@ -137,7 +142,10 @@ function confirmationCard({ branding }: AppContext, order: OrderRecord, isWriter
   </div>`
 }
 
-/** Renders that an order is being packed, if it is, so that staff stop its parcel before they change it. */
+/**
+ * Renders a notice if an open order is being packed, so that staff stop the parcel before they change the
+ * order.
+ */
 export function packingNotice(shop: AppContext, { packedAt, status }: OrderRecord): Html | '' {
   if (packedAt === undefined || !isOpenStatus(status)) return ''
   const text = tHtml(
@@ -157,9 +165,10 @@ export function holdCards({ shop, staff }: AdminVisit, order: OrderRecord, isLim
   const credited = t(
     'All items or all of the payment were credited, so this order should not ship. Refund what is due, or cancel it.',
   )
-  // Skip the card for the `withdrawn` hold (the customer has used the legal right of withdrawal), because the
-  // withdrawals feature shows its own notice on that order. An exchange order gets no such notice if the
-  // withdrawal concerns the original order, so it keeps the card.
+  // List the holds that get a card. Skip the `withdrawn` hold (the customer has used the legal right of
+  // withdrawal), because the withdrawals feature shows its own notice on that order. The exception is an
+  // exchange order, which replaces items of an earlier order: a withdrawal from the earlier order holds it
+  // too, but puts no notice on it.
   const holds = releasableHoldSchema.options.filter(
     (hold) => hasHold(order, hold) && (hold !== 'withdrawn' || order.exchangeFor !== undefined),
   )

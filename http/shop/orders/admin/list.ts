@@ -59,7 +59,7 @@ type StatusTab = {
   readonly list: FormValues
   readonly count?: Count
   /**
-   * Whether the tab is always shown. Any other list is in the "More" menu, unless it is the current list or
+   * Whether the tab is always shown. Otherwise it appears only in the "More" menu, unless it is selected or
    * its count is above 0.
    */
   readonly isPermanent?: boolean
@@ -99,8 +99,8 @@ function listHref(filter: FormValues, change: FormValues = {}): string {
 }
 
 /**
- * Renders the tabs of the order list. Their counts are hidden during a search or a filter by customer or
- * date, because the counts ignore those.
+ * Renders the tabs of the order list. The tabs' counts are hidden during a search or a filter by customer or
+ * date, because they always count all orders.
  */
 function tabsHtml(filter: FormValues, counts: Record<Count, number> | null): Html {
   // When finding the current tab, ignore the payment filter unless it is `refund-due`, which has its own tab.
@@ -172,7 +172,10 @@ function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
 
 const sheet = (name: string): Html => html`name="sheet" value="${name}" formtarget="_blank"`
 
-/** The label, the permission, the path and further attributes of each bulk action. */
+/**
+ * For each bulk action: its label, the permission that it needs, its path below `/admin/orders/`, and any
+ * further attributes of its button.
+ */
 const bulkActions = {
   ship: [msg('Ship'), 'shipments:write', 'ship'],
   track: [msg('Ship with tracking numbers…'), 'shipments:write', 'parcels'],
@@ -262,7 +265,10 @@ function listHtml({ shop, staff }: AdminVisit, found: OrderPage, filter: FormVal
   </form>`
 }
 
-/** The success message after the redirect from a bulk action, by the query parameter that has its count. */
+/**
+ * The success messages that the list shows after a bulk action. Each key is the query parameter in which the
+ * action's redirect passes the number of orders, as in `?shipped=3`.
+ */
 const doneMessages = {
   shipped: msg('{count, plural, one {# order} other {# orders}} shipped.'),
   paid: msg('{count, plural, one {# order} other {# orders}} marked as paid.'),

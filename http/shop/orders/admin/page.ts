@@ -316,7 +316,10 @@ async function submit(visit: AdminVisit): Promise<View | Response> {
   return failure === null ? seeOther(visit.shop, orderHref(id)) : await orderView(visit, typed, failure)
 }
 
-/** Defines the route of a button on an order's page. */
+/**
+ * Defines the POST route of a button on an order's page. It runs `act`, and redirects back to the order. If
+ * `act` fails, it shows the order's page with the error.
+ */
 export function orderButtonPage(
   permission: Permission,
   path: string,

@@ -1,6 +1,6 @@
 /**
- * The card with an order's money, where staff record payments and refunds, and send a refund through a
- * gateway.
+ * The "Payment" card on an order's admin page. It shows what was paid and what is due, and has the forms that
+ * record payments and refunds, or send a refund through a payment gateway.
  */
 
 import { html } from 'hono/html'
@@ -41,7 +41,7 @@ const paymentMessages = {
   'written-off': msg('What was still owed is written off.'),
 } as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
 
-/** Why no refund should go out during a dispute. */
+/** The warning that tells staff not to refund a payment while it is disputed. */
 export const disputedAdvice = msg(
   'The payment is disputed, and the bank may return it. Send no money until the dispute is decided.',
 )
@@ -315,7 +315,8 @@ function describeMethod(method: PaymentMethod, record: PaymentRecord | null): st
 }
 
 /**
- * Renders an order's money and its form. `failed` restores the input and errors of a failed submission.
+ * Renders an order's "Payment" card, with its balance and forms. `failed` has the input and errors of a
+ * failed submission, which the forms show again.
  */
 export function paymentCard(
   { shop, staff }: AdminVisit,

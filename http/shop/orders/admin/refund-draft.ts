@@ -30,9 +30,9 @@ export type RefundDraft = {
   readonly goods: Credit
   /** An additional amount to credit as goodwill, which belongs to no item. */
   readonly extra: number
-  /** The money to send back. It is 0 while the customer still owes some. */
+  /** The money to send back to the customer. It is 0 if the customer still owes money after the credit. */
   readonly refund: number
-  /** Null if nothing is chosen. */
+  /** The order change to submit, or null if the form selects nothing. */
   readonly change: OrderChange | null
 }
 
@@ -49,9 +49,11 @@ export function sumUnassigned(order: OrderRecord): number {
 }
 
 /**
- * Returns the refund form's initial values from the URL's query. `all` preselects everything that is left of
- * the order, and `unshipped` the items that have not shipped. `assign` checks the box that attributes an
- * earlier credit without items to the selected items.
+ * Returns the refund form's initial values from the URL's query parameters:
+ * - `all` preselects everything that is left of the order.
+ * - `unshipped` preselects the items that have not shipped.
+ * - `assign` checks the box which says that an amount credited earlier, without naming items, was for the
+ *   selected items.
  */
 export function createRefundValues(order: OrderRecord, { all, unshipped, assign }: FormValues): FormValues {
   const isAll = all === 'true'
@@ -85,7 +87,10 @@ function toChangeLine({ line, quantity, amount }: Credit['lines'][number]) {
   return { line, quantity, ...(quantity === 0 && { amount }) }
 }
 
-/** Computes the draft from the form's fields. An invalid field counts as empty, and gets an error. */
+/**
+ * Computes the credit and the refund from the refund form's fields. An invalid field counts as empty, and
+ * gets an error.
+ */
 export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: FormValues): RefundDraft {
   const remainder = getRemainder(order)
   const errors: Record<string, string> = {}
@@ -128,8 +133,9 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
     msg('Enter at most {amount}, the rest of the order.'),
   )
   const due = goods.total - getExpectedLedger(order).balance
-  // Send no money back if the customer still owes some, or if this is an exchange order that the original
-  // order has paid for. In that case the credit moves back to the original order, and is refunded there.
+  // Compute the money to send back. It is 0 if the customer still owes money after the credit. It is also 0
+  // for an exchange order that was paid with the value of items returned from an earlier order: that value
+  // moves back to the earlier order, and is refunded there.
   const refund = due < 0 || sumOffset(order) > 0 ? 0 : due + extra
   const change: OrderChange = {
     to: refund > 0 ? 'refunded' : 'credited',

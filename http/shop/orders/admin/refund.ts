@@ -1,4 +1,7 @@
-/** The page that takes items off an order, and refunds what the shop then owes. */
+/**
+ * The admin page on which staff credit items of an order (take their value off its total), and refund the
+ * money that the shop then owes.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
@@ -104,7 +107,10 @@ export function refundLinks(staff: Staff, order: OrderRecord): Html | '' {
   ${isPartiallyShipped(order) ? link('?unshipped=true', t('Cancel remaining items')) : ''}`
 }
 
-/** If part of an order's credits is assigned to no item, renders a reminder with a link to assign it. */
+/**
+ * Renders a reminder if staff have credited an amount on this order without saying which items it was for. It
+ * links to the form that assigns the amount to items.
+ */
 export function unassignedNotice({ shop: { i18n }, staff }: AdminVisit, { order }: AdminOrder): Html | '' {
   const amount = isCreditable(order) ? sumUnassigned(order) : 0
   if (amount <= 0) return ''
@@ -119,7 +125,9 @@ function flagBox(typed: FormValues, name: string, label: string): Html {
   return checkable('checkbox', name, ['true', label], typed[name] === 'true')
 }
 
-/** Renders the input of an amount in a cell of the table. */
+/**
+ * Renders an input for the amount to take off one item or off the shipping, for a cell of the refund table.
+ */
 function reductionInput({ typed, errors = {} }: FormState, name: string, label: string): Html {
   const error = errors[name]
   return html`<input
@@ -188,7 +196,7 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
 
 /**
  * Renders the checkbox for recording a refund that was sent outside the payment gateway. If the gateway has
- * nothing left to refund, a hidden field makes that choice.
+ * nothing left to refund, any refund must be sent that way, so a hidden field replaces the checkbox.
  */
 function manualField(
   order: OrderRecord,
@@ -336,8 +344,9 @@ async function submit({ shop, context, staff }: AdminVisit): Promise<View | Resp
       typed,
       revision === order.history.length ? {} : { message: t(staleMessage) },
     )
-  // Compute the refund against the order as it was at the form's revision. A second submission then yields
-  // the same change as the first, although the first has changed the order, and is recognized as a retry.
+  // Compute the refund against the order as it was when the form was rendered (`revision`), not as it is now.
+  // If staff submit the form twice, the first submission has already changed the order. The second must still
+  // yield the same change, so that it is recognized as a retry.
   const draft = readRefundDraft(shop, getOrderAtRevision(order, Math.max(revision, placedRevision)), typed)
   const isAtGateway = isGatewayRefund(order, typed)
   const isConfirmed = !hasErrors(draft.errors) && typed['confirm'] === describeDraft(draft, isAtGateway)

@@ -1,6 +1,7 @@
 /**
- * The review after a restore or recovery: the orders that await release, and the payments whose order is
- * gone.
+ * The admin page on which staff review the shop after it was restored from a backup or recovered, which may
+ * have lost recent changes. It lists the older orders that staff must check and release, and the payments
+ * whose order was lost.
  */
 
 import { html } from 'hono/html'
@@ -34,7 +35,10 @@ function formatOrders({ orders }: Review): string {
     : t('{count, plural, one {# order} other {# orders}}', { count: orders })
 }
 
-/** Renders the dashboard's notice while a review is open. */
+/**
+ * Renders the dashboard notice which says that the shop was restored, and that staff have yet to finish
+ * reviewing its orders.
+ */
 export function reviewNotice(review: Review | null): Html | '' {
   if (review?.isOpen !== true) return ''
   const waiting = t('{orders} from before then {count, plural, one {awaits} other {await}} review.', {

@@ -1,6 +1,6 @@
 /**
- * Actions on the selected orders, with one log command per order. The orders that fail are shown again with
- * their errors.
+ * Helpers for bulk actions on the selected orders. Each order is changed separately, by its own Raft log
+ * command, so some can succeed while others fail. The failed orders are shown again with their errors.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -35,8 +35,8 @@ export type OrderSelection = AdminVisit & {
 export const selectionLimits = largeForm
 
 /**
- * As a form's first button, it keeps Enter from submitting the form. A barcode scanner sends Enter after each
- * code.
+ * A disabled button to put first in a form, so that pressing Enter doesn't submit the form. A barcode scanner
+ * sends Enter after each code.
  */
 export const noImplicitSubmit = html`<button disabled hidden></button>`
 

@@ -36,8 +36,8 @@ import {
 } from './selection.ts'
 
 /**
- * Renders the checkbox that selects an order, with its revision, so that an order that changes meanwhile does
- * not ship.
+ * Renders the checkbox that selects an order in a list. For an open order, a hidden field adds its revision,
+ * so that shipping fails if the order has changed since the list was rendered.
  */
 export function shipmentCheckbox(shop: AppContext, order: OrderRecord, isSelected = false): Html {
   const revision = isOpenStatus(order.status)
@@ -50,9 +50,13 @@ export function shipmentCheckbox(shop: AppContext, order: OrderRecord, isSelecte
 const recentOrdersMax = 20
 
 /**
- * Returns the carrier to prefill in a shipping form. For each order, that is the carrier last used for its
- * shipping method, or else a carrier in the method's name, or else the carrier last used at all. Returns ''
- * if the result differs between the orders.
+ * Returns the carrier to prefill in a shipping form. For each order, the suggestion is the first of these
+ * that exists:
+ * 1. The carrier last used for the order's shipping method.
+ * 2. A carrier that is named in the shipping method's name.
+ * 3. The carrier last used for any order.
+ *
+ * Returns '' if the orders get different suggestions.
  */
 export async function suggestCarrier(shop: AppContext, orders: readonly OrderRecord[]): Promise<string> {
   const recent = await bestEffort(shop.node.orders.list({ status: 'shipped', limit: recentOrdersMax }))
@@ -127,8 +131,8 @@ async function ship({ shop, staff, form }: OrderSelection, order: OrderRecord): 
   if (isOpenStatus(order.status) && !isReadyToShip(shop, order)) throw new SoukError('conflict', obstacle)
   const shipment = parseTracking(form['carrier'], form[`tracking.${id}`])
   const command = computeCommandId('ship', [form['key'] ?? '', id, shipment])
-  // Check the revision only for an order that is still a sale. For a canceled or refunded order, the error
-  // about its status is more helpful than "the order has changed".
+  // Check the revision only if the order is placed, paid or shipped (`isSale`). For a canceled or refunded
+  // order, the error about its status is more helpful than "the order has changed".
   const revision = isSale(order.status) ? form[`revision.${id}`] : undefined
   const precondition = revision === undefined ? {} : { revision: readRevision(shop, { revision }) }
   await shop.node.orders.change(

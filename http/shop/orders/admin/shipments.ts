@@ -66,7 +66,10 @@ export function readShipmentLines(
   return named.length === 0 ? { errors } : { lines, errors }
 }
 
-/** Returns the form's values that ship only the units that were in stock when they were ordered. */
+/**
+ * Returns values for the shipping form that select only the units that were in stock when the order was
+ * placed, leaving out those on backorder.
+ */
 export function selectInStock(order: OrderRecord): FormValues {
   const entries = countUnshipped(order).map((units, line) => [
     `ship-${line}`,
@@ -133,8 +136,8 @@ function quantitiesHtml(shop: AppContext, order: OrderRecord, state: FormState):
 }
 
 /**
- * Renders the form for a parcel that has left although its units were canceled or credited, if the order has
- * such units.
+ * Renders the form that records a parcel that was sent by mistake, after its items had been canceled or
+ * credited. Renders nothing if the order has no such items.
  */
 export function parcelLeftCard(
   { shop, staff }: AdminVisit,

@@ -90,8 +90,9 @@ function toOrderChange(to: OrderStep, { reference, shipment, ignoreHolds, hasLef
 }
 
 /**
- * Returns the order's current revision if the request corrects the shipment of an already shipped order, so
- * that the client can omit If-Match. Otherwise returns undefined.
+ * Correcting the shipment of an already shipped order requires the order's revision. If the request is such a
+ * correction, returns the current revision, so that the client can omit If-Match. Otherwise returns
+ * undefined.
  */
 async function implicitRevision({ node }: AppContext, id: OrderId, { status, shipment }: Body) {
   if (status !== 'shipped' || shipment === undefined) return undefined
@@ -129,8 +130,8 @@ export const adminOrderRoutes = [
     handler: async ({ shop, staff, query: { local, ...query } }) => {
       const { orders } = shop.node
       const wanted = toOrderQuery(shop, query)
-      // With `local=true` the client asked for this node's possibly outdated copy, so the response is not
-      // marked as stale.
+      // With `local=true`, read this node's own replica. The client knows that it may be outdated, so the
+      // response is not marked as stale.
       const page =
         local === true ? { ...(await orders.listLocal(wanted)), stale: false } : await orders.list(wanted)
       return toOrderPageResponse(shop, page, getStaffSerializer(staff))

@@ -189,7 +189,10 @@ const markSpec = {
   problems: ['not-found', 'no-primary', 'outcome-unknown'],
 } as const
 
-/** The endpoints that record money and corrections. Only a refund at a gateway moves money. */
+/**
+ * The admin endpoints that record payments, refunds, credits and corrections of an order. They only do
+ * bookkeeping, except for a refund through a payment gateway, which really sends money.
+ */
 export const orderChangeRoutes = [
   administrator('payments:write').post('/api/admin/orders/{id}/payments', {
     ...orderChangeSpec,

@@ -114,8 +114,9 @@ export const shipmentRoutes = [
     body: shipmentBody,
     handler: (request) => {
       const { reference, lines, ignoreHolds, hasLeft, ...tracking } = request.body
-      // `shipmentNumber: null` always asks for a new shipment. If it were absent, a request with If-Match and
-      // without `lines` would be taken as a correction of a shipped order's tracking.
+      // Pass `shipmentNumber: null` to ask explicitly for a new shipment. Without that field, a request for a
+      // shipped order that has If-Match but no `lines` would be taken as a correction of the last shipment's
+      // tracking.
       const shipment = { shipment: omitUndefined(tracking), shipmentNumber: null }
       return commit(request, {
         to: 'shipped',

@@ -26,7 +26,10 @@ import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getDeadline } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 
-/** Returns the signed link to an order, or nothing once its customer is erased. */
+/**
+ * Returns a button or link with the signed URL that opens the order without a login. Returns nothing if the
+ * customer's personal data is erased, or is due to be.
+ */
 export function orderLink(shop: AppContext, order: OrderRecord, kind: 'button' | 'link'): Block[] {
   if (!isLinkable(order)) return []
   return [{ kind, label: shop.i18n.t('mail.viewOrder'), url: getOrderLinks(shop).url(order) }]
@@ -49,7 +52,7 @@ export function quantities(
   return table('items', rows)
 }
 
-/** Lists the lines and totals as they are now, and what was paid for them. */
+/** Returns the email section with the order's current lines and totals, and the amounts paid and due. */
 export function orderSummary(shop: AppContext, order: OrderRecord): Block[] {
   const { i18n } = shop
   const { currency } = order
@@ -84,7 +87,10 @@ export function orderDetails(shop: AppContext, order: OrderRecord): Block[] {
   return section(i18n.t('mail.details'), facts)
 }
 
-/** Returns how and by when to pay what is due, or nothing if nothing is. */
+/**
+ * Returns the email blocks that say how and by when to pay the amount that is due. Returns none if nothing is
+ * due.
+ */
 export function howToPay(shop: AppContext, order: OrderRecord): Block[] {
   const { i18n } = shop
   const payBy = getDeadline(order)
@@ -107,7 +113,10 @@ export function howToPay(shop: AppContext, order: OrderRecord): Block[] {
   return [{ kind: 'panel', blocks }]
 }
 
-/** Returns how to pay, and the link to the order. An e-mail has at most one button. */
+/**
+ * Returns the payment instructions and the link to the order. An email has at most one button, so the order
+ * link is a plain link if there is a "Pay now" button.
+ */
 export function nextSteps(shop: AppContext, order: OrderRecord): Block[] {
   const isPayable = findPaymentUrl(shop, order) !== null
   return [...howToPay(shop, order), ...orderLink(shop, order, isPayable ? 'link' : 'button')]

@@ -82,9 +82,9 @@ function refundDue(i18n: I18n, order: OrderRecord): Block[] {
 function explainChange(i18n: I18n, order: OrderRecord): Block[] {
   const { history, number, exchangeFor } = order
   const { status, exchange, voids = -1 } = history.at(-1)!
-  // Determine where to look for a repricing (a recalculation of the discount after an exchange). An exchange,
-  // a void or a reopening is recorded right after the repricing that it causes, so the repricing is then the
-  // second to last history entry.
+  // Determine which history entry could be a repricing (a recalculation of the discount after an exchange).
+  // If the last entry is an exchange, a void or a reopening, any repricing that it caused is recorded just
+  // before it, so check the second to last entry. Otherwise check the last entry itself.
   const isCause = exchange !== undefined || voids >= 0 || status === 'reopened'
   return [
     history[voids]?.exchange && i18n.t('mail.edited.returnVoided', { items: formatCredited(order, voids) }),
@@ -94,8 +94,8 @@ function explainChange(i18n: I18n, order: OrderRecord): Block[] {
 }
 
 /**
- * Returns a paragraph for each earlier order of an exchange that still has a balance, saying what the
- * customer or the shop owes.
+ * Returns a paragraph for each of the `earlier` orders (those that an exchange order replaces) that still has
+ * a balance, saying what the customer or the shop owes.
  */
 function earlierBalances(i18n: I18n, earlier: readonly OrderRecord[]): Block[] {
   return earlier.flatMap((order) => {
@@ -148,16 +148,16 @@ function exchanged(i18n: I18n, order: OrderRecord, [first, ...others]: readonly 
 }
 
 /**
- * Like `forOrder`, but for an exchange order `compose` also gets the chain of earlier orders that it
- * replaces, most recent first.
+ * Like `forOrder`, but `compose` also gets a list of earlier orders. For an exchange order, that is the order
+ * that it replaces, then the order that this one replaced, and so on. For any other order, the list is empty.
  */
 export function withEarlierOrders(compose: typeof placed): MailRule['draft'] {
   return async (shop, event) => {
     const earlier: OrderRecord[] = []
     for (let next = event.order?.exchangeFor; next !== undefined; next = earlier.at(-1)!.exchangeFor) {
       const { order, stale } = await shop.node.orders.get(next.order)
-      // Fail if the earlier order was read without a quorum, so that the email is retried later. A lagging
-      // node may not have that order's return yet.
+      // Fail if the earlier order was read without a quorum, so that the email is retried later. On a lagging
+      // node, the earlier order may not yet show the returned items that the email lists.
       if (stale) throw noPrimary('cannot read the original order of this exchange without a quorum')
       earlier.push(order)
     }
@@ -311,8 +311,9 @@ function exchangeCancelled(i18n: I18n, order: OrderRecord, { number }: { readonl
 const cancelled: Compose = (shop, order, number) => {
   const { i18n } = shop
   const entry = order.history.at(-1)
-  // A refund can also cancel an order. Attribute that to staff even if a gateway reported it, or the e-mail
-  // would say that the order has expired.
+  // Determine who canceled the order, which selects the email's text. If a refund has canceled it, treat that
+  // as a cancellation by staff, even if a payment gateway reported the refund. A gateway counts as `system`,
+  // whose text says that the order has expired.
   const by = entry?.status === 'cancelled' ? entry.by : 'admin'
   const texts = {
     system: order.paymentMethod === 'on-delivery' ? 'text' : 'expired',
@@ -372,8 +373,9 @@ const refunded: Compose = (shop, order, number) => {
 const refundFailed: Compose = (shop, order, number) => {
   const { i18n } = shop
   const { by, amount = 0, isChargeback } = order.history.at(-1)!
-  // Send the email only if the gateway reports that an ordinary refund failed. If staff withdrew the refund,
-  // they will send the money another way. During a dispute, the customer's bank returns the money itself.
+  // Send the email only if the payment gateway reports that an ordinary refund failed. Send none if staff
+  // withdrew the refund, because they will send the money another way. Send none during a dispute either,
+  // because the customer's bank may return the money itself.
   if (by !== 'system' || isChargeback || hasHold(order, 'disputed')) return null
   return {
     ...opening(i18n, 'refundFailed', { number, amount: i18n.money(amount, order.currency) }),
@@ -430,9 +432,10 @@ function omitLinks(shop: AppContext, metadata: Metadata): Metadata {
 
 /**
  * Removes the text that the shopper typed at checkout, for the emails about an unpaid order. Anybody can
- * place such an order with somebody else's email address, and could otherwise use the shop to send spam. A
- * line's text, such as an engraving, stays unless it contains a link, because buyers proofread it before they
- * pay.
+ * place such an order with somebody else's email address, and could otherwise use the shop to send spam.
+ *
+ * The text on an order line, such as an engraving, is the exception, because buyers proofread it before they
+ * pay. It is removed only if it contains a link.
  */
 function omitTypedText(shop: AppContext, order: OrderRecord): OrderRecord {
   const rest = { ...order }
@@ -489,9 +492,11 @@ function describeCancellationRequest({ i18n, adminUrl }: AppContext, { order }: 
 }
 
 /**
- * Returns a function that drafts a customer's email about an order with `ifPlaced`. `ifRefused` is used
- * instead for an order that was refused only after the checkout had already responded, so that the shopper
- * has not seen the refusal.
+ * Returns a function that drafts the customer's email for an order event. `ifPlaced` composes the email for
+ * an order that was placed.
+ *
+ * `ifRefused` composes it for an order that was refused late. That happens if the checkout responds while the
+ * order is still pending, and the cluster then refuses it, so the shopper has not seen the refusal.
  */
 export function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRule['draft'] {
   return (shop, { order: record }) => {
@@ -511,9 +516,9 @@ export const orderMails: readonly MailRule[] = [
   { on: 'order.paid', to: 'customer', draft: forOrder(paid) },
   { on: 'order.partially-shipped', to: 'customer', draft: forOrder(shipped) },
   { on: 'order.shipped', to: 'customer', draft: forOrder(shipped) },
-  // The email about a refusal is sent on `order.changed`, which fires when the order is marked
-  // `isRefusedLate`. At `order.refused`, it is not yet known whether the shopper will see the refusal in the
-  // checkout's response.
+  // `order.changed` triggers two emails: the one about new tracking, and the one about a refusal that the
+  // shopper has not seen (`isRefusedLate`). The latter can't use `order.refused`, because at that event it is
+  // not yet known whether the checkout's response will show the refusal.
   { on: 'order.changed', to: 'customer', draft: forOrder(trackingChanged, refused) },
   { on: 'order.cancelled', to: 'customer', draft: forOrder(cancelled) },
   { on: 'order.refunded', to: 'customer', draft: forOrder(refunded) },

@@ -1,4 +1,7 @@
-/** Names the ways to pay online by their brands. */
+/**
+ * Builds the names that shoppers see for online payment, from the brands that the payment gateways accept,
+ * such as Visa or PayPal.
+ */
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
@@ -47,7 +50,10 @@ export function nameMethod(shop: AppContext, { history }: OrderRecord, method: P
   return nameBrands(shop.i18n, used)
 }
 
-/** Renders brands as small labels. They are text, so they need no license and no request. */
+/**
+ * Renders payment brands as small text labels. Unlike logos, text needs no trademark license and no image
+ * request.
+ */
 export function brandMarks(brands: readonly string[]): Html | '' {
   if (brands.length === 0) return ''
   return html`<span class="brands"

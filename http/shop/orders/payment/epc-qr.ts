@@ -19,8 +19,8 @@ export function lacksBic({ iban, bic }: BankAccount): boolean {
 }
 
 /**
- * Returns the text of the code, or null if a bank would refuse the transfer, or it exceeds the format's
- * limits.
+ * Returns the text to encode in the payment QR code. Returns null if a bank would refuse the transfer, or if
+ * the data exceeds the format's limits.
  */
 export function createEpcPayload(
   account: BankAccount,
@@ -40,8 +40,8 @@ export function createEpcPayload(
 }
 
 /**
- * Returns the rows of the code's modules, where true is dark, or null if the transfer can't be encoded. The
- * amount is in euro cents. Draw it with a light margin of four modules.
+ * Returns the payment QR code as rows of modules (squares), where true is dark. Returns null if the transfer
+ * can't be encoded. The amount is in euro cents. Draw the code with a light margin that is four modules wide.
  */
 export function createEpcMatrix(
   account: BankAccount,

@@ -18,7 +18,8 @@ export function payLink(shop: AppContext, order: OrderRecord): Html | '' {
 }
 
 /**
- * Renders a button for each gateway. They are links, because the CSP blocks forms that lead to another site.
+ * Renders a "Pay" button for each payment gateway. The buttons are links, because the Content Security Policy
+ * blocks forms that lead to another site.
  */
 export function payButtons(shop: AppContext, order: OrderRecord): Html {
   const { gateways } = shop.node
@@ -38,7 +39,10 @@ function deadlineHtml(i18n: I18n, order: OrderRecord): Html | '' {
   return html`<p>${i18n.write('order.payByText', { time })}</p>`
 }
 
-/** Renders the amount, the details of a transfer and the merchant's instructions for a manual method. */
+/**
+ * Renders the instructions for a bank transfer or a payment on delivery: the amount, any bank details and QR
+ * code, and the merchant's own text.
+ */
 function instructionsHtml(i18n: I18n, { currency }: OrderRecord, way: HowToPay): Html {
   const isTransfer = way.method === 'bank-transfer'
   const facts = factList('totals', [

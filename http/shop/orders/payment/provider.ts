@@ -7,21 +7,22 @@ import type { WayToPay } from '#node/shop/orders/payment-methods.ts'
 export type HowToPay = WayToPay & { readonly url: string | null }
 
 /**
- * Returns the path of the page that forwards the shopper to a gateway. Without the id of a gateway, the
- * shopper chooses among several there. Pages link to the path, because the shopper may use another host name
- * than the configured one.
+ * Returns the path of the page that forwards the shopper to a payment gateway. If `gateway` is omitted and
+ * there are several, that page lets the shopper choose. It is a path and not a full URL, because the shopper
+ * may have reached the shop under another host name than the configured one.
  */
 export function createPaymentPath(shop: AppContext, order: LinkedOrder, gateway?: string): string {
   const choice = gateway === undefined || shop.node.gateways.list().length === 1 ? '' : `&gateway=${gateway}`
-  // Let the link pass the shipping address to the payment provider only if this visitor can see the address.
-  // The public view of an order, such as after a lookup by number, has no `contact`. It inherits the right
-  // from the link that opened it, if any.
+  // Decide whether the payment link may pass the shipping address to the payment provider, whose page may
+  // show it. That is allowed if this visitor can already see the address (`contact`). A visitor with only the
+  // order's public view gets the same right as the signed link that opened the order, and none after a lookup
+  // by order number.
   const sharesAddress = order.contact === undefined ? order.linkSharesAddress : true
   const token = getOrderLinks(shop).sign('payment', { ...order, sharesAddress })
   return `/orders/${order.id}/pay?token=${token}${choice}`
 }
 
-/** Returns the ways to pay for an order, its own method first. */
+/** Returns the ways to pay for an order. The order's chosen payment method comes first. */
 export function listWaysToPay(shop: AppContext, order: OrderRecord): HowToPay[] {
   const ways = shop.node.payments.listWays(order)
   return ways.map((way) => ({

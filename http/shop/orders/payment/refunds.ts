@@ -1,4 +1,7 @@
-/** What the forms that refund an order need to know about its payments at a gateway. */
+/**
+ * Helpers for the admin's refund forms, which read an order's payments, refunds and disputes at payment
+ * gateways.
+ */
 
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
@@ -30,8 +33,8 @@ export async function loadPaymentRecord(
 }
 
 /**
- * Returns whether staff should hold back a refund because the payment is disputed, and the bank may return
- * the money itself. That is not the case during an inquiry, which is an open dispute in which the provider
+ * Returns whether staff should wait before refunding, because the payment is disputed and the bank may return
+ * the money itself. Returns false if the dispute is only an inquiry, meaning that it is open but the provider
  * still allows refunds.
  */
 export function mustAwaitDispute(order: OrderRecord, record: PaymentRecord | null): boolean {
@@ -51,16 +54,17 @@ export function getRefundable(record: PaymentRecord | null): Refundable {
 }
 
 /**
- * Returns whether a refund form asks a gateway for the money. Otherwise it records a refund that staff have
- * sent.
+ * Returns whether a submitted refund form asks to send the refund through the payment gateway. If not, the
+ * form only records a refund that staff have sent themselves.
  */
 export function isGatewayRefund(order: OrderRecord, typed: FormValues): boolean {
   return isPaidAtGateway(order) && typed['manual'] !== 'true'
 }
 
 /**
- * Derives the reference for a gateway refund from the form's key and revision. A second submission of the
- * form has the same reference, and so refunds nothing more.
+ * Derives the reference (the unique id) of a gateway refund from the form's idempotency key and the order's
+ * revision. If the form is submitted twice, both submissions have the same reference, so the money is
+ * refunded only once.
  */
 export function toRefundReference({ key, revision }: FormValues): string {
   return `admin-${computeCommandId('refund', [key, revision]).slice(-12)}`

@@ -12,7 +12,10 @@ export type QrImage = { readonly png: Buffer; readonly size: number }
 const marginModules = 4
 const cssPixelsPerModule = 4
 
-/** Returns the labels and values that a transfer needs besides its amount. Other methods have none. */
+/**
+ * Returns the labels and values that the shopper needs for a bank transfer, such as the IBAN and the
+ * reference, but not the amount. Returns an empty list for other payment methods.
+ */
 export function listTransferFacts(i18n: I18n, { method, account, reference }: WayToPay): [string, string][] {
   if (method !== 'bank-transfer') return []
   const facts: [string, string][] = [
@@ -54,7 +57,10 @@ function toPng(rows: readonly boolean[][], modules: number): Buffer {
   return Buffer.concat([Buffer.from('89504e470d0a1a0a', 'hex'), ...chunks])
 }
 
-/** Returns the QR code that fills in a transfer, or null unless it is in euros and goes to a SEPA account. */
+/**
+ * Returns the QR code with which a banking app fills in the transfer. Returns null unless the transfer is in
+ * euros and goes to a SEPA account.
+ */
 export function createTransferQr({ account, amount, reference }: WayToPay, currency: string): QrImage | null {
   const rows =
     account === undefined || currency !== 'EUR' ? null : createEpcMatrix(account, amount, reference)

@@ -21,9 +21,10 @@ export function needsLabel(shop: AppContext, order: OrderRecord): boolean {
 }
 
 /**
- * Returns a CSV cell that is written without the protective mark that makes a spreadsheet treat a value such
- * as `1012 EE` as text, because a carrier would print that mark on the label. Text that starts with a symbol,
- * and so could be a formula, still gets the mark.
+ * Returns the CSV cell for a text that a carrier prints on a label. The CSV writer normally adds a protective
+ * mark to a value that a spreadsheet would misread, such as the postal code `1012 EE`. This cell omits the
+ * mark, because the carrier would print it. Text that starts with a symbol, and so could be a formula, still
+ * gets the mark.
  */
 function toPrinted(text: string | undefined): Cell {
   return text !== undefined && /^[\p{L}\d(]/u.test(text) ? { code: text } : text
@@ -83,8 +84,8 @@ const columns: Columns<ReturnType<typeof toRow>> = {
 }
 
 /**
- * Streams a row for each order that needs a label, among the selected orders or else all, and marks them as
- * being packed.
+ * Streams a CSV file with a row for each order that needs a shipping label, and marks those orders as being
+ * packed. It covers the `selected` orders or, by default, all orders to ship.
  * @throws `no-primary`, `conflict` if a selected order has changed meanwhile
  */
 export async function exportAddresses(

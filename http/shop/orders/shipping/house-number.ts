@@ -1,6 +1,6 @@
 /**
- * Finds the house number in a street line, for carriers that want it apart. A wrong number sends a parcel to
- * the wrong door, so a line that fits no pattern as a whole gets none.
+ * Finds the house number in a street line, for carriers that need it in a separate field. A wrong number
+ * sends a parcel to the wrong door, so no number is returned unless the whole line matches a known pattern.
  */
 
 /** A street line in parts. The `addition` is what follows the number, such as an apartment. */
@@ -9,8 +9,8 @@ export type StreetParts = { readonly street: string; readonly number: string; re
 const toSet = (codes: string): ReadonlySet<string> => new Set(codes.split(' '))
 
 /**
- * The countries where the house number comes before the street. A number at the end of the line is there part
- * of the road's name, as in `Route 66`.
+ * The countries where the house number comes before the street. In these countries, a number at the end of
+ * the line is part of the road's name, as in `Route 66`.
  */
 const numberFirst = toSet('US CA GB IE IM JE GG AU NZ FR MC GP MQ GF RE ZA SG IN MY PH HK')
 /**
@@ -139,9 +139,10 @@ function splitFirst(line: string, country: string): StreetParts | null {
   const isLabeled = after.startsWith('#') || labeledAddition.test(after)
   if (otherNumber.test(street) || (/\d/.test(after) && !isLabeled)) return null
   if (!/\p{L}{2}/u.test(street) || new RegExp(`^${unit}$`, 'iu').test(street)) return null
-  // In countries that also put the number last, a leading number may be part of the street's name, as in `11
-  // Julilaan`, so accept it only before a French street. In France, `3e` is an ordinal and `75001` a postal
-  // code.
+  // Reject a leading number that may not be a house number. In countries that allow both orders, it may be
+  // part of the street's name, as in `11 Julilaan`, so accept it only before a French street name. (An
+  // address without a country is also accepted if its street has no digits.) In France, reject ordinals such
+  // as `3e` and postal codes such as `75001`.
   if (eitherOrder.has(country) && !startsInFrench.test(street) && (country !== '' || /\d/.test(street)))
     return null
   if (country === 'FR' && /^(?:\d+e|\d{5})$/.test(number)) return null
@@ -154,8 +155,11 @@ function splitLine(text: string, country: string): StreetParts | null {
 }
 
 /**
- * Returns the parts of an address's street, or null if its house number is missing or uncertain. Some people
- * put the number alone on the second line, and some a company or a building before the street's line.
+ * Splits an address's street lines into street, house number and addition. Returns null if the house number
+ * is missing or uncertain.
+ *
+ * A second line with only a number is joined to the first. If a later line looks like a street with its own
+ * number, the result is null, because the first line may name a company or a building.
  */
 export function splitStreet(lines: readonly string[], country = ''): StreetParts | null {
   if (lines.some(({ length }) => length > 200) || withoutPattern.has(country)) return null

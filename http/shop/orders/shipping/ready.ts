@@ -57,18 +57,21 @@ type PickItem = Pick<OrderRecord['lines'][number], 'variant' | 'sku' | 'title' |
   orders: Record<string, number>
 }
 
-/** The units to fetch for some orders. `leftOut` has the selected ones that are not ready to ship. */
+/**
+ * A pick list: the items to fetch from the warehouse for a set of orders. `orders` is the number of orders
+ * that it covers. `leftOut` has the selected orders that are not ready to ship.
+ */
 export type PickList = {
   readonly items: PickItem[]
   readonly orders: number
   readonly leftOut: OrderRecord[]
-  /** False if only the oldest orders to ship are in it. */
+  /** False if there were too many orders to ship, so that the list covers only the oldest. */
   readonly isComplete: boolean
 }
 
 /**
- * Sums the unshipped units of each variant over the selected orders, or else over all orders to ship, and
- * marks those as being packed. It is sorted by SKU.
+ * Creates a pick list, which sums the unshipped units of each variant, sorted by SKU. It covers the
+ * `selected` orders or, by default, all orders to ship. Those orders are marked as being packed.
  */
 export async function createPickList(shop: AppContext, selected?: OrderRecord[]): Promise<PickList> {
   const items = new Map<VariantId, PickItem>()

@@ -36,7 +36,10 @@ const concurrentOrdersMax = 20
 export const trackingFileLimits = { rows: 1_000, sizeBytes: 2 * 1024 * 1024 }
 const textLengthMax = 100
 
-/** The titles of the columns, best first. Case, accents and punctuation are ignored. */
+/**
+ * The column titles that are recognized for each field, in order of preference. Case, accents and punctuation
+ * are ignored.
+ */
 const titles = {
   order:
     'order number,order no,bestellnummer,bestellnr,reference,reference number,reference 1,' +
@@ -92,7 +95,7 @@ export const trackingRowSchema = z.object({
 })
 /** A row of the file, with its line number. */
 export type TrackingRow = z.infer<typeof trackingRowSchema>
-/** A row with its order, as it was before the import. */
+/** The result of importing one row: the row, its outcome, and its order as it was before the import. */
 export type TrackingResult = TrackingRow & { order: OrderRecord | null; outcome: Outcome }
 
 type Options = {
@@ -100,7 +103,10 @@ type Options = {
   readonly isDryRun: boolean
   /** Whether the parcels have left, so that they are recorded even if their orders are not ready to ship. */
   readonly hasLeft: boolean
-  /** The revisions that a preview has shown, by order id. */
+  /**
+   * Returns the revision that an order had in the import's preview. An order that has changed since is
+   * skipped.
+   */
   readonly revisions?: (order: OrderRecord) => string | undefined
 }
 
@@ -146,7 +152,7 @@ export async function readTrackingRows({ header, rows }: CsvFile, carrier: strin
   return found
 }
 
-/** Returns the tracking numbers in a row, or what is wrong with it. */
+/** Returns the tracking numbers in a row or, if the row is invalid, the outcome that says why. */
 function readNumbers({ tracking, carrier, url }: TrackingRow): string[] | Outcome {
   const cell = parseCode(tracking)
   if (cell === null) return 'rounded'
@@ -162,7 +168,10 @@ function readNumbers({ tracking, carrier, url }: TrackingRow): string[] | Outcom
 
 const toKey = (number: string): string => number.replaceAll(' ', '').toUpperCase()
 
-/** Returns the change that records an order's new numbers, or why there is none. */
+/**
+ * Returns the order change that records new tracking numbers or, if they can't be recorded, the outcome that
+ * says why.
+ */
 function planChange(
   shop: AppContext,
   order: OrderRecord,
@@ -202,8 +211,8 @@ async function importRows(
   rows: TrackingRow[],
   options: Options,
 ): Promise<Outcome[]> {
-  // Collect the tracking numbers that the order already has, including those of canceled shipments. Otherwise
-  // importing an old file would ship the order again.
+  // Collect the tracking numbers that the order already has, so that they are skipped. Include those of
+  // canceled shipments, or importing an old file would ship the order again.
   const known = new Set(listAllShipments(order).flatMap(listTrackingNumbers).map(toKey))
   const isNew = (number: string): boolean => !known.has(toKey(number))
   const read = rows
@@ -228,8 +237,8 @@ async function importRows(
 }
 
 /**
- * Ships all that is left of each row's order, or adds the numbers to a shipped one. Returns every row's
- * outcome.
+ * Imports rows of tracking numbers. An open order is shipped with all of its remaining items. For an already
+ * shipped order, the numbers are added to its last shipment. Returns every row's outcome.
  */
 export async function importTracking(
   shop: AppContext,

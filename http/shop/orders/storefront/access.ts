@@ -21,7 +21,10 @@ import { ignoreNotFound } from '#util/errors.ts'
 /** The signed link by which a visitor has opened an order. */
 type Link = { readonly scope: LinkScope; readonly id: string; readonly sharesAddress: boolean }
 
-/** An order, as far as the visitor may see it. `link` is null for its shopper. */
+/**
+ * An order with only the fields that the visitor may see, and the signed link that opened it. `link` is null
+ * if the visitor's own session has opened the order.
+ */
 export type OrderAccess = { readonly found: OrderReadResult; readonly link: Link | null }
 
 /**
@@ -57,17 +60,26 @@ export async function openLinkedOrder({ shop, context }: Visit): Promise<OrderAc
   return { found: { ...found, order }, link: { scope, id: link.id, sharesAddress } }
 }
 
-/** Returns the order in the path, by the session or else by the link. Null if neither opens it. */
+/**
+ * Returns the order in the URL path if the visitor may open it, either by session or by a signed link.
+ * Otherwise returns null.
+ */
 export async function openOrder(visit: Visit): Promise<OrderAccess | null> {
   return (await openOwnOrder(visit)) ?? (await openLinkedOrder(visit))
 }
 
-/** Returns the path of one of an order's pages, with the link that the visitor needs there. */
+/**
+ * Returns the path of one of an order's pages. If the visitor came by a signed link, the path includes that
+ * link's id, so that the visitor keeps access.
+ */
 export function orderPath({ found, link }: OrderAccess, page = '', query: FormValues = {}): string {
   return `/orders/${found.order.id}${page}${toQueryString({ ...query, link: link?.id })}`
 }
 
-/** Keeps the URL of a page that was opened by a link out of the Referer header. */
+/**
+ * Adds `Referrer-Policy: no-referrer` to a page that was opened by a signed link, so that its URL isn't sent
+ * to other sites.
+ */
 export function withoutReferrer({ link }: OrderAccess, view: View): View {
   return link === null ? view : { ...view, headers: { ...view.headers, 'Referrer-Policy': 'no-referrer' } }
 }

@@ -6,7 +6,10 @@
 import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 
-/** The fields that can be asked for, by preference. Not every address has a postal code. */
+/**
+ * The address fields that the challenge can ask for, in order of preference. There are several because not
+ * every address has a postal code.
+ */
 const fields = ['postalCode', 'address', 'name'] as const
 /** The length limit of an answer, in characters. */
 export const proofLengthMax = 1_000
@@ -23,7 +26,10 @@ function fold(text = ''): string {
     .replace(/[\s\p{P}]/gu, '')
 }
 
-/** Returns the challenge for the recipient, or else for the buyer. Null if the order names neither. */
+/**
+ * Returns the challenge for an order, based on its shipping address or else its billing address. Returns null
+ * if both are empty.
+ */
 export function createChallenge({ contact = {} }: OrderRecord): Challenge | null {
   for (const address of [contact, contact.billingAddress ?? {}]) {
     const field = fields.find((name) => fold(address[name]) !== '')

@@ -116,14 +116,20 @@ export function statusNotice({ i18n }: AppContext, order: OrderRecord): Html | '
   return isExpired(order) ? quietNotice(i18n.t(expiry)) : ''
 }
 
-/** Returns an order's shipping method with its delivery time, which a backorder voids, or an empty text. */
+/**
+ * Returns the name of an order's shipping method with its delivery time, or '' if it has no method. The
+ * delivery time is omitted if the order has items on backorder.
+ */
 export function shippingMethodText(i18n: I18n, order: OrderRecord): string {
   const method = order.quote?.shippingMethod ?? null
   if (method === null) return ''
   return [method.name, isBackordered(order) ? '' : deliveryText(i18n, method)].filter(Boolean).join(' · ')
 }
 
-/** Returns a line's quantity and unit price, and until the order ships, its units on backorder. */
+/**
+ * Returns the detail text of an order line, such as `2 × $5.00`. While the order is open, the text also says
+ * how many units are on backorder.
+ */
 export function describeLine(
   i18n: I18n,
   { status, currency }: OrderRecord,
@@ -183,7 +189,10 @@ function formatUnits(lines: OrderRecord['lines']): string {
   return lines.map(({ quantity, title }) => `${quantity} × ${title}`).join(', ')
 }
 
-/** Names the units that the history entry at `index` has credited. */
+/**
+ * Returns the items that the history entry at `index` took off the order, as text such as `2 × Mug`. Returns
+ * '' if the entry has no credit.
+ */
 export function formatCredited(order: OrderRecord, index: number): string {
   const { credit } = order.history[index]!
   return credit ? formatUnits(pickLines(getOrderAtRevision(order, index + 1), credit.lines)) : ''
@@ -252,13 +261,14 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
   const shown = history
     .filter(({ status, shipment }) => status !== 'changed' || shipment === undefined)
     .filter(({ status, overshipped }) => status !== 'shipment-cancelled' || overshipped === undefined)
-    // Hide a `shipped` entry for which no parcel was sent. An order gets one when the items that were left to
-    // ship are credited.
+    // Hide a `shipped` entry for which no parcel was sent. Such an entry is added when staff take the
+    // remaining items off a partially shipped order, which completes it.
     .filter((entry) => entry.status !== 'shipped' || isShipment(entry) || !hasParcel(order))
     // Hide the entries that only move money between an order and its exchange order. That money can move back
     // and forth, and the balance already shows the sum.
     .filter(({ exchange, credit }) => exchange === undefined || credit !== undefined)
-    // Hide a credit with a total of 0. It only assigns an earlier credit to specific items.
+    // Hide a credit with a total of 0. Such an entry changes no amount: it only records which items an
+    // earlier credit was for.
     .filter(({ status, credit }) => status !== 'credited' || credit?.total !== 0)
   return html`<h2>${i18n.t('order.history')}</h2>
     <ol class="history">
@@ -274,8 +284,9 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
 }
 
 /**
- * Returns the shipping address and the billing address with their titles, as far as the order has and needs
- * them.
+ * Returns the addresses to show for an order, each with its title. An order that needs no delivery has only
+ * the billing address. Any other order has the shipping address, and also the billing address if it has a
+ * separate one or a VAT ID.
  */
 export function listAddresses(i18n: I18n, order: OrderRecord) {
   const { contact = {}, requiresShipping } = order
@@ -316,8 +327,8 @@ function trackingHtml(i18n: I18n, shipment: Shipment): Html | '' {
 }
 
 /**
- * Renders an order's tracking. If it goes out in parts, it also says what is in each, and what is still to
- * come.
+ * Renders an order's tracking details. If the order ships in several parcels, it also lists the items in each
+ * parcel, and the items that have yet to ship.
  */
 function shipmentsHtml(shop: AppContext, order: OrderRecord): Html | '' {
   const { i18n } = shop

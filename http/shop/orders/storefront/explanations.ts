@@ -1,4 +1,4 @@
-/** The texts that tell a shopper about delivery times and stock. */
+/** The texts that tell a shopper why an order was refused: too little stock, or a limit on unpaid orders. */
 
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { UnpaidLimit } from '#node/shop/orders/order.ts'

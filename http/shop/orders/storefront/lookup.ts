@@ -27,7 +27,10 @@ const lookupInputs = (input: InputTypes, i18n: I18n) => ({
   email: unchecked(input.email(i18n.t('find.email'), ownEmail(i18n))),
 })
 
-/** Renders the order lookup form. By default it is empty, with the heading for a part of another page. */
+/**
+ * Renders the order lookup form. By default, its fields are empty and its title is a second-level heading,
+ * for embedding in another page.
+ */
 export function lookupForm(
   shop: AppContext,
   fields = renderInputs(lookupInputs(createInputs(shop), shop.i18n), { typed: {}, optional: '' }),

@@ -158,7 +158,8 @@ function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
 }
 
 /**
- * Returns the warning for an order that somebody else may have placed in the account's name, or else nothing.
+ * Returns a warning for an unpaid order that appears in an account only because it has the account's email
+ * address. Somebody else may have placed it. Returns '' for any other order.
  */
 function doubtText(i18n: I18n, order: OrderRecord): string {
   return order.isMatchedByEmail && !isByStaff(order) && isUnpaid(order) ? i18n.t('order.matchedByEmail') : ''
@@ -255,7 +256,10 @@ export const addressOfOrder = addressDefaults.fill({
   },
 })
 
-/** Renders what the shopper waits for or must do, in the list of orders. */
+/**
+ * Renders the remarks below an order's status in the shopper's order list, such as the payment deadline and
+ * the shipping method.
+ */
 function statusRemark(i18n: I18n, order: OrderRecord): Html | '' {
   const deadline = getDeadline(order)
   const isUnderWay = ['placed', 'paid', 'shipped'].includes(order.status)

@@ -17,8 +17,8 @@ import { needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts
 import { isGuest, type OrderId, type VariantId } from '#util/ids.ts'
 
 /**
- * The page that shows the reminders, and the reasons why its new order was refused, which an unpaid order may
- * be the cause of.
+ * The page that shows the reminders and, if a new order was just refused there, the reasons. One of the
+ * shopper's unpaid orders may have caused that refusal, such as by reserving the stock.
  */
 type Situation = {
   readonly page: 'cart' | 'checkout'
@@ -33,8 +33,8 @@ const searchedMax = 10
 const shownMax = 3
 
 /**
- * Returns whether nothing of an order is paid or being paid, so that its shopper can pay or cancel it without
- * harm.
+ * Returns whether an order is still entirely unpaid, has no payment under way, and can be canceled without
+ * the merchant's consent. Its shopper can then safely either pay or cancel it.
  */
 export function isResumable(order: OrderRecord): boolean {
   const { status, payment, isPaymentProcessing } = order
@@ -82,8 +82,9 @@ function noticeHtml(
 
 /**
  * Renders a notice for each of the shopper's unpaid orders that awaits an online payment, or that blocks the
- * new order by reserving its stock or discount code. The notices' buttons need a POST form around them. Skips
- * reading the orders if there can be no such order.
+ * new order by reserving its stock or discount code. The caller must put the notices inside a POST form, for
+ * their buttons. If the shop has no payment provider and nothing blocks the new order, the orders are not
+ * read at all.
  */
 export async function unpaidOrderNotices(shop: AppContext, cart: CartView, situation: Situation) {
   const { payments, stock } = shop.node

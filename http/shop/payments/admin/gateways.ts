@@ -245,8 +245,9 @@ export async function gatewaySections(shop: AppContext): Promise<Html> {
 }
 
 /**
- * Removes the connection problems of each gateway for which a trouble (an alert, as in `souk status`) is
- * active, because the dashboard lists that trouble already.
+ * Removes a gateway's connection problems from `status` if the node already reports a trouble for that
+ * gateway. Troubles are the alerts that `souk status` shows. The dashboard lists them separately, so the
+ * problem would appear twice.
  */
 function omitTroubles({ node }: AppContext, status: GatewayStatus): GatewayStatus {
   const troubled = new Set(node.troubles.list().map(({ subject }) => subject))
@@ -255,8 +256,8 @@ function omitTroubles({ node }: AppContext, status: GatewayStatus): GatewayStatu
 }
 
 /**
- * Lists gateway problems on the dashboard, such as disputes and failed refunds, except those that already
- * appear there as troubles.
+ * Lists payment gateway problems on the dashboard, such as disputes and failed refunds. It skips connection
+ * problems that the dashboard already shows as cluster alerts (troubles).
  */
 export const gatewayProblems = dashboardProblems.fill({
   position: 10,

@@ -16,7 +16,10 @@ import { preparePaymentSettings } from '#http/shop/payments/settings.ts'
 import { instructionsLengthMax } from '#node/shop/orders/payment-methods.ts'
 import { gatewaySections } from './gateways.ts'
 
-/** Renders the status of the payment providers, which the operator sets with flags. */
+/**
+ * Renders the status of the payment providers. They can't be edited here, because the operator configures
+ * them with command-line flags.
+ */
 async function providerSection({ shop, staff }: AdminVisit): Promise<Html> {
   const provider = shop.node.gateways
     .listOffered()
@@ -123,7 +126,10 @@ function methodInputs(input: InputTypes) {
   }
 }
 
-/** The admin page for the payment methods. Only owners change them, because they say where the money goes. */
+/**
+ * The admin page for the payment methods. Changing them needs the `system` permission, because they include
+ * the bank account that shoppers pay into.
+ */
 export const paymentPages = editPages({
   route: { path: '/admin/payments', read: 'catalog:read', write: 'system', isSensitive: true },
   noun: msg('payment methods'),

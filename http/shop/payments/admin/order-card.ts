@@ -1,4 +1,4 @@
-/** An order's sessions and refunds at gateways, on its admin pages. */
+/** Renders an order's payments, refunds and disputes at payment gateways, for the order's admin page. */
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'

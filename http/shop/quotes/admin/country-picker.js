@@ -1,6 +1,6 @@
 /**
- * Progressive enhancement for the country picker: a search box, and an EU checkbox that follows its member
- * states.
+ * Progressive enhancement for the country picker. It adds a search box, and keeps the "European Union"
+ * checkbox in sync with the checkboxes of the member states.
  */
 
 const picker = /** @type {HTMLElement} */ (document.querySelector('.country-picker'))

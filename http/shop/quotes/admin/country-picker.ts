@@ -26,8 +26,8 @@ export const countryPickerScript = defineAsset(
 const prefix = 'country.'
 
 /**
- * Returns the checked countries. `eu` checks every member state but the shop's own, which has its own
- * checkbox.
+ * Returns the codes of the checked countries. The checkbox `eu` stands for every EU member state except
+ * `home`, the shop's own country, which has a separate checkbox.
  */
 export function readCountries(typed: FormValues, home: string | null): string[] {
   const eu = typed['eu'] === undefined ? [] : [...euCountries].filter((country) => country !== home)
@@ -72,7 +72,7 @@ function countryPicker(state: FormState, home: string | null): Html {
   return fieldGroup(state, 'countries', t('Ships to'), inputs)
 }
 
-/** Returns the input of a rate's countries. `home` is the shop's own. */
+/** Returns the input for the countries that a shipping rate covers. `home` is the shop's own country. */
 export function countriesInput(home: string | null): Input<string[]> {
   return new Input<string[]>({
     format: (countries) => toChecked(countries, prefix),

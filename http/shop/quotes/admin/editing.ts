@@ -25,8 +25,9 @@ export function fingerprint(rate: object): string {
 }
 
 /**
- * Returns `load`, `save` and `remove` for the form of the rate whose fingerprint is in the path.
- * `findPosition` places a new rate; -1 is the end.
+ * Returns the `load`, `save` and `remove` callbacks for the form of a shipping or tax rate. The rate is
+ * identified by its `fingerprint` in the URL path. `findPosition` returns the list position for a new rate,
+ * or -1 for the end.
  */
 export function storeRate<List extends RateList>(
   list: List,
@@ -48,8 +49,9 @@ export function storeRate<List extends RateList>(
     },
     save: (rate: Rate<List>, visit: AdminVisit) =>
       visit.shop.node.quotes.update((settings) => {
-        // Validate with the edited rate at the end of the list. If two rates overlap, the later one gets the
-        // error, so it is reported for the rate in this form. The rate is moved to its real position below.
+        // Validate the settings with the edited rate at the end of the list. If two rates overlap, validation
+        // reports the error for the later rate, which is then the one in this form. The rate is moved to its
+        // real position below.
         const next = prepareSettings({ ...settings, [list]: [...listOthers(settings, visit), rate] })
         const old = findRate(settings, visit)
         const prepared = getRates(next).at(-1)!
@@ -63,7 +65,9 @@ export function storeRate<List extends RateList>(
 }
 
 /**
- * Checks that only an owner writes the note at the foot of invoices, where sellers give their bank details.
+ * If the seller's note at the foot of invoices is changed, checks that the staff member has the `system`
+ * permission and has logged in recently. The note is protected because sellers put their bank details there.
+ * Removing the note needs no check.
  * @throws `forbidden`, and like `requireFreshLogin`
  */
 export function allowSellerNote(visit: AdminVisit, before: CheckoutSettings, after: CheckoutSettings): void {
@@ -74,7 +78,8 @@ export function allowSellerNote(visit: AdminVisit, before: CheckoutSettings, aft
 }
 
 /**
- * Replaces the part of the settings that `pick` returns.
+ * Saves `part` of the checkout settings, and leaves the other settings unchanged. `pick` extracts that part
+ * from the whole settings, to check that nobody has changed it since the form's `revision`.
  * @throws `invalid-request`, `precondition-failed`, `forbidden`
  */
 export async function replacePart<Part extends object>(
@@ -91,8 +96,8 @@ export async function replacePart<Part extends object>(
 }
 
 /**
- * Renders the request for the shop's country, without which no rate can be saved. Renders nothing once it is
- * set.
+ * Renders a warning that asks the merchant to choose the shop's country, without which no rate can be saved.
+ * Renders nothing once the country is set.
  */
 export function countryReminder({ country }: CheckoutSettings): Html | '' {
   if (country !== null) return ''

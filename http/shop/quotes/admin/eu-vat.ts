@@ -27,7 +27,10 @@ const standardRates =
     .split(/,\s+/)
     .map((entry) => ({ country: entry.slice(0, 2), rate: entry.slice(3) }))
 
-/** The postal codes of member states that are outside the VAT area (Directive 2006/112, article 6). */
+/**
+ * The postal code prefixes of the territories that belong to an EU member state, but lie outside the EU's VAT
+ * area, such as the Canary Islands (Directive 2006/112, article 6).
+ */
 const territories = Object.entries({
   DE: ['27498', '78266'],
   ES: ['35', '38', '51', '52'],
@@ -37,7 +40,10 @@ const territories = Object.entries({
   IT: ['22061', '23041'],
 })
 
-/** Returns the suggested rates for the places that have none. */
+/**
+ * Returns the suggested tax rates that the settings don't have yet: the member states' standard rates if the
+ * shop charges the destination's VAT, and a rate of 0 for the `territories` if `addsTerritories` is set.
+ */
 function listMissingRates(settings: CheckoutSettings, addsTerritories: boolean): TaxRate[] {
   const common = { region: null, postalPrefix: null, taxClass: null, shipping: 'goods' } as const
   const exemption = { reason: 'export', note: '' } as const

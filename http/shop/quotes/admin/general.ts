@@ -96,7 +96,10 @@ function pricesInput(input: InputTypes) {
   )
 }
 
-/** Returns the input of a number of hours, which may be typed as days. */
+/**
+ * Returns the input for the payment deadline of a bank transfer. Staff enter it in days or hours, and its
+ * value is in hours.
+ */
 function transferDeadlineInput(input: InputTypes) {
   const units: Choice[] = [
     ['days', t('unit|days')],
@@ -178,7 +181,8 @@ function invoicingHtml({ node }: AppContext): Html {
 }
 
 /**
- * The admin page that edits the general checkout settings. With `?country=`, it has that country's regions.
+ * The admin page that edits the general checkout settings. With `?country=`, it shows that country's regions,
+ * which htmx uses to update the list when staff choose another country.
  */
 export const generalPages = editPages({
   route: { path, read: 'settings:read', write: 'settings:write' },

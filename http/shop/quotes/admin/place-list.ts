@@ -1,4 +1,6 @@
-/** The input of the regions and postal codes that a shipping rate is limited to, or leaves out. */
+/**
+ * The text input for the regions and postal codes that a shipping rate is limited to, or that it excludes.
+ */
 
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { Invalid, type Input } from '#http/core/ui/forms/input.ts'
@@ -13,7 +15,8 @@ import { countryName, listCountryChoices, regionName } from './places.ts'
 const textLengthMax = 10_000
 
 /**
- * Reads a region or postal codes of a country. A hyphen between two codes that are equally long is a range.
+ * Parses a text as a region of `country`, or as a postal code, prefix or range. Two codes of equal length
+ * with a hyphen between them, such as `25980-25999`, are a range. Returns null if the text is none of these.
  */
 function parsePart(country: string, text: string): Place | null {
   const region = findRegion(country, text)?.code ?? null
@@ -31,8 +34,9 @@ function parsePart(country: string, text: string): Place | null {
 }
 
 /**
- * Reads `Alaska`, `27498` or `25980...25999`, which may follow a country and a colon, or else a whole
- * country.
+ * Parses one entry of a list of places: a region (`Alaska`), a postal code (`27498`), a range
+ * (`25980...25999`) or a whole country. A region or code needs a country prefix, as in `US: Alaska`, unless
+ * `countries` has just one country. Returns null if the entry is not recognized.
  */
 function parsePlace(entry: string, countries: readonly string[]): Place | null {
   const findCountry = (name: string): string | undefined =>
@@ -48,8 +52,8 @@ function parsePlace(entry: string, countries: readonly string[]): Place | null {
 }
 
 /**
- * Returns a place as staff type and read it. `isImplied` leaves out the country of a region or of postal
- * codes.
+ * Formats a place as staff type and read it, such as `US: Alaska`. With `isImplied`, the country prefix is
+ * omitted.
  */
 export function formatPlace({ country, region, postalCodes }: Place, isImplied = false): string {
   const part = postalCodes ?? (region === null ? null : regionName(country, region))

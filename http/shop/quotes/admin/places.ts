@@ -27,13 +27,13 @@ export function countryName(country: string): string {
   return names.getOrInsertComputed(getAdminLanguage(), create).of(country) ?? country
 }
 
-/** Returns countries by their codes and names, in alphabetical order. */
+/** Returns the code and name of each country, sorted by name. */
 export function listCountryChoices(countries: Iterable<string> = countryCodes): Choice[] {
   const choices = [...countries].map((code): Choice => [code, countryName(code)])
   return choices.sort((one, other) => one[1].localeCompare(other[1], getAdminLanguage()))
 }
 
-/** Returns a country's regions by their codes and names, in alphabetical order. */
+/** Returns the code and name of each region of a country, sorted by name. */
 export function listRegionChoices(country: string): Choice[] {
   const choices = listRegions(country).map(({ code, name }): Choice => [code, name])
   return choices.sort((one, other) => one[1].localeCompare(other[1], getAdminLanguage()))
@@ -50,7 +50,10 @@ export function regionLabel(country: string): string {
   return getBuiltInMessages(getAdminLanguage())[`address.${label === 'do_si' ? 'province' : label}`]
 }
 
-/** Summarizes countries, such as "European Union, Norway, Switzerland". `home` is the shop's own. */
+/**
+ * Summarizes a list of countries, such as "European Union, Norway, Switzerland". `home` is the shop's own
+ * country. If it is the only EU member state missing, the summary says "Rest of the EU".
+ */
 export function describeCountries(countries: readonly string[], home: string | null): string {
   const chosen = new Set(countries)
   const hasOthers = chosen.delete(otherCountries)

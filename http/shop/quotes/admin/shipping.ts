@@ -80,7 +80,7 @@ function rateRow(shop: AppContext, rate: ShippingRate): Html[] {
   ]
 }
 
-/** Renders the rates that share their countries. */
+/** Renders a table for a group of shipping rates that all cover the same countries. */
 function zoneHtml(shop: AppContext, rates: readonly ShippingRate[], home: string | null): Html {
   const first = rates[0]!
   const isOneCountry = first.countries.length === 1 && first.countries[0] !== otherCountries
@@ -96,7 +96,10 @@ function zoneHtml(shop: AppContext, rates: readonly ShippingRate[], home: string
   </section>`
 }
 
-/** Renders the methods in the checkout's order, each but the first with a button that moves it up. */
+/**
+ * Renders the list of shipping methods in the order in which the checkout offers them. Each method but the
+ * first has a "Move up" button.
+ */
 function orderHtml(rates: readonly ShippingRate[]): Html | '' {
   const names = listMethodNames(rates)
   if (names.length < 2) return ''
@@ -216,9 +219,9 @@ function rateInputs(input: InputTypes, { shop }: AdminVisit) {
 }
 
 /**
- * Returns the position for a new shipping rate, or -1 for the end. A further tier of an existing method goes
- * right after that method's rates, so that the order of the methods never changes. A new delivery method goes
- * before the pickups, because the checkout preselects the first method.
+ * Returns the list position for a new shipping rate, or -1 for the end. If a method with the same name
+ * exists, the rate goes right after that method's rates, so that the order of the methods doesn't change. A
+ * new delivery method goes before the pickup methods, because the checkout preselects the first method.
  */
 function placeRate(rates: readonly ShippingRate[], added: ShippingRate): number {
   const last = rates.findLastIndex(({ name }) => name === added.name)
@@ -227,8 +230,8 @@ function placeRate(rates: readonly ShippingRate[], added: ShippingRate): number 
 }
 
 /**
- * The admin pages that add, edit and delete a shipping rate. With `?like=`, a new one has that rate's
- * countries.
+ * The admin pages that add, edit and delete a shipping rate. With `?like=` and the fingerprint of an existing
+ * rate, the form for a new rate is prefilled with that rate's countries.
  */
 const shippingFormPages = editPages({
   route: { ...toRecordPaths(path, 'id'), read: 'settings:read', write: 'settings:write' },

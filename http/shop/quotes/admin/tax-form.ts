@@ -12,7 +12,7 @@ import { sumPercents } from '#node/shop/quotes/rounding.ts'
 import { taxNameLengthMax, type TaxPart, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { describeCountries, listRegionChoices, regionLabel } from './places.ts'
 
-/** The reasons for no tax, as staff read them. Pass them to `t`. */
+/** The labels for the reasons why no tax is charged. Translate a label with `t` before showing it. */
 export const exemptionLabels = {
   export: msg('exemption|Export'),
   'small-business': msg('Small business'),
@@ -81,8 +81,8 @@ function rateInputs(input: InputTypes, shop: AppContext, country: string, stored
     furtherTaxInput(input, index + 2),
   )
   return {
-    // This form has no country input, so show errors about the country at the rate's input. The only such
-    // error is that the rate overlaps another.
+    // This form has no input for the country, so show errors about the country beside the percentage. The
+    // only such error is that this tax rate overlaps another.
     rate: input.percent(t('tax|Rate'), { errorPath: /^taxRates\.\d+\.(?:country|parts)/ }),
     name: input
       .text(t('Name'), {

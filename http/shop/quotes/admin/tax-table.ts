@@ -36,7 +36,10 @@ function toDoneHref({ rates, postalRates, repeated }: ImportResult): string {
   return `${listPath}?imported=${rates + postalRates}&repeated=${repeated}`
 }
 
-/** Renders the confirmation that follows a saved table, if the request is that redirect. */
+/**
+ * Renders the "rates saved" notice if the request is the redirect after saving or importing a tax table.
+ * Otherwise renders nothing.
+ */
 export function importedNotice({ context }: AdminVisit): Html | '' {
   const { imported = '', repeated = '0' } = context.req.query()
   if (!/^\d{1,6},\d{1,6}$/.test(`${imported},${repeated}`)) return ''

@@ -1,4 +1,7 @@
-/** The lists of tax rates, by country and within one, and the form of a rate. */
+/**
+ * The admin pages for tax rates: the overview of all countries, the list of one country's rates, and the form
+ * of a rate.
+ */
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
@@ -38,7 +41,7 @@ const shippingLabels = {
   untaxed: msg('Not taxed'),
 } as const
 
-/** Stands for `otherCountries` in paths. */
+/** The URL path segment that stands for `otherCountries` ("all other countries"). */
 const othersSegment = 'others'
 
 const countryPath = (country: string): string =>
@@ -263,7 +266,10 @@ function requireCountry({ context }: AdminVisit): string {
 
 const store = storeRate('taxRates')
 
-/** The admin pages that add, edit and delete a tax rate. With `?exempt=true`, a new one is 0%. */
+/**
+ * The admin pages that add, edit and delete a tax rate. With `?exempt=true`, the form for a new rate is
+ * prefilled with 0%.
+ */
 const taxFormPages = editPages({
   route: { ...toRecordPaths(`${path}/:country`, 'id'), read: 'settings:read', write: 'settings:write' },
   noun: msg('tax|rate'),
@@ -273,8 +279,9 @@ const taxFormPages = editPages({
     return rate?.country === requireCountry(visit) ? { value: { taxRate: rate } } : null
   },
   save: ({ taxRate }, visit) => {
-    // If staff give the current rate a first day, add the result as a new, scheduled rate instead of
-    // replacing the current one. Otherwise orders would have no tax until that day.
+    // If staff edit the rate that is in effect and enter a first day, add the result as a new, scheduled
+    // rate, and keep the current rate. Replacing the current rate would leave orders without tax until that
+    // day.
     const isSuccessor =
       taxRate.firstDay !== '' && visit.stored !== null && isCurrent(visit.stored.value.taxRate)
     if (!isSuccessor) return store.save(taxRate, visit)

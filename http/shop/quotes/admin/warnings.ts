@@ -1,4 +1,4 @@
-/** Finds valid settings that a merchant probably does not mean. */
+/** Finds shipping and tax settings that are valid, but probably not what the merchant intends. */
 
 import type { AppContext } from '#http/core/context.ts'
 import { warningNotice } from '#http/core/ui/components.ts'
@@ -30,8 +30,8 @@ export function formatWeight({ i18n }: AppContext, grams: number): string {
 }
 
 function describeGap(shop: AppContext, rates: readonly ShippingRate[]): string {
-  // Report no gap if no rate covers the whole country. Its rates are then deliberately limited to certain
-  // regions or postal codes.
+  // Report no gap if `rates` is empty, which means that no rate covers the whole country. The merchant then
+  // deliberately ships only to certain regions or postal codes.
   if (rates.length === 0) return ''
   const grams = findGap(rates.map(toWeights))
   const subtotal = findGap(rates.map(toSubtotals))

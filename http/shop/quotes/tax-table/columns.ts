@@ -23,7 +23,7 @@ export const taxFields = {
 const openTable = (text: string): Promise<CsvFile> =>
   readCsv(() => Readable.from([Buffer.from(text)]), { allowsQuotes: true })
 
-/** Returns the titles of a table's columns, or none if it is no CSV. */
+/** Returns the titles of a table's columns, or an empty list if the text is not valid CSV. */
 export async function readTitles(text: string): Promise<readonly string[]> {
   try {
     return (await openTable(text)).header.titles

@@ -63,7 +63,10 @@ export function splitLine(line: string): string[] | null {
   }
 }
 
-/** Returns whether a line holds the titles of the columns, in any language. */
+/**
+ * Returns whether a line is the header with the column titles. To work in any language, it checks that the
+ * country is longer than a code, and that the rate has no digit.
+ */
 export function isHead([country = '', , , , rate = '']: readonly string[]): boolean {
   return country.length > 2 && !/\d/.test(rate)
 }
@@ -73,7 +76,10 @@ export function toPercent(cell: string): string {
   return normalizePercent(readPercent(cell))
 }
 
-/** Reads `VAT`, or `GST 5 + RST 7`. */
+/**
+ * Parses the "Tax name" cell into named taxes. The cell is either one name, such as `VAT`, which gets the
+ * whole `rate`, or a sum such as `GST 5 + RST 7`.
+ */
 function parseParts(cell: string, rate: string): TaxPart[] {
   const matches = cell
     .split(' + ')

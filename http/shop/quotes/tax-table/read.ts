@@ -1,4 +1,7 @@
-/** Reads a table of tax rates in steps that keep the event loop free. */
+/**
+ * Parses and validates a table of tax rates. It yields to the event loop regularly, so that a large table
+ * doesn't block other requests.
+ */
 
 import { setImmediate } from 'node:timers/promises'
 import { t } from '#http/core/ui/i18n/admin.ts'
@@ -19,7 +22,7 @@ const linesNamedMax = 5
 /** How many rows are handled in one turn of the event loop. */
 const rowsPerTurn = 200
 
-/** Calls `visit` for each item, and yields to the event loop in between. */
+/** Calls `visit` for each item, and yields to the event loop after every `rowsPerTurn` items. */
 export async function forEachInTurns<Item>(
   items: Iterable<Item>,
   visit: (item: Item) => void,

@@ -1,4 +1,7 @@
-/** Stores the rates of a table. Many rates by postal code go into the compact form of `postal-rates.ts`. */
+/**
+ * Saves the rates of a tax table. If it has very many rates by postal code, those are stored outside the
+ * editable settings, in the compact text format of `postal-rates.ts`.
+ */
 
 import { hash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
@@ -14,7 +17,10 @@ import { sumBy } from '#util/lists.ts'
 import { requireRevision } from '#util/revisions.ts'
 import { forEachInTurns, readTable } from './read.ts'
 
-/** Up to this many rates by postal code stay in the settings, where each can be edited. */
+/**
+ * The most rates by postal code that are stored in the settings, where each can be edited. If a table has
+ * more, all of them go into the compact table instead.
+ */
 export const editableRatesMax = 1_000
 
 /**
@@ -30,8 +36,10 @@ const toKind = ({
 }: Pick<TaxRate, 'country' | 'taxClass' | 'firstDay'>): string => `${country} ${taxClass} ${firstDay}`
 
 /**
- * Returns the stored table without the rates of some countries and classes, and with `added`.
- * @throws `invalid-request`
+ * Rebuilds the compact table of rates by postal code. It removes the lines whose country and tax class are in
+ * `replaced` (keys from `toKind`), and adds the rates in `added`. Returns the new text, and its summary for
+ * the settings.
+ * @throws `invalid-request` if the table becomes too large
  */
 async function rebuild(
   stored: string,

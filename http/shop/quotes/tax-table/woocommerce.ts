@@ -1,6 +1,7 @@
 /**
- * Converts WooCommerce's tax table. There, one rate of each priority applies, and they add up. In Souk, only
- * the most specific rate applies, so each place gets one rate that names the taxes of all priorities.
+ * Converts a tax table in WooCommerce's format. In WooCommerce, each rate has a priority; for an address, one
+ * rate of each priority applies, and these are added up. In Souk, only the single most specific rate applies.
+ * So each place gets one combined rate, whose named parts are the taxes of all priorities.
  */
 
 import { normalizePostalCode } from '#http/shop/addresses/postal-codes.ts'
@@ -10,7 +11,9 @@ import { formatPercent, parsePercent, scale, sumPercents, wholePercent } from '#
 import { foldCity, type TaxPart, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { toPercent } from './lines.ts'
 
-/** A rate with the number of its line. Only one from WooCommerce has a priority. */
+/**
+ * A parsed tax rate with its line number in the table. Only a row in WooCommerce's format has a `priority`.
+ */
 export type Row = {
   readonly line: number
   readonly rate: TaxRate
@@ -23,7 +26,8 @@ export type Row = {
 const placesMax = 10_000
 
 /**
- * Returns whether a line has WooCommerce's columns: those of the priority, compound and shipping are numbers.
+ * Returns whether a line is in WooCommerce's format, which is recognized by the numbers in its "priority",
+ * "compound" and "shipping" columns.
  */
 export function isWooCommerceLine(cells: readonly string[]): boolean {
   return (
@@ -72,8 +76,8 @@ function splitList(cell: string): string[] {
 }
 
 /**
- * Returns the unchecked rows of a line, one for each of its postal codes and cities. Returns null if those
- * are too many.
+ * Converts a line in WooCommerce's format to unvalidated rows, one for each combination of its postal codes
+ * and cities. Returns null if there would be more than `placesMax` rows.
  */
 export function readWooCommerceLine(cells: readonly string[], line: number): Row[] | null {
   const [code = '', state = '', postalCodes = '', cityList = '', percent = '', name = ''] = cells
@@ -83,8 +87,9 @@ export function readWooCommerceLine(cells: readonly string[], line: number): Row
   const cities = splitList(cityList)
   const entries = splitList(postalCodes)
   const region = state === '*' ? null : state
-  // Expand a four-digit prefix such as `2598*` to its ten five-digit codes. It comes from a range or
-  // wildcard, but validation could take it for a code that has lost its leading zero, and reject it.
+  // Expand a four-digit prefix such as `2598*` to its ten five-digit codes. The prefix is intended, because
+  // it comes from a range or a wildcard. But validation could mistake it for a code that has lost its leading
+  // zero, and reject it.
   const spellOut = (prefix: string): string[] => {
     const start = prefix.replace(/\*$/, '')
     return mayLackZero({ country, region }, start) ? Array.from('0123456789', (end) => start + end) : [prefix]
@@ -117,7 +122,10 @@ function toKey({ taxClass }: TaxRate, ...place: unknown[]): string {
   return `${taxClass}\t${place.join('\t')}`
 }
 
-/** The checked rows of a WooCommerce table, by their places. */
+/**
+ * Indexes the validated rows of a WooCommerce table by place, in order to add up the rates of all priorities
+ * for each place.
+ */
 export class PriorityIndex {
   readonly #rows = new Map<string, Row[]>()
   /**
@@ -126,8 +134,8 @@ export class PriorityIndex {
   readonly #kinds = new Map<string, Set<number | undefined>>()
 
   /**
-   * Adds a row. Returns false if an earlier one has its place and priority, which WooCommerce would prefer
-   * too.
+   * Adds a row. If an earlier row has the same place and priority, skips the new row and returns false.
+   * WooCommerce also uses only the first such row.
    */
   add(row: Row): boolean {
     const { country, region, postalPrefix, city } = row.rate
@@ -156,7 +164,10 @@ export class PriorityIndex {
     return rate.postalPrefix === null && rate.city !== undefined && hasOther('postal') ? 'postal codes' : null
   }
 
-  /** Yields the first row of each place, with a rate that adds up the most specific row of each priority. */
+  /**
+   * Yields one row for each place. Its rate is the sum over all priorities, where each priority contributes
+   * its most specific row that covers the place. Its line number is that of the place's first row.
+   */
   *combine(): Generator<Row> {
     for (const [first] of this.#rows.values()) {
       const applying = new Map<number | undefined, Row>()

@@ -26,7 +26,10 @@ export const stockScript = defineAsset('admin-stock.js', new URL('./stock.js', i
 
 const path = '/admin/stock'
 
-/** Returns the value of each tab, its label, and the text of its empty list. */
+/**
+ * Returns, for each tab of the stock list, its `state` filter, its label, and the text to show if the list is
+ * empty.
+ */
 function listStates() {
   return [
     [undefined, t('All'), t('No variants found.')],

@@ -1,6 +1,6 @@
 /**
- * The stock section of the product form. It uses the same rows as the stock page, which save by
- * compare-and-set, so a sale made in the meantime is never overwritten.
+ * The stock section of the product form. It uses the same rows as the stock page. A quantity is saved only if
+ * it is still the one that staff saw (compare-and-set), so a sale made in the meantime is never overwritten.
  */
 
 import { html } from 'hono/html'
@@ -42,7 +42,10 @@ function readProductStock(visit: AdminVisit, form: FormValues) {
   return checkRows(readRows(visit.shop, inputs).rows, visit.shop.i18n.locale)
 }
 
-/** Renders the stock of a product's first variants. `typed` are the rows of a form that is shown again. */
+/**
+ * Renders the stock section for up to `variantsShown` variants of a product. If a submitted form is shown
+ * again, `typed` has its rows, which are rendered instead of the current stock.
+ */
 async function productStock(visit: AdminVisit, product: Product, typed: readonly StockRow[]): Promise<Html> {
   const { handle, variants } = product
   const load = () =>

@@ -1,6 +1,6 @@
 /**
- * The rows of the stock form. Each carries the stock that staff saw, so that only edits are saved, by
- * compare-and-set.
+ * The rows of the stock form. Each row carries the stock that staff saw in a hidden field. That is used to
+ * save only the rows that were edited, and only if their stock hasn't changed since (compare-and-set).
  */
 
 import { html, raw } from 'hono/html'
@@ -27,10 +27,13 @@ import { variantIdSchema } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 import { tryParseJson } from '#util/json.ts'
 
-/** The rows of one page. */
+/** The most rows on one page of the stock form. */
 export const rowsMax = 100
 
-/** A variant with the stock that staff saw, and what its inputs hold. */
+/**
+ * One row of the stock form. `item` is the variant with the stock that staff saw, and the other fields are
+ * the values of the row's inputs.
+ */
 export type StockRow = {
   readonly item: StockItem
   readonly isTracked: boolean
@@ -63,7 +66,7 @@ export function readRows({ node }: AppContext, form: FormValues): { rows: StockR
     if (id === undefined || level === undefined)
       throw invalidRequest(t('the form is incomplete; reload the page'))
     const quantity = (form[`quantity.${at}`] ?? '').trim()
-    // Entering a quantity starts tracking, also without the checkbox.
+    // If staff enter a quantity for an untracked variant, start tracking it, even if "Track" is not checked.
     const isTracked = form[`tracked.${at}`] !== undefined || (level === null && quantity !== '')
     const inputs = { isTracked, quantity, allowsOversell: form[`oversell.${at}`] !== undefined }
     const info = node.catalog.variant(id)
@@ -104,7 +107,10 @@ function toChange(row: StockRow, locale: string): StockChange | string | null {
   }
 }
 
-/** Returns the rows with the errors of their inputs, and the changes that the others ask for. */
+/**
+ * Validates the rows of a stock form. Returns the rows with an `error` on each invalid one, the number of
+ * errors, and the stock changes that the valid, edited rows ask for.
+ */
 export function checkRows(given: readonly StockRow[], locale: string) {
   const read = given.map((row) => toChange(row, locale))
   return {
@@ -117,8 +123,8 @@ export function checkRows(given: readonly StockRow[], locale: string) {
 }
 
 /**
- * Returns the row with an error that says its stock has changed to `quantity` in the meantime. That becomes
- * the row's expected quantity, so saving again overwrites it.
+ * Returns the row with an error which says that its stock has changed to `quantity` since staff loaded the
+ * form. The row then expects `quantity`, so that saving again succeeds and overwrites it.
  */
 function withConflict(row: StockRow, quantity: number | null): StockRow {
   const seen = row.item.level
@@ -139,7 +145,10 @@ function withConflict(row: StockRow, quantity: number | null): StockRow {
   }
 }
 
-/** Returns the rows after the stock of some has changed to `quantities`. */
+/**
+ * Marks the rows whose stock has changed since staff loaded the form. `quantities` has the current quantity
+ * of each such variant.
+ */
 export function withConflicts(
   rows: readonly StockRow[],
   quantities: ReadonlyMap<VariantId, number | null>,

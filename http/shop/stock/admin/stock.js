@@ -14,8 +14,8 @@ stockForm?.addEventListener('input', (event) => {
   /** @param {string} column */
   const findInput = (column) => /** @type {HTMLInputElement} */ (row.querySelector(`[name^="${column}."]`))
   if (target.name.startsWith('quantity.') && target.value !== '') findInput('tracked').checked = true
-  // When "Track" is unchecked, reset the quantity too. Otherwise the server would start tracking anyway, as
-  // it does for any quantity that was entered.
+  // When "Track" is unchecked, reset the quantity too. For an untracked variant, the server treats any
+  // entered quantity as a request to start tracking, even without the checkbox.
   if (target.name.startsWith('tracked.') && !target.checked) {
     const quantity = findInput('quantity')
     quantity.value = quantity.defaultValue

@@ -1,4 +1,4 @@
-/** Stock on other admin pages. */
+/** Summaries of stock for other admin pages: the product list and the dashboard. */
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
@@ -35,7 +35,10 @@ function totalHtml(levels: readonly (StockLevel | null)[]): Html {
   ${soldOutCount === 0 ? '' : html`<small class="error">${soldOut}</small>`}`
 }
 
-/** Renders the stock of each product for a list. Where it is not known, the cell links to it. */
+/**
+ * Renders the stock cell of each product in the product list. If a product has too many variants, or its
+ * stock can't be read in time, the cell has a link to its stock page instead.
+ */
 export async function listStockCells({ node }: AppContext, products: readonly Product[]): Promise<Html[]> {
   const summed = products.filter(({ variants }) => variants.length <= summedVariantsMax)
   const ids = summed.flatMap(({ variants }) => variants.map(({ id }) => id))

@@ -1,14 +1,19 @@
+// @module-tag slow
+
 /** Users are spread in proportion to capacity, after many arrivals and after a node is replaced. */
 
 import { describe, expect, test } from 'vitest'
 import type { HomeAssignment } from '#node/core/homes/messages.ts'
 import { maxAssignment } from '#node/core/homes/selection.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
-import { cases } from '#test/harness/settings.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
 
-const guests = cases(5_000, 1_500)
+/**
+ * Members learn each other's load once a second. Until then, they can all send new guests to the same member,
+ * which gets up to about 70 too many. That excess does not shrink with fewer guests, so the test needs many.
+ */
+const guests = 5_000
 const activeGuests = 500
 /** Concurrent requests per batch. With the pause, about 500 requests per second. */
 const togetherMax = 50
@@ -59,10 +64,10 @@ function differences(users: readonly UserId[]): Record<string, number> {
   )
 }
 
-function expectEven(users: readonly UserId[], when: string, limit = differenceMax): void {
+function expectEven(users: readonly UserId[], when: string): void {
   const found = differences(users)
   const worst = Math.max(...Object.values(found).map(Math.abs))
-  expect(worst, `${when}: ${JSON.stringify(found)}`).toBeLessThan(limit)
+  expect(worst, `${when}: ${JSON.stringify(found)}`).toBeLessThan(differenceMax)
 }
 
 describe.each([
@@ -73,8 +78,7 @@ describe.each([
     cluster = await stockedCluster(5, { capacities })
     const users = Array.from({ length: guests }, () => cluster.guest())
     await forEach(users, (user) => anyNode().parts.homes.assign(user))
-    // The sampling error is larger with fewer guests.
-    expectEven(users, 'after they came', differenceMax * Math.sqrt(5_000 / guests))
+    expectEven(users, 'after they came')
     const moves: Move[] = []
     for (const host of cluster.up) recordMoves(host, moves)
     const joined = await cluster.replace(cluster.host('n3'))

@@ -78,7 +78,7 @@ test('closing a database does not wait for a checkpoint that the thread has not 
 test('lowerThreadPriority leaves a priority that is already lower unchanged, because raising it needs privileges', () => {
   const script = `
     import { getPriority } from 'node:os'
-    import { lowerThreadPriority } from '${folder}../thread.ts'
+    import { lowerThreadPriority } from '${new URL('../../../util/thread.ts', folder).href}'
     lowerThreadPriority()
     process.stdout.write(String(getPriority()))`
   const node = [process.execPath, '--input-type=module', '-e', script]

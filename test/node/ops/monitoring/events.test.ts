@@ -1,6 +1,7 @@
 /** Every node lists cluster events with their causes, including events from while it was down. */
 
 import { expect, test } from 'vitest'
+import { persistClusterTime } from '#node/core/cluster/commands.ts'
 import type { MemberRecord } from '#node/core/cluster/member.ts'
 import { describeMemberChanges, describeReportChanges } from '#node/ops/monitoring/event-messages.ts'
 import { startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
@@ -45,7 +46,14 @@ test.each<[string, Ending]>([
     'handed over, because it is draining',
     async (_, { api, name }) => await api.cluster.patchMember(name, { draining: true }),
   ],
-  ['handed over, because its disk is full', (_, primary) => primary.running.disk.fill(['log', 'local'])],
+  [
+    'handed over, because its disk is full',
+    (_, primary) => {
+      primary.running.disk.fill(['log', 'local'])
+      // An idle primary writes nothing to its log, so it takes a command to make a write fail.
+      return primary.parts.log.submit(persistClusterTime, {})
+    },
+  ],
 ])('the other nodes record a change of primary with the reason that the old primary %s', async (why, end) => {
   const { cluster, primary, others } = await threeVoters()
   const ended = end(cluster, primary)

@@ -279,8 +279,9 @@ export class OrderTable {
     const stored = this.#connection.one<{ json: string }>('SELECT json FROM orders WHERE id = ?', order.id)
     assert(stored !== undefined, 'only a stored order changes')
     const before = JSON.parse(stored.json) as OrderRecord
-    // If the order was erased, remove the texts from extensions again. A command may have read the order,
-    // erased it, and now be storing the version that it read first.
+    // An "offer" is a shipping rate or a tax exemption that an extension has supplied. Its texts may be
+    // personal, so omit them if the order's contact has been erased. A command may have read the order,
+    // erased its personal data, and now be storing the version that it read first.
     const isErased = hasOffer(order) && !this.#hasContactRow(order.id)
     const json = JSON.stringify(omitPersonalData(isErased ? omitOfferedTexts(order) : order))
     this.#tally(before, stored.json, -1)

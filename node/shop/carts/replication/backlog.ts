@@ -332,9 +332,10 @@ export class CartBacklog {
       const entry = this.#entries.get(user)
       if (entry !== undefined) {
         const { set, holders, sequence } = entry
-        // Report this change as still missing on each member that lacks the cart, so that the member's stored
-        // cursor stays before it. If this node is outside the cart's server set, do that for the whole set.
-        // After a restart, the cursors then lead this node to the cart again, and it can delete its replica.
+        // Record in `oldest` the lowest sequence number that each member still lacks. This node stores a
+        // cursor for each member below that number, and resumes sending there after a restart.
+        // A node outside the cart's server set must also delete its replica in the end. So that node counts
+        // the cart as missing on the whole set, to find the cart again after a restart.
         for (const member of set.includes(selfId) ? without(set, holders) : set)
           oldest.set(member, Math.min(oldest.get(member) ?? Infinity, sequence))
         const isDue = entry.dueAtMs <= clock.monotonicMs()

@@ -101,7 +101,7 @@ describe('a host that boots from an old disk snapshot', () => {
     expect(heartbeatCount).toBe(0)
   })
 
-  test('goes on hold even if the later log segment in the bucket is damaged', async () => {
+  test('takes no orders even if the log segment with the newer changes in the bucket is damaged', async () => {
     const { cluster, bucket } = await startShop(1)
     const boot = takeSnapshot(cluster.primary!)
     await sellAndCopy(cluster)

@@ -71,7 +71,7 @@ test('a new node skips old order outcomes after one page, and still hides the so
 })
 
 test.each([false, true])(
-  'a voter that becomes a non-voter skips the old order outcomes (a shopper is listening: %s)',
+  'a voter that becomes a non-voter fetches the outcome of only one earlier order again, not of all (a shopper has an open event stream: %s)',
   async (listens) => {
     const cluster = await withSmallPages(3, false)
     const voter = cluster.hosts.find((host) => host !== cluster.primary) as Host

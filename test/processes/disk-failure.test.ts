@@ -86,7 +86,7 @@ test('a node whose disk fails exits with an error, and loses no acknowledged wri
   expect(code).toBe(1)
   expect(last).toBeNull()
   expect(output).toContain('SQLITE_IOERR_WRITE')
-  expect(output).toContain('trusted')
+  expect(output).toContain('a database of this node has failed')
 
   running = start(directory, base.port, 'unlimited')
   await until('the node takes changes again', async () => [200, 201].includes((await put(0)) ?? 0))

@@ -3,6 +3,7 @@
 import { bulkEditsFeature } from '#features/bulk-edits/feature.ts'
 import { customersFeature } from '#features/customers/feature.ts'
 import { importsFeature } from '#features/imports/feature.ts'
+import { languagesFeature } from '#features/languages/feature.ts'
 import { monthEndFeature } from '#features/month-end/feature.ts'
 import { redirectsFeature } from '#features/redirects/feature.ts'
 import { remoteImagesFeature } from '#features/remote-images/feature.ts'
@@ -32,7 +33,7 @@ const optionalFeatures = new Map([
   [cartsFeature, [staffOrdersFeature]],
   [invoicesFeature, [monthEndFeature, withdrawalsFeature]],
   [accountsFeature, [customersFeature, subscribersFeature]],
-  [themeFeature, [snippetsFeature, redirectsFeature]],
+  [themeFeature, [languagesFeature, snippetsFeature, redirectsFeature]],
 ])
 
 /** The essential and the optional features, in order. */

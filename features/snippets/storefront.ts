@@ -166,7 +166,7 @@ export const framePage = sharedPage(framePath, { cost: costs.local }, ({ shop })
         <script src="${assets.url(snippetAssets.frame)}"></script>
       </body>
     </html>`
-  return toHtmlRepresentation(page, createFrameHeaders(snippets))
+  return toHtmlRepresentation(shop, page, createFrameHeaders(snippets))
 })
 
 /**

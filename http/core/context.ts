@@ -102,8 +102,13 @@ export type AppContext = Services & {
   readonly menu: Menu
   readonly oldUrls: OldUrls | undefined
   readonly events: ReturnType<typeof combineEventFormats>
-  /** Formats messages in the shop's current locale, with the merchant's overrides. */
+  /**
+   * Formats messages in the language of this context, with the merchant's overrides. That is the shop's own
+   * language, unless the context comes from `inLanguage` (`languages.ts`).
+   */
   readonly i18n: I18n
+  /** Set in the context of another language: the context of the shop's own language. */
+  readonly inOwnLanguage?: AppContext
   /** Returns the app's OpenAPI document. It is built on first use, because most nodes never serve it. */
   readonly openApiDocument: () => object
 }
@@ -205,7 +210,8 @@ export function createServices(
   const shopUrl = options.shopUrl ?? publicUrl ?? node.self.url
   const hosts = new Hosts(shopUrl, options.adminUrl ?? null)
   const limits = computeIpLimits(options.shoppersPerAddress)
-  const branding = new Branding(node)
+  // The type has only the public members, so that another language can substitute a translated view.
+  const branding: Pick<Branding, keyof Branding> = new Branding(node)
   const limiter = new RateLimiter(options.budgets ?? computeBudgets(options.shoppersPerAddress), logger)
   return {
     node,

@@ -1,6 +1,7 @@
 import type { Context } from 'hono'
 import { isWorthCompressing, markCompressible } from '#http/core/server/compression.ts'
 import { createTimeSlice } from '#http/core/server/time-slice.ts'
+import { localizeLinks, type Translator, untranslated } from '#http/core/ui/i18n/translator.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { Problem } from './problems.ts'
 
@@ -53,11 +54,18 @@ async function* serializeList(field: string, items: readonly unknown[], others: 
 export class ResponseFactory {
   readonly #node: NodeApi
   readonly #cacheControl: string | undefined
+  readonly #translator: Translator
 
   /** `cacheControl` is the default for successful responses. */
-  constructor(node: NodeApi, cacheControl?: string) {
+  constructor(node: NodeApi, cacheControl?: string, translator = untranslated) {
     this.#cacheControl = cacheControl
     this.#node = node
+    this.#translator = translator
+  }
+
+  /** Returns a factory whose pages and redirects keep the shopper in the translator's language. */
+  withTranslator(translator: Translator): ResponseFactory {
+    return new ResponseFactory(this.#node, this.#cacheControl, translator)
   }
 
   raw(body: Body | null, status: number, headers: HeaderList): Response {
@@ -99,7 +107,7 @@ export class ResponseFactory {
 
   html(text: string, status = 200, headers: HeaderList = {}): Response {
     headers['Content-Type'] = 'text/html; charset=utf-8'
-    return this.#text(text, status, headers)
+    return this.#text(localizeLinks(this.#translator, text), status, headers)
   }
 
   file(
@@ -124,6 +132,7 @@ export class ResponseFactory {
   }
 
   empty(status: 204 | 301 | 303 | 304 | 308 | 401, headers: HeaderList = {}): Response {
+    if (headers['Location'] !== undefined) headers['Location'] = this.#translator.toPath(headers['Location'])
     return this.raw(null, status, headers)
   }
 

@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Context } from 'hono'
 import { type AppContext, withI18n } from '#http/core/context.ts'
+import { inRequestLanguage, type LanguageEnv } from '#http/core/languages.ts'
 import type { Cost } from '#http/core/server/rate-limits/costs.ts'
 import { metered, admit, type Handler } from '#http/core/server/rate-limits/metering.ts'
 import { invalidRequest } from '#util/field-errors.ts'
@@ -15,7 +16,7 @@ import { ResponseFactory } from './responses.ts'
 import { requireVersion } from './versions.ts'
 
 /** Hono's per-request `env`. */
-export type RequestEnv = { readonly incoming?: Incoming; route?: ServedRoute }
+export type RequestEnv = LanguageEnv & { readonly incoming?: Incoming; route?: ServedRoute }
 
 /** A route with its options and its handler. */
 export type Route = RouteSpec & {
@@ -52,7 +53,7 @@ function serve(shop: AppContext, spec: Route): void {
     cacheControl === undefined
       ? shop
       : withI18n({ ...shop, responses: new ResponseFactory(shop.node, cacheControl) })
-  const handler: Handler = (context) => spec.respond(own, context)
+  const handler: Handler = (context) => spec.respond(inRequestLanguage(own, context), context)
   const charged = cost === 'free' ? handler : metered(shop, cost, handler)
   // Admin routes and routes on the `search` rate limit might list products. Make them wait until the node has
   // loaded its product lists into memory.

@@ -9,6 +9,7 @@ import type { Context } from 'hono'
 import type { AppContext, SharedContext } from '#http/core/context.ts'
 import type { Encoding } from '#http/core/server/compression.ts'
 import type { Representation } from '#http/core/server/response-cache.ts'
+import { localizeLinks } from '#http/core/ui/i18n/translator.ts'
 import { pageHtml, type Html, type View } from '#http/core/ui/layouts/layout.ts'
 import { sharedViews } from '#http/core/ui/layouts/slots.ts'
 import { storefrontLayout } from '#http/core/ui/layouts/storefront-layout.ts'
@@ -43,12 +44,16 @@ function toVisit(shop: AppContext, { req }: Context): SharedVisit {
 const pageHeaders = { ...remoteImageHeaders, 'X-Accel-Expires': '@1', 'Cache-Control': 'public, no-cache' }
 
 /** Wraps rendered HTML as a `Representation`, the form in which the response cache takes a response. */
-export function toHtmlRepresentation(content: Html, headers: HeaderList): Representation {
+export function toHtmlRepresentation(
+  { i18n }: SharedContext,
+  content: Html,
+  headers: HeaderList,
+): Representation {
   assert(
     !(content instanceof Promise),
     'a shared page is rendered at once, so that all its reads are recorded',
   )
-  return { type: 'text/html; charset=utf-8', body: content.toString(), headers }
+  return { type: 'text/html; charset=utf-8', body: localizeLinks(i18n, content.toString()), headers }
 }
 
 type SharedPageOptions = PublicRouteOptions & {
@@ -86,7 +91,7 @@ export function sharedPage(path: string, options: SharedPageOptions, handler: Sh
         .list(shop)
         .reduce((extended, { extend }) => ({ ...extended, ...extend(shop, extended) }), result)
       const layout = storefrontLayout(shop, undefined, view)
-      return toHtmlRepresentation(pageHtml(shop, view, layout), { ...pageHeaders, ...view.headers })
+      return toHtmlRepresentation(shop, pageHtml(shop, view, layout), { ...pageHeaders, ...view.headers })
     })
   }
   return {

@@ -24,6 +24,7 @@ export const nouns: Labels = {
   setting: msg('Setting'),
   collection: msg('Collection'),
   page: msg('Page'),
+  translation: msg('Translation'),
   snippet: msg('Snippet'),
   webhook: msg('Webhook'),
   'api-key': msg('API key'),

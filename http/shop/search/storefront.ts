@@ -57,6 +57,6 @@ export const suggestionsPage = sharedPage(
     const { q } = checkQuery(query, suggestionsQuery)
     const found = suggest(shop.node, q)
     const caching = found.nearest?.fits === 'partial' ? 'no-store' : `private, max-age=${maxAgeSeconds}`
-    return toHtmlRepresentation(list(shop, q.trim(), found), { 'Cache-Control': caching })
+    return toHtmlRepresentation(shop, list(shop, q.trim(), found), { 'Cache-Control': caching })
   },
 )

@@ -3,6 +3,7 @@ import { IntlMessageFormat } from 'intl-messageformat'
 import en from '#http/i18n/en.json' with { type: 'json' }
 import { findLanguage, readLanguage } from './languages.ts'
 import { formatPrice } from './price.ts'
+import { type Translator, untranslated } from './translator.ts'
 
 type Html = ReturnType<typeof html>
 /** The key of a message. Merchants' overrides are stored by key, so a key never changes. */
@@ -32,9 +33,11 @@ function overridesMost(own: Partial<Messages>, prefix: string): boolean {
   return 2 * count(own) > count(en)
 }
 
-/** Formats the storefront's messages, money and dates for one locale. */
-export class I18n {
-  /** The shop's locale, such as `en` or `de-AT`. */
+/** Formats the storefront's messages, money and dates for one locale, and translates the merchant's texts. */
+export class I18n implements Translator {
+  readonly translate: Translator['translate']
+  readonly toPath: Translator['toPath']
+  /** The locale of this language, such as `en` or `de-AT`. */
   readonly locale: string
   /**
    * The shop's locale, then `en`. Without `en`, `Intl` would replace an unknown locale with the host's
@@ -64,7 +67,10 @@ export class I18n {
     own: Partial<Messages> = {},
     shopCountry: () => string | null = () => null,
     timeZone = 'UTC',
+    { translate, toPath } = untranslated,
   ) {
+    this.translate = translate
+    this.toPath = toPath
     this.shopCountry = shopCountry
     this.locale = locale
     this.locales = [locale, 'en']

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { getAdminLanguage } from '#http/core/ui/i18n/admin.ts'
 import { validateMessage } from '#http/core/ui/i18n/check.ts'
 import { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { Translator } from '#http/core/ui/i18n/translator.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { ResolvedBrand } from '#node/shop/theme/schema/brand.ts'
 import {
@@ -107,19 +108,25 @@ export class Branding {
     return this.getI18n({ locale: getAdminLanguage(), texts: {}, timeZone: this.i18n.timeZone })
   }
 
-  /**
-   * Returns the messages of a language, with the merchant's overrides. An override that is invalid is
-   * skipped. Another release of Souk, with different messages, may have stored it.
-   */
+  /** Like `createI18n`, but returns a cached instance, which translates none of the merchant's texts. */
   getI18n({ locale, texts, timeZone }: Language): I18n {
     const key = JSON.stringify([locale, texts, timeZone])
     let i18n = this.#languages.get(key)
     if (i18n === undefined) {
-      const usable = Object.entries(texts).filter(([name, text]) => validateMessage(name, text) === null)
-      i18n = new I18n(locale, this.#currencyDigits, Object.fromEntries(usable), this.#shopCountry, timeZone)
+      i18n = this.createI18n({ locale, texts, timeZone })
       this.#languages.set(key, i18n)
     }
     return i18n
+  }
+
+  /**
+   * Returns the messages of a language, with the merchant's overrides. An override that is invalid is
+   * skipped. Another release of Souk, with different messages, may have stored it.
+   */
+  createI18n({ locale, texts, timeZone }: Language, translator?: Translator): I18n {
+    const usable = Object.entries(texts).filter(([name, text]) => validateMessage(name, text) === null)
+    const own = Object.fromEntries(usable)
+    return new I18n(locale, this.#currencyDigits, own, this.#shopCountry, timeZone, translator)
   }
 
   #refresh(): void {

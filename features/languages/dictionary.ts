@@ -1,0 +1,82 @@
+/**
+ * A language's dictionary maps the merchant's texts to their translations, as a gettext catalog does. Its
+ * entries are records, so they reach every node and every backup.
+ */
+
+import { hash } from 'node:crypto'
+import { z } from 'zod'
+import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
+import { defineRecords } from '#node/shop/records/kind.ts'
+import type { RecordService } from '#node/shop/records/records.ts'
+import { text } from '#util/id-schemas.ts'
+import { LruMap } from '#util/lru.ts'
+
+/** The size of the cache of each dictionary, in characters. */
+const cacheLengthMax = 4_000_000
+
+const entrySchema = z.object({
+  id: text(),
+  /**
+   * Separates the translations of equal texts, like gettext's `msgctxt`. It is `payment` for a text that says
+   * where to pay, the key of one of Souk's own messages (such as `cart.title`), or else empty.
+   */
+  context: text(),
+  /** Where the original was when it was translated. See `MerchantText`. */
+  place: text(),
+  source: text(),
+  translation: text().min(1).max(descriptionLengthMax),
+})
+
+/**
+ * Returns the id of the entry that translates `source`. One of Souk's own messages is identified by its key
+ * alone, so that its translation outlasts a release that rewords the message.
+ */
+export function toEntryId(source: string, context = ''): string {
+  return context.includes('.') ? context : hash('sha256', `${context}\0${source}`, 'base64url').slice(0, 22)
+}
+
+/** The dictionary of one language, in the local replica. */
+export class Dictionary {
+  /** The kind of the records that hold the entries. */
+  readonly kind
+  readonly #records: RecordService
+  readonly #cache = new LruMap<string, string>(cacheLengthMax)
+  #cachedRevision = 0
+
+  constructor(records: RecordService, locale: string) {
+    this.#records = records
+    this.kind = defineRecords({
+      name: `translations-${locale.toLowerCase()}`,
+      noun: 'translation',
+      plural: 'translations',
+      schema: entrySchema,
+      idField: 'id',
+      countMax: 500_000,
+      detailFields: ['source', 'translation'],
+      secretFields: [],
+      toAudited: ({ place, translation }) => ({ subject: `${locale}: ${place}`, fields: { translation } }),
+    })
+  }
+
+  /**
+   * Returns the log index of the dictionary's last change. The response cache tracks this read, so any change
+   * of the dictionary renders the pages of its language again.
+   */
+  revision(): number {
+    return this.#records.revision(this.kind)
+  }
+
+  /** Returns the translation of `source`, or null if it has none. */
+  find(source: string, context = ''): string | null {
+    const revision = this.revision()
+    if (revision !== this.#cachedRevision) this.#cache.clear()
+    this.#cachedRevision = revision
+    const key = context === '' ? source : `${context}\0${source}`
+    let translation = this.#cache.get(key)
+    if (translation === undefined) {
+      translation = this.#records.find(this.kind, toEntryId(source, context))?.value.translation ?? ''
+      this.#cache.set(key, translation, 100 + key.length + translation.length)
+    }
+    return translation || null
+  }
+}

@@ -1,0 +1,145 @@
+/** Builds the context in which the storefront's handlers render another language than the shop's own. */
+
+import { type AppContext, defineService, type SharedContext, withI18n } from '#http/core/context.ts'
+import { isForShoppers } from '#http/core/routes/audience.ts'
+import type { ServedRoute } from '#http/core/routes/options.ts'
+import { getBuiltInMessages } from '#http/core/ui/i18n/messages.ts'
+import type { Translator } from '#http/core/ui/i18n/translator.ts'
+import type { Look } from '#http/core/ui/theme/branding.ts'
+import { Dictionary } from './dictionary.ts'
+import { mapTexts } from './look.ts'
+import { languagesSetting } from './settings.ts'
+
+/**
+ * The dictionaries by locale. Only staff choose locales, because a URL or an order can name only a language
+ * that the shop has or had. So the map needs no size limit.
+ */
+const getDictionaries = defineService(() => new Map<string, Dictionary>())
+
+/** Returns the dictionary of a language. It is empty for a language that the shop never had. */
+export function getDictionary(shop: AppContext, locale: string): Dictionary {
+  return getDictionaries(shop).getOrInsertComputed(locale, () => new Dictionary(shop.node.records, locale))
+}
+
+/** Returns the locales of the languages that shoppers can choose besides the shop's own. */
+export function listPublished({ node }: SharedContext): string[] {
+  const { languages } = node.settings.read(languagesSetting).value
+  return languages.filter(({ isPublished }) => isPublished).map(({ locale }) => locale)
+}
+
+/** Returns the start of a language's paths, such as `/fr-be` for `fr-BE`. */
+export function toPrefix(locale: string): string {
+  return `/${locale.toLowerCase()}`
+}
+
+/** Returns the first segment of a local URL, which is empty for the home page. Returns null for other URLs. */
+function findFirstSegment(href: string): string | null {
+  return /^\/(?![/\\])([^/?#]*)/.exec(href)?.[1] ?? null
+}
+
+const segmentsByRoutes = new WeakMap<readonly ServedRoute[], ReadonlyMap<string | null, boolean>>()
+
+/**
+ * Returns whether a URL exists in each language, judged by its first segment. That is true for storefront
+ * pages, such as `/cart`. It is false for the API, the admin and files, and undefined if no route begins with
+ * that segment.
+ */
+function isLocalized({ routes }: AppContext, href: string): boolean | undefined {
+  const segments = segmentsByRoutes.getOrInsertComputed(routes, () => {
+    const bySegment = Map.groupBy(routes, ({ spec }) => findFirstSegment(spec.path))
+    const isPage = ({ spec, spec: { cost } }: ServedRoute): boolean =>
+      !('tag' in spec) && isForShoppers(spec.path) && (cost === 'free' || cost.budget !== 'files')
+    return new Map([...bySegment].map(([segment, own]) => [segment, own.every(isPage)]))
+  })
+  return segments.get(findFirstSegment(href))
+}
+
+/**
+ * Splits a path into a published language and the rest. A path such as `/fr/admin` is not split, so the admin
+ * and the API have only one URL each. A path such as `/fr/nothing` is split, so that its 404 page is French.
+ */
+export function splitPath(shop: AppContext, path: string): { locale: string; path: string } | null {
+  const [, prefix, rest = '/'] = /^(\/[a-z]{2}(?:-[a-z-]+)?)(\/.*)?$/s.exec(path) ?? []
+  const locale = prefix && listPublished(shop).find((one) => toPrefix(one) === prefix)
+  return locale && isLocalized(shop, rest) !== false ? { locale, path: rest } : null
+}
+
+/**
+ * Translates a brand, its theme and its messages.
+ *
+ * A message that the dictionary lacks is Souk's own message in that language, even if the merchant has
+ * reworded the message in the shop's language.
+ */
+function translateLook(shop: AppContext, look: Look, locale: string, translator: Translator) {
+  const dictionary = getDictionary(shop, locale)
+  const translated = Object.keys(getBuiltInMessages(locale)).map((key) => [key, dictionary.find('', key)])
+  const texts = Object.fromEntries(translated.filter(([, text]) => text !== null)) as Look['brand']['texts']
+  const translate = (text: string): string => translator.translate(text)
+  const brand = { ...mapTexts(look.brand, '', translate), locale, texts }
+  const theme = { ...mapTexts(look.theme, '', translate), texts }
+  const i18n = shop.branding.createI18n({ ...brand, timeZone: look.i18n.timeZone }, translator)
+  return { brand, theme, i18n }
+}
+
+/** Returns a view of the shop's branding that stays translated while the branding and the dictionary change. */
+function translateBranding(shop: AppContext, locale: string, translator: Translator): AppContext['branding'] {
+  const own = shop.branding
+  const dictionary = getDictionary(shop, locale)
+  // Each of the three numbers only grows, so their sum changes whenever one of them does.
+  const revision = (): number =>
+    own.revision() + dictionary.revision() + shop.node.settings.read(languagesSetting).revision
+  let last = { revision: revision(), ...translateLook(shop, own, locale, translator) }
+  const read = () => {
+    if (last.revision !== revision())
+      last = { revision: revision(), ...translateLook(shop, own, locale, translator) }
+    return last
+  }
+  return {
+    revision,
+    get brand() {
+      return read().brand
+    },
+    get theme() {
+      return read().theme
+    },
+    get i18n() {
+      return read().i18n
+    },
+    get admin() {
+      return own.admin
+    },
+    getI18n: (language) => own.getI18n(language),
+    createI18n: (...parameters) => own.createI18n(...parameters),
+    withChanges: (changes) => ({
+      ...translateLook(shop, own.withChanges(changes), locale, translator),
+      revision: () => 0,
+    }),
+  }
+}
+
+function createContext(shop: AppContext, locale: string): AppContext {
+  const dictionary = getDictionary(shop, locale)
+  const translator: Translator = {
+    translate: (text, context) => dictionary.find(text, context) ?? text,
+    toPath: (href) =>
+      isLocalized(shop, href) === true && listPublished(shop).includes(locale)
+        ? toPrefix(locale) + href
+        : href,
+  }
+  return withI18n({
+    ...shop,
+    inOwnLanguage: shop,
+    branding: translateBranding(shop, locale, translator),
+    responses: shop.responses.withTranslator(translator),
+  })
+}
+
+const contexts = new WeakMap<AppContext, Map<string, AppContext>>()
+
+/** Implements `inLanguage` of `http/core/languages.ts`, for the context of the shop's own language. */
+export function select(shop: AppContext, locale: string): AppContext {
+  if (locale === shop.branding.brand.locale && !listPublished(shop).includes(locale)) return shop
+  return contexts
+    .getOrInsertComputed(shop, () => new Map())
+    .getOrInsertComputed(locale, () => createContext(shop, locale))
+}

@@ -1,0 +1,55 @@
+/**
+ * The places where the web application meets the shop's additional languages. The optional feature `languages`
+ * fills these slots. Without that feature, a shop has only its own language.
+ */
+
+import type { Context } from 'hono'
+import type { AppContext } from './context.ts'
+import { defineSlot } from './slots.ts'
+
+/** Hono's per-request `env` holds the language that the URL's prefix names, such as `fr` for `/fr/cart`. */
+export type LanguageEnv = { locale?: string }
+
+/** Provides the shop's additional languages. At most one feature fills this slot. */
+export const languageProviders = defineSlot<{
+  /**
+   * Splits a path that begins with the prefix of a published language. For `/fr/cart`, it returns `fr` and
+   * `/cart`. Returns null for any other path.
+   */
+  readonly splitPath: (shop: AppContext, path: string) => { locale: string; path: string } | null
+  /** Implements {@link inLanguage}. */
+  readonly select: (shop: AppContext, locale: string) => AppContext
+}>()
+
+/**
+ * Returns the context in which pages, e-mails and documents are rendered in the language `locale`. Its `i18n`
+ * has that language's messages and the merchant's translations, and its `branding` is translated.
+ *
+ * `shop` may itself be the context of any language. Without a `locale`, the result is the context of the
+ * shop's own language. A language that is a draft or has been removed works too, so that its orders stay
+ * readable, but its links lead to the pages in the shop's own language.
+ */
+export function inLanguage(shop: AppContext, locale: string | null | undefined): AppContext {
+  const own = shop.inOwnLanguage ?? shop
+  return (locale && languageProviders.list(own)[0]?.select(own, locale)) || own
+}
+
+/** Returns the context of the language that a request's URL names. */
+export function inRequestLanguage(shop: AppContext, context: Context): AppContext {
+  return inLanguage(shop, (context.env as LanguageEnv | undefined)?.locale)
+}
+
+/** A text that the merchant or an extension wrote, and that shoppers read. */
+export type MerchantText = {
+  /** The text as it is passed to `i18n.translate`. */
+  readonly source: string
+  /**
+   * Names the field that holds the text, such as `products/mug/title`. It stays the same when the text is
+   * edited, so that staff can be offered the translation of the earlier text.
+   */
+  readonly place: string
+  readonly isHtml?: boolean
+}
+
+/** Lets an optional feature or an extension list its texts on the admin's page of translations. */
+export const merchantTexts = defineSlot<{ readonly list: (shop: AppContext) => Iterable<MerchantText> }>()

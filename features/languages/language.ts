@@ -48,7 +48,8 @@ function isLocalized({ routes }: AppContext, href: string): boolean | undefined 
   const segments = segmentsByRoutes.getOrInsertComputed(routes, () => {
     const bySegment = Map.groupBy(routes, ({ spec }) => findFirstSegment(spec.path))
     const isPage = ({ spec, spec: { cost } }: ServedRoute): boolean =>
-      !('tag' in spec) && isForShoppers(spec.path) && (cost === 'free' || cost.budget !== 'files')
+      !('tag' in spec) &&
+      (spec.isTranslated ?? (isForShoppers(spec.path) && (cost === 'free' || cost.budget !== 'files')))
     return new Map([...bySegment].map(([segment, own]) => [segment, own.every(isPage)]))
   })
   return segments.get(findFirstSegment(href))

@@ -30,7 +30,8 @@ const path = '/subscribe'
 
 function consentHtml(shop: SharedContext): Html {
   const privacy = shop.node.content.findLegalPage('privacy')
-  const link = privacy && html`<a href="${contentPageHref(privacy)}">${privacy.title}</a>`
+  const link =
+    privacy && html`<a href="${contentPageHref(privacy)}">${shop.i18n.translate(privacy.title)}</a>`
   return html`<p><small>${getWording(shop)} ${link}</small></p>`
 }
 

@@ -106,7 +106,9 @@ function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean)
     textLink(toMailtoUrl(to, draft), i18n.t('withdraw.byEmail', { email: formatEmail(to) }))
   const address = seller && [seller.name, ...listSellerAddress(seller, country)].join('\n')
   const imprintLink =
-    imprint === null ? '' : html`<a href="${contentPageHref(imprint)}" target="_blank">${imprint.title}</a>`
+    imprint === null
+      ? ''
+      : html`<a href="${contentPageHref(imprint)}" target="_blank">${i18n.translate(imprint.title)}</a>`
   return html`<p><strong>${i18n.t(isUnknown ? 'withdraw.unknown' : 'withdraw.failed')}</strong></p>
     <p>${i18n.t('withdraw.otherWays')}</p>
     ${email === null ? '' : html`<p>${mailLink(email)}</p>`}
@@ -166,7 +168,7 @@ const form = shopperForm({
     const policy = node.content.findLegalPage('withdrawal')
     const body = html`<p>${i18n.t('withdraw.intro')}</p>
       ${shopperFormHtml(withdrawPath, i18n.t('withdraw.continue'), Object.values(fields))}
-      ${policy === null ? '' : html`<p>${textLink(contentPageHref(policy), policy.title)}</p>`}`
+      ${policy === null ? '' : html`<p>${textLink(contentPageHref(policy), i18n.translate(policy.title))}</p>`}`
     return view(i18n.t('withdraw.title'), body)
   },
 })

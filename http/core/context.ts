@@ -118,7 +118,7 @@ export type AppContext = Services & {
  * wrapped in `trackReads` (`util/read-set.ts`), which tells the response cache what data a response depends
  * on. Wrap a method in `trackReads` before you add it here, or the cache will serve outdated responses.
  */
-export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | 'fills'> & {
+export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | 'fills' | 'inOwnLanguage'> & {
   readonly branding: Look
   readonly node: {
     readonly records: Pick<NodeApi['records'], 'find' | 'list' | 'listIdsWithProduct' | 'revision'>

@@ -4,7 +4,9 @@
  */
 
 import type { Context } from 'hono'
-import type { AppContext } from './context.ts'
+import { invalidField } from '#util/field-errors.ts'
+import { withValues } from '#util/message.ts'
+import type { AppContext, SharedContext } from './context.ts'
 import { defineSlot } from './slots.ts'
 
 /** Hono's per-request `env` holds the language that the URL's prefix names, such as `fr` for `/fr/cart`. */
@@ -17,6 +19,10 @@ export const languageProviders = defineSlot<{
    * `/cart`. Returns null for any other path.
    */
   readonly splitPath: (shop: AppContext, path: string) => { locale: string; path: string } | null
+  /** Returns the locales of the languages that shoppers can choose besides the shop's own. */
+  readonly listPublished: (shop: SharedContext) => string[]
+  /** Translates the JSON of a response of the catalog's API into the language of `shop`. */
+  readonly translateJson: (shop: SharedContext, json: string) => string
   /** Implements {@link inLanguage}. */
   readonly select: (shop: AppContext, locale: string) => AppContext
 }>()
@@ -32,6 +38,26 @@ export const languageProviders = defineSlot<{
 export function inLanguage(shop: AppContext, locale: string | null | undefined): AppContext {
   const own = shop.inOwnLanguage ?? shop
   return (locale && languageProviders.list(own)[0]?.select(own, locale)) || own
+}
+
+/** Returns the context of each language that shoppers can choose. The shop's own language is the first. */
+export function listLanguages(shop: AppContext): AppContext[] {
+  const published = languageProviders.list(shop)[0]?.listPublished(shop) ?? []
+  return [null, ...published].map((locale) => inLanguage(shop, locale))
+}
+
+/**
+ * Makes the query parameter `language` the language of a request, if the request has that parameter.
+ * @throws `invalid-request` unless the parameter names a language that shoppers can choose
+ */
+export function useQueryLanguage(shop: AppContext, context: Context<{ Bindings: LanguageEnv }>): void {
+  const wanted = context.req.query('language')?.toLowerCase()
+  if (wanted === undefined) return
+  const locales = listLanguages(shop).map(({ i18n }) => i18n.locale)
+  const locale = locales.find((one) => one.toLowerCase() === wanted)
+  if (locale === undefined)
+    throw invalidField('language', withValues('expected one of the shop’s languages: {locales}', { locales }))
+  context.env.locale = locale
 }
 
 /** Returns the context of the language that a request's URL names. */

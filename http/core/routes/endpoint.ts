@@ -1,6 +1,6 @@
 /** Declares each API endpoint once, for both request validation and the OpenAPI document. */
 
-import type { z } from '@hono/zod-openapi'
+import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { rolesByPermission, type Permission, type Staff } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -144,6 +144,11 @@ type EndpointDefinition<
   >
 }
 
+/** Documents the parameter of an endpoint with the option `isTranslated`. `serve.ts` reads and checks it. */
+const languageQuery = z.object({
+  language: z.string().optional().describe('A published language, such as `fr`. By default the shop’s own'),
+})
+
 function listDefaultProblems(method: Endpoint['method'], path: string): ErrorCode[] {
   return [...(path.includes('{') ? (['not-found'] as const) : []), ...(method === 'get' ? [] : writeProblems)]
 }
@@ -180,10 +185,12 @@ function createEndpointBuilder<Identity extends Caller, const Shared extends Pic
         PublicRouteOptions
       const status = Number(Object.keys(spec.responses)[0])
       const problems = listDefaultProblems(name, path)
-      const endpoint = { problems, ...spec, ...shared, method: name, path }
+      const { query: ownQuery, isTranslated = false } = spec
+      const documented = isTranslated && { query: ownQuery?.extend(languageQuery.shape) ?? languageQuery }
+      const endpoint = { problems, ...spec, ...documented, ...shared, method: name, path }
       const parameters = Object.keys(endpoint.query?.shape ?? {})
       const lists = parameters.filter(
-        (parameter) => endpoint.query?.shape[parameter].def.innerType?.type === 'array',
+        (parameter) => ownQuery?.shape[parameter]?.def.innerType?.type === 'array',
       )
       const headers = Object.keys(endpoint.headers?.shape ?? {})
       // Unknown query parameters are rejected, except on probes such as /healthz, where monitoring tools
@@ -197,7 +204,7 @@ function createEndpointBuilder<Identity extends Caller, const Shared extends Pic
           if (name !== 'get') requireKnownPreconditions(context, headers)
           else if (Number(readHeader(context, 'content-length') ?? 0) > 0)
             throw invalidRequest('a GET request takes no body; put its parameters into the query')
-          const query = (endpoint.query && readQuery(context, endpoint.query, lists)) as z.output<Query>
+          const query = (ownQuery && readQuery(context, ownQuery, lists)) as z.output<Query>
           const handle = (body: unknown): unknown =>
             handler({ ...identity, shop, context, query, body: body as z.output<Body> })
           // GET has no body to await, so its handler runs synchronously. That saves a promise on every

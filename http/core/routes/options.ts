@@ -38,6 +38,11 @@ export type RouteOptions = {
    *   list.
    */
   readonly isSensitive?: boolean
+  /**
+   * Whether an endpoint or a file exists in each of the shop's languages, as every storefront page does. An
+   * endpoint then takes the query parameter `language`, and a file is also served below each language's prefix.
+   */
+  readonly isTranslated?: boolean
   /** Whether an admin page belongs to no menu item. */
   readonly isUnlisted?: boolean
 }

@@ -102,6 +102,15 @@ export async function renderStorefront(visit: Visit, result: View | Response): P
 }
 
 /**
+ * Returns the path and query of the requested page, without the prefix of its language. For a form that was
+ * submitted to a path without a page, it returns the home page.
+ */
+export function getPageHref({ app }: AppContext, { req }: Context): string {
+  const hasPage = req.method !== 'POST' || app.router.match('GET', req.path)[0].length > 0
+  return hasPage ? encodeURI(req.path).replaceAll('%25', '%') + (/\?.*/s.exec(req.url)?.[0] ?? '') : '/'
+}
+
+/**
  * Renders a view with the visitor's name in the page header. Cached pages get the name from a cookie instead,
  * so this function also updates that cookie if it is out of date, for example after a logout on another
  * device.
@@ -111,7 +120,11 @@ async function renderForVisitor({ shop, context, shopper }: Visit, view: View): 
     ? (view.profile ?? (await loadProfile(shop, shopper, nameWaitMs)))
     : null
   const name = profile === null ? null : nameAccount(shop, profile)
-  const response = await render(shop, view, storefrontLayout(shop, name, view))
+  const response = await render(
+    shop,
+    view,
+    storefrontLayout(shop, name, { ...view, href: getPageHref(shop, context) }),
+  )
   // Don't update the name cookie if the profile failed to load in time. The profile is then empty, and cached
   // pages would show a generic label instead of the name.
   const isKnown = profile === null || profile.email !== undefined

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Context } from 'hono'
 import { type AppContext, withI18n } from '#http/core/context.ts'
-import { inRequestLanguage, type LanguageEnv } from '#http/core/languages.ts'
+import { inRequestLanguage, type LanguageEnv, useQueryLanguage } from '#http/core/languages.ts'
 import type { Cost } from '#http/core/server/rate-limits/costs.ts'
 import { metered, admit, type Handler } from '#http/core/server/rate-limits/metering.ts'
 import { invalidRequest } from '#util/field-errors.ts'
@@ -67,6 +67,7 @@ function serve(shop: AppContext, spec: Route): void {
   shop.routes.push(route)
   shop.app.on(recorder.method, toRouterPath(path), (context: Context<{ Bindings: RequestEnv }>) => {
     context.env.route = route
+    if (spec.isTranslated === true && 'tag' in spec) useQueryLanguage(shop, context)
     return respond(context)
   })
 }

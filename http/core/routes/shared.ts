@@ -7,6 +7,7 @@
 import type { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { languageProviders } from '#http/core/languages.ts'
 import type { Encoding } from '#http/core/server/compression.ts'
 import type { Representation } from '#http/core/server/response-cache.ts'
 import { localizeLinks } from '#http/core/ui/i18n/translator.ts'
@@ -16,7 +17,7 @@ import { storefrontLayout } from '#http/core/ui/layouts/storefront-layout.ts'
 import { hasErrorCode, SoukError, assert } from '#util/errors.ts'
 import { anybody, type Endpoint, type EndpointSpec } from './endpoint.ts'
 import type { PublicRouteOptions } from './options.ts'
-import { type Page, remoteImageHeaders, withErrorPage } from './page.ts'
+import { getPageHref, type Page, remoteImageHeaders, withErrorPage } from './page.ts'
 import type { HeaderList } from './responses.ts'
 
 type Parameters = { readonly [name: string]: string }
@@ -90,7 +91,7 @@ export function sharedPage(path: string, options: SharedPageOptions, handler: Sh
       const view = sharedViews
         .list(shop)
         .reduce((extended, { extend }) => ({ ...extended, ...extend(shop, extended) }), result)
-      const layout = storefrontLayout(shop, undefined, view)
+      const layout = storefrontLayout(shop, undefined, { ...view, href: getPageHref(shop, context) })
       return toHtmlRepresentation(shop, pageHtml(shop, view, layout), { ...pageHeaders, ...view.headers })
     })
   }
@@ -159,13 +160,17 @@ type EndpointDefinition<Query extends z.ZodObject> = EndpointSpec &
     readonly handler: (visit: SharedVisit<z.output<Query>>) => object & { then?: never }
   }
 
-/** Defines a GET endpoint that needs no authentication. Clients must revalidate its responses. */
+/**
+ * Defines a GET endpoint of the catalog, which needs no authentication. Clients must revalidate its responses.
+ * With the query parameter `language`, the texts in the response are translated.
+ */
 export function sharedEndpoint<Query extends z.ZodObject = z.ZodObject<{}>>(
   path: string,
   { handler, responses, ...spec }: EndpointDefinition<Query>,
 ): Endpoint {
   return anybody.get(path, {
     isDeferrable: true,
+    isTranslated: true,
     ...spec,
     cacheControl: 'no-cache',
     responses: { ...responses, 304: 'Not modified since the ETag in If-None-Match' },
@@ -173,7 +178,10 @@ export function sharedEndpoint<Query extends z.ZodObject = z.ZodObject<{}>>(
       shop.cache.respond(context, () => {
         const result = handler({ shop, params: context.req.param(), query })
         const { text, etag } = result instanceof JsonText ? result : new JsonText(JSON.stringify(result))
-        return { type: 'application/json', body: text, headers: etag === undefined ? {} : { ETag: etag } }
+        const translated = shop.inOwnLanguage && languageProviders.list(shop)[0]?.translateJson(shop, text)
+        // A translated response gets the hash of its text as its ETag, because it also depends on the dictionary.
+        const headers = etag === undefined || translated !== undefined ? {} : { ETag: etag }
+        return { type: 'application/json', body: translated ?? text, headers }
       }),
   })
 }

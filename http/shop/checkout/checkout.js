@@ -199,7 +199,7 @@ async function update() {
   form.classList.add('updating')
   try {
     const headers = { 'HX-Request': 'true', Accept: 'text/html' }
-    const response = await fetch('/checkout', { method: 'POST', body, headers, signal })
+    const response = await fetch(form.action, { method: 'POST', body, headers, signal })
     const page = new DOMParser().parseFromString(await response.text(), 'text/html')
     await released
     if (signal.aborted) return

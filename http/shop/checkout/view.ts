@@ -178,18 +178,20 @@ function legalLinks({ i18n, node }: AppContext): Html | '' {
   if (pages.size === 0) return ''
   const links = [...pages].map(
     (page, index) =>
-      html`${index === 0 ? '' : ', '}<a href="${contentPageHref(page)}" target="_blank">${page.title}</a>`,
+      html`${index === 0 ? '' : ', '}<a href="${contentPageHref(page)}" target="_blank"
+          >${i18n.translate(page.title)}</a
+        >`,
   )
   return html`<p class="legal-links muted">${i18n.write('checkout.legal', { links: html`${links}` })}</p>`
 }
 
 /** Renders the legal guarantee notice. It precedes the summary, which must stay next to the order button. */
-function guaranteeNotice({ node }: AppContext): Html | '' {
+function guaranteeNotice({ node, i18n }: AppContext): Html | '' {
   const { showsGuaranteeAtCheckout } = node.settings.read(legalSetting).value
   const page = showsGuaranteeAtCheckout ? node.content.findLegalPage('guarantee') : null
   if (page === null) return ''
-  return html`<section id="guarantee" class="description" aria-label="${page.title}">
-    ${safeDescription(page.text)}
+  return html`<section id="guarantee" class="description" aria-label="${i18n.translate(page.title)}">
+    ${safeDescription(i18n.translate(page.text))}
   </section>`
 }
 

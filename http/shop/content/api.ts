@@ -125,14 +125,20 @@ export const legalTextRoutes = [
   anybody.get('/api/legal', {
     summary: 'Get the shop’s legal texts, and whether it offers the withdrawal function',
     cost: costs.local,
+    isTranslated: true,
     responses: { 200: legalResponse },
-    handler: ({ shop: { node } }) => {
+    handler: ({ shop: { node, i18n } }) => {
       const pages = []
       for (const kind of legalPageKinds) {
         const page = node.content.findLegalPage(kind)
         if (page === null) continue
-        const text = (html`${safeDescription(page.text)}` as HtmlEscapedString).toString()
-        pages.push({ kind, title: page.title, path: contentPageHref(page), text })
+        const text = (html`${safeDescription(i18n.translate(page.text))}` as HtmlEscapedString).toString()
+        pages.push({
+          kind,
+          title: i18n.translate(page.title),
+          path: i18n.toPath(contentPageHref(page)),
+          text,
+        })
       }
       return { pages, withdrawalFunction: node.content.offersWithdrawal() }
     },

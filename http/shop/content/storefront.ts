@@ -3,9 +3,12 @@ import type { StorefrontParts } from '#http/core/ui/layouts/parts.ts'
 import type { ContentPage } from '#node/shop/content/content-page.ts'
 
 /** Returns the footer's links to the content pages. */
-export function contentLinks({ node }: SharedContext): StorefrontParts {
+export function contentLinks({ node, i18n }: SharedContext): StorefrontParts {
   return {
-    footerLinks: node.content.footerPages.map((page) => ({ label: page.title, href: contentPageHref(page) })),
+    footerLinks: node.content.footerPages.map((page) => ({
+      label: i18n.translate(page.title),
+      href: contentPageHref(page),
+    })),
   }
 }
 

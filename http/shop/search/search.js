@@ -112,7 +112,9 @@
      */
     async #fetch(typed, signal) {
       try {
-        const response = await fetch(`/suggestions?q=${encodeURIComponent(typed)}`, { signal })
+        // Resolve the URL against the form's action, which has the prefix of the page's language.
+        const url = new URL(`suggestions?q=${encodeURIComponent(typed)}`, this.#input.form?.action)
+        const response = await fetch(url, { signal })
         // On an error, just hide the suggestions: the search form works without them.
         if (!response.ok) return this.#clear()
         const text = await response.text()

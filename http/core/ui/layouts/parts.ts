@@ -67,8 +67,20 @@ export type ViewParts = {
   readonly snippetData?: { readonly [name: string]: object }
 }
 
+/** Where a storefront page is. Neither path has the prefix of a language. */
+export type PageLocation = {
+  /** The path and the query with which the page was requested. */
+  readonly href?: string
+  /** The canonical path. A page without one is marked `noindex`. */
+  readonly canonical?: string
+}
+
 /** What a feature shows on every page of the storefront. */
 export type StorefrontParts = {
+  /** Further elements of the head. */
+  readonly head?: ReturnType<typeof html>
+  /** HTML shown at the top of the header. */
+  readonly top?: ReturnType<typeof html>
   /** The header's menu. */
   readonly menu?: readonly NavigationItem[]
   readonly footerColumns?: readonly NavigationItem[]

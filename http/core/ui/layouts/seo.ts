@@ -15,6 +15,7 @@ export function seoHead(shop: SharedContext, view: View): Html {
   const { name } = branding.brand
   const description = view.description || (branding.brand.description ?? '')
   const image = view.image ?? shop.assets.logoUrl()
+  const url = `${publicUrl}${shop.i18n.toPath(canonical)}`
   const property = (key: string, value: string): Html =>
     html`<meta property="og:${key}" content="${value}" />`
   return html`${description === '' ? '' : html`<meta name="description" content="${description}" />`}
@@ -24,8 +25,7 @@ export function seoHead(shop: SharedContext, view: View): Html {
   ${
     publicUrl === null
       ? ''
-      : html`<link rel="canonical" href="${publicUrl}${canonical}" />
-          ${property('url', `${publicUrl}${canonical}`)}
+      : html`<link rel="canonical" href="${url}" /> ${property('url', url)}
           ${property('image', URL.parse(image, publicUrl)?.href ?? image)}`
   }
   ${structuredData?.map(jsonLd)}`

@@ -5,7 +5,7 @@ import { itemList } from '#http/core/ui/components.ts'
 import { findFontAsset, getColorScheme } from '#http/core/ui/theme/styles.ts'
 import type { Link } from '#node/shop/theme/schema/sections.ts'
 import type { Layout, Html, View } from './layout.ts'
-import type { NavigationItem, StorefrontParts } from './parts.ts'
+import type { NavigationItem, PageLocation, StorefrontParts } from './parts.ts'
 import { seoHead } from './seo.ts'
 import { storefrontNavigation } from './slots.ts'
 
@@ -70,7 +70,7 @@ function menu({ i18n }: SharedContext, items: readonly NavigationItem[], current
     </nav>`
 }
 
-type Shown = Pick<View, 'q' | 'menuPath' | 'isCheckout'>
+type Shown = PageLocation & Pick<View, 'q' | 'menuPath' | 'isCheckout'>
 
 function header(shop: SharedContext, view: Shown, accountName: AccountName, parts: StorefrontParts[]): Html {
   const { i18n } = shop
@@ -78,8 +78,10 @@ function header(shop: SharedContext, view: Shown, accountName: AccountName, part
   const cart = menuLink('/cart', 'bag', i18n.t('frame.cart'), html` <span id="cart-number" hidden></span>`)
   const tools = (links: Html): Html =>
     html`<nav class="site-tools" aria-label="${i18n.t('frame.menu')}">${links}</nav>`
+  const top = parts.map((part) => part.top)
   if (view.isCheckout === true)
     return html`<header class="site-header">
+      ${top}
       <div class="container">${brand(shop)} ${tools(cart)}</div>
     </header>`
   const search = i18n.t('frame.search')
@@ -92,7 +94,7 @@ function header(shop: SharedContext, view: Shown, accountName: AccountName, part
   const items = parts.flatMap((part) => part.menu ?? [])
   const orders = menuLink('/orders', 'parcel', i18n.t('frame.orders'))
   return html`<header class="site-header logo-${logoPosition}">
-    ${bar}
+    ${bar}${top}
     <div class="container">
       ${brand(shop)} ${menu(shop, items, view.menuPath)}
       <form class="search" role="search" action="/products" method="get">
@@ -149,7 +151,7 @@ function footer({ branding }: SharedContext, view: Shown, parts: StorefrontParts
 
 /** Returns the layout of the storefront. */
 export function storefrontLayout(shop: SharedContext, accountName?: AccountName, shown: Shown = {}): Layout {
-  const parts = storefrontNavigation.list(shop).map(({ read }) => read(shop))
+  const parts = storefrontNavigation.list(shop).map(({ read }) => read(shop, shown))
   const { i18n, branding, assets } = shop
   const { theme } = branding
   return {
@@ -162,7 +164,7 @@ export function storefrontLayout(shop: SharedContext, accountName?: AccountName,
       (font) => findFontAsset(theme, font) ?? [],
     ),
     skip: i18n.t('frame.skip'),
-    head: (view) => seoHead(shop, view),
+    head: (view) => html`${seoHead(shop, view)}${parts.map((part) => part.head)}`,
     header: header(shop, shown, accountName, parts),
     lastStyles: theme.css.trim() === '' ? [] : [{ name: 'theme.css' }],
     footer: footer(shop, shown, parts),

@@ -63,12 +63,15 @@
    * session.
    */
   let additions = Promise.resolve()
+  /** Selects the forms that add an item. In another language, their action begins with a prefix such as `/fr`. */
+  const addForms = 'form[action$="/cart/items"]'
+
   /** @type {Set<string>} */
   const waitingChoices = new Set()
 
   document.addEventListener('submit', (event) => {
     const { target: form } = event
-    if (form.getAttribute('action') !== '/cart/items') return
+    if (!form.matches(addForms)) return
     event.preventDefault()
     const body = new URLSearchParams(/** @type {string[][]} */ ([...new FormData(form)]))
     // Ignore a repeated submit while an identical one is pending.
@@ -87,8 +90,7 @@
   document.addEventListener(
     'click',
     (event) => {
-      if (event.detail > 1 && event.target.closest('form[action="/cart/items"] button'))
-        event.preventDefault()
+      if (event.detail > 1 && event.target.closest(`${addForms} button`)) event.preventDefault()
     },
     true,
   )
@@ -139,7 +141,7 @@
 
   // Reload the cart page if it was restored from the back/forward cache, because the cart may have changed.
   addEventListener('pageshow', ({ persisted }) => {
-    if (persisted && location.pathname === '/cart') location.reload()
+    if (persisted && location.pathname.endsWith('/cart')) location.reload()
   })
 
   document.addEventListener('click', (event) => {

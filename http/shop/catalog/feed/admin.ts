@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
+import { listLanguages } from '#http/core/languages.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { warningNotice } from '#http/core/ui/components.ts'
 import { settingsHead } from '#http/core/ui/forms/form-page.ts'
@@ -28,13 +29,19 @@ function feedView({ shop, context }: AdminVisit): View {
   const firstStep = tHtml('In <a>Merchant Center</a>, add products from a file.', {
     a: linkTo('https://merchants.google.com/'),
   })
+  const urls = listLanguages(shop).map(({ i18n, inOwnLanguage }) => {
+    const url = getBaseUrl(shop, context) + i18n.toPath(feedPath)
+    return html`<label
+      >${t('Feed URL')}${inOwnLanguage && ` (${i18n.locale})`} <input readonly value="${url}"
+    /></label>`
+  })
   const body = html`${settingsHead(shop, '/admin/feed')}
     <div class="settings">
       ${listWarnings(shop).map(warningNotice)}
       <section class="box">
         <h2>Google Merchant Center</h2>
         <p>${intro}</p>
-        <label>${t('Feed URL')} <input readonly value="${getBaseUrl(shop, context)}${feedPath}" /></label>
+        ${urls}
         <ol>
           <li>${firstStep}</li>
           <li>${t('Enter this URL, and have Google fetch it daily.')}</li>

@@ -18,17 +18,24 @@ export const feedPath = '/feeds/google.xml'
  */
 const cacheSizeBytesMax = 64 * 1024 * 1024
 
-const getSegments = defineService(() => new FeedSegments(cacheSizeBytesMax))
+/** The cache of each language, keyed by the path of that language's home page. */
+const getCaches = defineService(() => new Map<string, FeedSegments>())
+
+/** Returns the feed cache of a language. Each language besides the shop's own gets a quarter of the memory. */
+function getSegments(shop: AppContext): FeedSegments {
+  const create = () => new FeedSegments(cacheSizeBytesMax / (shop.inOwnLanguage ? 4 : 1))
+  return getCaches(shop).getOrInsertComputed(shop.i18n.toPath('/'), create)
+}
 
 /**
- * Yields the feed as compressed chunks. The content depends on nothing in the request, so a client can't
+ * Yields the feed as compressed chunks. The content depends only on the request's language, so a client can't
  * bypass the cache and force the node to render it again.
  */
 async function* readFeed(shop: AppContext): AsyncGenerator<Chunk> {
   const { name, description = '' } = shop.branding.brand
   yield toChunk(`<?xml version="1.0" encoding="UTF-8"?>
 <rss version="2.0" xmlns:g="http://base.google.com/ns/1.0"><channel>
-<title>${escapeXml(name)}</title><link>${escapeXml(shop.shopUrl)}/</link>
+<title>${escapeXml(name)}</title><link>${escapeXml(shop.shopUrl + shop.i18n.toPath('/'))}</link>
 <description>${escapeXml(description || name)}</description>\n`)
   yield* getSegments(shop).read(shop)
   yield toChunk('</channel></rss>\n')
@@ -56,6 +63,10 @@ function respond(shop: AppContext, context: Context): Response {
  */
 export const productFeed = publicFile(
   feedPath,
-  { cost: { budget: 'files', ms: 1, counts: 'feeds' }, cacheControl: 'public, max-age=300' },
+  {
+    cost: { budget: 'files', ms: 1, counts: 'feeds' },
+    cacheControl: 'public, max-age=300',
+    isTranslated: true,
+  },
   respond,
 )

@@ -7,12 +7,14 @@ import type { SharedContext } from '#http/core/context.ts'
 import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { escapeHtml } from '#http/core/ui/format.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import type { Translator } from '#http/core/ui/i18n/translator.ts'
 import { findImageUrl, fullImageUrl } from '#http/core/ui/image.ts'
 import { getBackorderDate } from '#http/shop/catalog/backorders.ts'
 import { variantPath } from '#http/shop/catalog/paths.ts'
 import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
 import { createPhotoFinder } from '#http/shop/catalog/storefront/gallery.ts'
 import { mapOptions, toFeedId, toGtin } from '#http/shop/catalog/storefront/structured-data.ts'
+import { translateProductTexts, translateVariantTitle } from '#http/shop/catalog/titles.ts'
 import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import { convertMeasure, type Measure, type Unit } from '#node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
@@ -50,7 +52,7 @@ function attribute(name: string, value: string | undefined): string {
  * Returns an item's title, which joins the product's and the variant's title. If that is too long for Google,
  * it shortens the product's part, because the variant's part distinguishes the items.
  */
-function formatTitle({ title }: Product, { title: variantTitle }: Variant): string {
+function formatTitle(title: string, variantTitle: string): string {
   const excess = fullTitle({ title, variantTitle }).length - lengthsMax['title']!
   const shortened = excess > 0 ? title.slice(0, Math.max(title.length - excess, 70)) : title
   return variantTitle === title ? title : fullTitle({ title: shortened, variantTitle })
@@ -127,11 +129,16 @@ function renderAvailability(shop: SharedContext, variant: Variant, outOfStock: O
  * Renders a variant's option values. An option without a matching Google attribute (such as `color` or
  * `size`) becomes a `product_detail`.
  */
-function renderOptions({ options }: Variant, properties: ReadonlyMap<string, string>): string {
+function renderOptions(
+  { translate }: Translator,
+  { options }: Variant,
+  properties: ReadonlyMap<string, string>,
+): string {
   const render = ([name, value]: [string, string]): string => {
     const property = properties.get(name)
-    if (property !== undefined || value === '') return attribute(property ?? '', value)
-    const detail = attribute('attribute_name', name) + attribute('attribute_value', value)
+    if (property !== undefined || value === '') return attribute(property ?? '', translate(value))
+    const detail =
+      attribute('attribute_name', translate(name)) + attribute('attribute_value', translate(value))
     return `<g:product_detail>${detail}</g:product_detail>`
   }
   return Object.entries(options).map(render).join('')
@@ -151,7 +158,9 @@ export function* renderItems(
   outOfStock: OutOfStock,
   base: string,
 ): Generator<string> {
-  const { handle, title, description, seoDescription, vendor, category, variants, images } = product
+  const { i18n } = shop
+  const { handle, vendor, category, variants, images } = product
+  const { title, description, seoDescription } = translateProductTexts(i18n, product)
   const findPhoto = createPhotoFinder(product)
   const properties = mapOptions(product)
   const links = images.slice(0, additionalImagesMax + 1).flatMap(({ src }) => toImageLink(src, base) ?? [])
@@ -159,7 +168,7 @@ export function* renderItems(
     attribute('description', plainText(description, lengthsMax['description']) || seoDescription || title),
     attribute('item_group_id', variants.length === 1 ? '' : toFeedId(handle)),
     attribute('brand', vendor),
-    attribute('product_type', category),
+    attribute('product_type', i18n.translate(category)),
     attribute('condition', 'new'),
   ].join('')
   for (const variant of toShownProduct(shop.node, product).variants) {
@@ -167,15 +176,15 @@ export function* renderItems(
     const others = links.filter((link) => link !== image).slice(0, additionalImagesMax)
     const parts = [
       attribute('id', toFeedId(variant.id)),
-      attribute('title', formatTitle(product, variant)),
-      attribute('link', base + variantPath(product, variant)),
+      attribute('title', formatTitle(title, translateVariantTitle(i18n, variant))),
+      attribute('link', base + i18n.toPath(variantPath(product, variant))),
       attribute('image_link', image),
       ...others.map((link) => attribute('additional_image_link', link)),
       shared,
       renderAvailability(shop, variant, outOfStock),
       renderOffer(shop, variant),
       renderSalePeriod(product, variant),
-      renderOptions(variant, properties),
+      renderOptions(i18n, variant, properties),
     ]
     yield `<item>${parts.join('')}</item>\n`
   }

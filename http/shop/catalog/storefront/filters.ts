@@ -97,10 +97,17 @@ export function canNarrow({ total }: FacetPanel, values: readonly { readonly cou
   return values.some(({ count }) => count < total)
 }
 
+/** Returns the text of a filter's value in the shopper's language. A vendor is a name, and so has no translation. */
+function toLabel(i18n: I18n, filter: string, value: string): string {
+  return filter === 'vendor' ? value : i18n.translate(value)
+}
+
 function namesMenu(panel: FacetPanel, name: Facet, counts: readonly FacetCount[]): Html | '' {
   if (panel.filter[name] === undefined && !canNarrow(panel, counts)) return ''
   const any = filterLink(panel, { [name]: '' }, panel.i18n.t('catalog.any'))
-  const links = counts.map(({ name: value, count }) => filterLink(panel, { [name]: value }, value, count))
+  const links = counts.map(({ name: value, count }) =>
+    filterLink(panel, { [name]: value }, toLabel(panel.i18n, name, value), count),
+  )
   return facetMenu(name, panel.i18n.t(`catalog.${name}`), itemList([any, ...links], 'plain-list'))
 }
 
@@ -163,7 +170,9 @@ export function activeFilters(panel: FacetPanel, others: readonly Html[] = []): 
   const links = active.flatMap(([name, text]) => {
     if (text === undefined) return []
     const none = name === 'price' ? { minPrice: '', maxPrice: '' } : { [name]: '' }
-    return [removalLink(i18n, path + toQueryString({ ...filter, ...none }), String(text))]
+    return [
+      removalLink(i18n, path + toQueryString({ ...filter, ...none }), toLabel(i18n, name, String(text))),
+    ]
   })
   links.push(...others)
   return links.length === 0 ? '' : html`<p class="active-filters breakable">${links}</p>`

@@ -45,7 +45,7 @@ function optionMenu(
   if (chosen.size === 0 && !(hasRoom && canNarrow(panel, values))) return null
   const isColor = isColorOption(name)
   const boxes = values.map(({ name: value, count }) => {
-    const label = html`${isColor ? swatch(value) : ''}<span>${value}</span>`
+    const label = html`${isColor ? swatch(value) : ''}<span>${panel.i18n.translate(value)}</span>`
     return checkbox(
       'option',
       formatOptionFilter({ name, value }),
@@ -55,7 +55,12 @@ function optionMenu(
     )
   })
   const apply = html`<noscript><button>${panel.i18n.t('catalog.go')}</button></noscript>`
-  return facetMenu(Buffer.from(key).toString('hex'), name, html`${boxes}${apply}`, chosen.size)
+  return facetMenu(
+    Buffer.from(key).toString('hex'),
+    panel.i18n.translate(name),
+    html`${boxes}${apply}`,
+    chosen.size,
+  )
 }
 
 /**
@@ -99,7 +104,7 @@ export function activeOptionFilters(
     return removalLink(
       i18n,
       path + toQueryString({ ...filter, option: others }),
-      i18n.labeled(one.name, one.value),
+      i18n.labeled(i18n.translate(one.name), i18n.translate(one.value)),
     )
   })
   if (available === undefined) return links

@@ -1,5 +1,6 @@
 /** Resolves a shopper's option selections (size, color) to a product variant. */
 
+import type { Translator } from '#http/core/ui/i18n/translator.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 
@@ -112,7 +113,7 @@ export function selectVariant(
 }
 
 /** Formats the option values in `fields` like a variant title: `M / Blue`. */
-export function formatSelection(product: Product, fields: Fields): string {
+export function formatSelection({ translate }: Translator, product: Product, fields: Fields): string {
   const values = product.options.map((_, index) => fields[optionFieldName(index)])
-  return values.filter((value) => value !== undefined).join(' / ')
+  return values.flatMap((value) => (value === undefined ? [] : translate(value))).join(' / ')
 }

@@ -10,6 +10,7 @@ import { sharedPage, type SharedVisit } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { buttonLink, notice, hidden, select, itemList, textLink } from '#http/core/ui/components.ts'
 import { toQueryString, type QueryValues } from '#http/core/ui/format.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import {
   toScopedQuery,
@@ -102,10 +103,12 @@ function pagination({ i18n, path, filter }: FacetPanel, shown: ProductPage, quer
 }
 
 /** Renders links to the largest categories. */
-function categoryLinks(categories: readonly FacetCount[]): Html {
+function categoryLinks(i18n: I18n, categories: readonly FacetCount[]): Html {
   const most = [...categories].sort(descending(({ count }) => count)).slice(0, suggestedCategoriesMax)
   const link = ({ name, count }: FacetCount): Html =>
-    html`<a href="/products${toQueryString({ category: name })}">${name} <small>${count}</small></a>`
+    html`<a href="/products${toQueryString({ category: name })}"
+      >${i18n.translate(name)} <small>${count}</small></a
+    >`
   return itemList(most.map(link), 'suggested chips plain-list breakable')
 }
 
@@ -125,7 +128,7 @@ function noResults(shop: SharedContext, query: ProductQuery, { i18n, path, filte
   return html`<div class="empty-state">
     <p>${isTooNarrow ? i18n.t('catalog.noneFiltered') : message}</p>
     ${isTooNarrow ? clearFilters : ''}
-    ${categories.length === 0 ? '' : [html`<p>${i18n.t('catalog.tips')}</p>`, categoryLinks(categories)]}
+    ${categories.length === 0 ? '' : [html`<p>${i18n.t('catalog.tips')}</p>`, categoryLinks(i18n, categories)]}
   </div>`
 }
 
@@ -171,7 +174,8 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
       : [removalLink(i18n, listPath + toQueryString(filter), tagHandles.join(' + '))]
   const panel = { path, filter, total: found.total, currency, i18n }
   const q = query.q?.trim() ?? ''
-  const named = collection?.title ?? query.category ?? query.tag ?? query.vendor
+  const topic = collection?.title ?? query.category ?? query.tag
+  const named = topic === undefined ? query.vendor : i18n.translate(topic)
   const title = q === '' ? (named ?? i18n.t('catalog.title')) : i18n.t('catalog.quoted', { q })
   const correction = describeCorrection(i18n, q, found.nearest)
   const products = listShownProducts(node, found)

@@ -16,6 +16,7 @@ import { productPath, variantPath } from '#http/shop/catalog/paths.ts'
 import { variantPrice } from '#http/shop/catalog/prices.ts'
 import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
 import { productBlocks, productBreadcrumbs, productViews, productInputs } from '#http/shop/catalog/slots.ts'
+import { translateProductTexts, translateVariantTitle } from '#http/shop/catalog/titles.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import { parseHandle, type Handle } from '#util/ids.ts'
@@ -50,7 +51,7 @@ function describeObstacle(i18n: I18n, { isAvailable, isSoldOut }: OptionValue): 
 
 function buttons(i18n: I18n, { name, field, values }: OptionChoice): Html {
   const button = (choice: OptionValue): Html => {
-    const { value, label = value, isChosen, isAvailable } = choice
+    const { value, label = i18n.translate(value), isChosen, isAvailable } = choice
     const obstacle = describeObstacle(i18n, choice)
     const state = raw(`${isChosen ? 'checked' : ''} ${isAvailable ? '' : 'disabled'}`)
     return html`<label>
@@ -62,14 +63,14 @@ function buttons(i18n: I18n, { name, field, values }: OptionChoice): Html {
     </label>`
   }
   return html`<fieldset class="option chips breakable">
-    <legend>${name}</legend>
+    <legend>${i18n.translate(name)}</legend>
     ${values.map(button)}
   </fieldset>`
 }
 
 function menu(i18n: I18n, { name, field, values }: OptionChoice): Html {
   const item = (choice: OptionValue): Html => {
-    const { value, label = value, isChosen, isAvailable } = choice
+    const { value, label = i18n.translate(value), isChosen, isAvailable } = choice
     const obstacle = describeObstacle(i18n, choice)
     const state = isChosen ? 'selected' : isAvailable ? '' : 'disabled'
     return html`<option value="${value}" ${state}>
@@ -77,7 +78,7 @@ function menu(i18n: I18n, { name, field, values }: OptionChoice): Html {
     </option>`
   }
   return html`<div class="option-menu breakable">
-    <label for="${field}">${name}</label>
+    <label for="${field}">${i18n.translate(name)}</label>
     <select id="${field}" name="${field}">
       ${values.map(item)}
     </select>
@@ -88,9 +89,11 @@ function menu(i18n: I18n, { name, field, values }: OptionChoice): Html {
  * Returns a variant's name for shoppers: its title, or else its option values, its SKU or the product's
  * title.
  */
-function nameVariant(product: Product, { title, options, sku }: Variant): string {
-  if (title !== '' && title !== singleVariantTitle) return title
-  return Object.values(options).join(' / ') || (sku ?? product.title)
+function nameVariant(i18n: I18n, product: Product, variant: Variant): string {
+  const { title, options, sku } = variant
+  if (title !== '' && title !== singleVariantTitle) return translateVariantTitle(i18n, variant)
+  const values = Object.values(options).map((value) => i18n.translate(value))
+  return values.join(' / ') || (sku ?? i18n.translate(product.title))
 }
 
 function variantChoice(
@@ -103,7 +106,7 @@ function variantChoice(
   if (options !== null) return [hidden({ product: product.handle }), options.map(chooser)]
   const values = product.variants.map((one) => ({
     value: one.id,
-    label: nameVariant(product, one),
+    label: nameVariant(i18n, product, one),
     isChosen: one === variant,
     isAvailable: true,
     isSoldOut: node.stock.isSoldOut(one.id),
@@ -173,16 +176,16 @@ function buyForm(
 }
 
 function describeSubstitute(i18n: I18n, product: Product, variant: Variant, query: FormValues): string {
-  const wanted = formatSelection(product, query) || (query['sku'] ?? '')
-  const instead = nameVariant(product, variant)
+  const wanted = formatSelection(i18n, product, query) || (query['sku'] ?? '')
+  const instead = nameVariant(i18n, product, variant)
   return wanted === ''
     ? i18n.t('product.replaced', { instead })
     : i18n.t('product.adjusted', { wanted, instead })
 }
 
-function filterLink(name: 'category' | 'vendor' | 'tag', value: string): Html {
+function filterLink(name: 'category' | 'vendor' | 'tag', value: string, label = value): Html {
   const rel = name === 'category' ? '' : raw(' rel="nofollow"')
-  return html`<a href="/products${toQueryString({ [name]: value })}" ${rel}>${value}</a>`
+  return html`<a href="/products${toQueryString({ [name]: value })}" ${rel}>${label}</a>`
 }
 
 /**
@@ -194,7 +197,7 @@ function breadcrumbs(shop: SharedContext, product: Product): Html {
   return html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
     <ul>
       <li>${textLink('/', i18n.t('catalog.home'))}</li>
-      ${product.category === '' ? '' : html`<li>${filterLink('category', product.category)}</li>`}
+      ${product.category === '' ? '' : html`<li>${filterLink('category', product.category, i18n.translate(product.category))}</li>`}
       ${productBreadcrumbs.render(shop, product)}
     </ul>
   </nav>`
@@ -218,11 +221,12 @@ function relatedProducts(shop: SharedContext, to: Product): Html | '' {
 export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored: Product): View {
   const { i18n } = shop
   const product = toShownProduct(shop.node, stored)
-  const { handle, title, tags, vendor } = product
+  const { handle, tags, vendor } = product
+  const { title, description, seoTitle, seoDescription } = translateProductTexts(i18n, product)
   const chosen = selectVariant(product, query, ({ id }) => shop.node.stock.isSoldOut(id))
   const { variant } = chosen
   const photos = listPhotos(product, variant)
-  const tagLinks = tags.map((tag) => html`${filterLink('tag', tag)} `)
+  const tagLinks = tags.map((tag) => html`${filterLink('tag', tag, i18n.translate(tag))} `)
   // Detect a request that the add-to-cart form sent because the shopper selected an option. Only those
   // requests have `quantity` in their query.
   const isChoice = 'quantity' in query
@@ -240,7 +244,7 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
         ${chosen.isExact ? '' : alert(describeSubstitute(i18n, product, variant, query))}
         ${buyForm(shop, product, chosen, inputs, query['quantity'])}
         ${deliveryNotes(shop, stored.variants[product.variants.indexOf(variant)]!)}
-        <div class="description">${safeDescription(product.description)}</div>
+        <div class="description">${safeDescription(description)}</div>
         ${productBlocks.render(shop, { product, variant })}
         ${variant.sku === null ? '' : html`<p class="sku">${i18n.t('product.sku', { sku: variant.sku })}</p>`}
         ${topics}
@@ -251,10 +255,10 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
     title,
     body,
     // htmx puts the variant in the URL, so that a shared link opens the same variant.
-    headers: isChoice ? { 'HX-Replace-Url': variantPath(product, variant) } : {},
+    headers: isChoice ? { 'HX-Replace-Url': i18n.toPath(variantPath(product, variant)) } : {},
     canonical: productPath(handle),
-    seoTitle: product.seoTitle.trim(),
-    description: product.seoDescription.trim() || plainText(product.description),
+    seoTitle: seoTitle.trim(),
+    description: seoDescription.trim() || plainText(description),
     isProduct: true,
     image: fullImageUrl(photos[0]?.src),
     structuredData: isChoice ? [] : toStructuredData(shop, product, variant),

@@ -1,5 +1,6 @@
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
+import { listLanguages } from '#http/core/languages.ts'
 import type { PublicRouteOptions } from '#http/core/routes/options.ts'
 import { type Page, publicFile } from '#http/core/routes/page.ts'
 import { markCompressible } from '#http/core/server/compression.ts'
@@ -83,9 +84,11 @@ function sitemapPage(shop: AppContext, base: string, page: number): string {
     ...categories.map(({ name }) => `/products${toQueryString({ category: name })}`),
     ...shop.node.content.pages.map(contentPageHref),
   ]
-  const more = page > 1 ? [] : others.map((path) => base + path)
-  const links = products.map((handle) => base + productPath(handle))
-  return renderSitemapXml('urlset', [...more, ...links])
+  const paths = [...(page > 1 ? [] : others), ...products.map((handle) => productPath(handle))]
+  return renderSitemapXml(
+    'urlset',
+    paths.map((path) => base + shop.i18n.toPath(path)),
+  )
 }
 
 function sitemap(shop: AppContext, context: Context): string {
@@ -96,14 +99,19 @@ function sitemap(shop: AppContext, context: Context): string {
     return sitemapPage(shop, base, Number(page))
   }
   const { total } = shop.node.search.products({ status: 'active', sort: 'title', limit: 1 })
-  const pages = Math.ceil(total / urlsPerPage)
-  if (pages <= 1) return sitemapPage(shop, base, 1)
-  const urls = Array.from({ length: pages }, (_, index) => `${base}/sitemap.xml?page=${index + 1}`)
-  return renderSitemapXml('sitemapindex', urls)
+  const length = Math.max(1, Math.ceil(total / urlsPerPage))
+  // `/sitemap.xml` covers all languages, and `/fr/sitemap.xml` only French.
+  const urls = (shop.inOwnLanguage ? [shop] : listLanguages(shop)).flatMap(({ i18n }) =>
+    Array.from({ length }, (_, index) => base + i18n.toPath(`/sitemap.xml?page=${index + 1}`)),
+  )
+  return urls.length === 1 ? sitemapPage(shop, base, 1) : renderSitemapXml('sitemapindex', urls)
 }
 
 function robots(shop: AppContext, context: Context): string {
-  const rules = [...disallowedPaths, ...disallowedLists].map((path) => `Disallow: ${path}\n`).join('')
+  const paths = listLanguages(shop).flatMap(({ i18n }) =>
+    [...disallowedPaths, ...disallowedLists].map(i18n.toPath),
+  )
+  const rules = [...new Set(paths)].map((path) => `Disallow: ${path}\n`).join('')
   // A copy of the shop (a cluster restored for testing) omits the sitemap, but doesn't block crawlers. They
   // must be able to fetch its pages to see the `noindex` on them.
   if (shop.node.isCopy()) return `User-agent: *\n${rules}`
@@ -118,7 +126,7 @@ function textFile(path: string, options: PublicRouteOptions, type: string, rende
   })
 }
 
-/** The files for search engines. The sitemap becomes a sitemap index for a large catalog. */
+/** The files for search engines. The sitemap becomes a sitemap index for a large catalog, or for several languages. */
 export const searchEngineFiles = [
   textFile('/sitemap.xml', { cost: costs.search, isDeferrable: true }, 'application/xml', sitemap),
   textFile('/robots.txt', { cost: costs.file }, 'text/plain', robots),

@@ -15,6 +15,7 @@ import type { ListedProduct } from '#http/shop/catalog/actions.ts'
 import { findBackorderDate } from '#http/shop/catalog/backorders.ts'
 import { productPath, variantPath } from '#http/shop/catalog/paths.ts'
 import { productData } from '#http/shop/catalog/slots.ts'
+import { translateProductTexts, translateVariantTitle } from '#http/shop/catalog/titles.ts'
 import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import type { Measurement, Unit } from '#node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
@@ -91,8 +92,8 @@ export function toFeedId(id: string): string {
   return /^[\w.-]{1,50}$/.test(id) ? id : hash('sha256', id).slice(0, 32)
 }
 
-function toAbsolute({ publicUrl }: SharedContext, url: string): string {
-  return url.startsWith('/') ? (publicUrl ?? '') + url : url
+function toAbsolute({ publicUrl, i18n }: SharedContext, url: string): string {
+  return url.startsWith('/') ? (publicUrl ?? '') + i18n.toPath(url) : url
 }
 
 /** The UN/CEFACT codes of the units. */
@@ -179,6 +180,7 @@ function describeVariant(shop: SharedContext, product: Product, variant: Variant
 }
 
 function describeGroup(shop: SharedContext, product: Product, chosen: Variant): object {
+  const { translate } = shop.i18n
   const properties = mapOptions(product)
   const findPhoto = createPhotoFinder(product)
   const describeMember = (variant: Variant, index: number): object => {
@@ -187,13 +189,25 @@ function describeGroup(shop: SharedContext, product: Product, chosen: Variant): 
     const others = Object.entries(variant.options).filter(([name]) => !properties.has(name))
     return {
       ...describeVariant(shop, product, variant),
-      name: fullTitle({ title: product.title, variantTitle: variant.title }),
+      name: fullTitle({
+        title: translate(product.title),
+        variantTitle: translateVariantTitle(shop.i18n, variant),
+      }),
       image: toAbsolute(shop, fullImageUrl(findPhoto(variant)?.src)),
-      ...Object.fromEntries([...properties].map(([name, property]) => [property, variant.options[name]])),
+      ...Object.fromEntries(
+        [...properties].map(([name, property]) => [
+          property,
+          translate(variant.options[name] ?? '') || undefined,
+        ]),
+      ),
       additionalProperty:
         others.length === 0
           ? undefined
-          : others.map(([name, value]) => ({ '@type': 'PropertyValue', name, value })),
+          : others.map(([name, value]) => ({
+              '@type': 'PropertyValue',
+              name: translate(name),
+              value: translate(value),
+            })),
     }
   }
   return {
@@ -201,7 +215,7 @@ function describeGroup(shop: SharedContext, product: Product, chosen: Variant): 
     url: toAbsolute(shop, productPath(product.handle)),
     productGroupID: toFeedId(product.handle),
     variesBy: product.options.map(({ name }) =>
-      properties.has(name) ? `https://schema.org/${properties.get(name)}` : name,
+      properties.has(name) ? `https://schema.org/${properties.get(name)}` : translate(name),
     ),
     hasVariant: product.variants.map(describeMember),
   }
@@ -219,7 +233,8 @@ function describeBreadcrumbs(shop: SharedContext, below: readonly { name: string
 
 /** Returns a `ProductGroup`, or a `Product` if there is only one variant, and the `BreadcrumbList`. */
 export function toStructuredData(shop: SharedContext, product: Product, chosen: Variant): object[] {
-  const { handle, title, description, seoDescription, vendor, category, variants } = product
+  const { handle, vendor, category, variants } = product
+  const { title, description, seoDescription } = translateProductTexts(shop.i18n, product)
   const photos = listPhotos(product, chosen).map(({ src }) => src)
   const added = productData.list(shop).flatMap(({ read }) => Object.entries(read(shop, product) ?? {}))
   const described = {
@@ -230,7 +245,10 @@ export function toStructuredData(shop: SharedContext, product: Product, chosen: 
     image: (photos.length === 0 ? [undefined] : photos).map((src) => toAbsolute(shop, fullImageUrl(src))),
     brand: vendor === '' ? undefined : { '@type': 'Brand', name: vendor },
   }
-  const categoryStep = { name: category, path: `/products${toQueryString({ category })}` }
+  const categoryStep = {
+    name: shop.i18n.translate(category),
+    path: `/products${toQueryString({ category })}`,
+  }
   const steps = [...(category === '' ? [] : [categoryStep]), { name: title, path: productPath(handle) }]
   return [described, describeBreadcrumbs(shop, steps)]
 }
@@ -241,17 +259,19 @@ export function toCollectionData(
   collection: Collection,
   shown: ListedProduct[],
 ): object[] {
-  const { title, description, image } = collection
+  const { translate } = shop.i18n
+  const { image } = collection
+  const title = translate(collection.title)
   const path = collectionPath(collection)
   const items = shown.map(({ product, variant }) => ({
-    name: product.title,
+    name: translate(product.title),
     url: toAbsolute(shop, productPath(product.handle, variant)),
   }))
   const page = {
     '@type': 'CollectionPage',
     name: title,
     url: toAbsolute(shop, path),
-    description: plainText(description, descriptionLengthMax) || undefined,
+    description: plainText(translate(collection.description), descriptionLengthMax) || undefined,
     image: image === null ? undefined : toAbsolute(shop, fullImageUrl(image.src)),
     mainEntity: { '@type': 'ItemList', itemListElement: toListItems(items) },
   }

@@ -8,10 +8,10 @@ import { productBreadcrumbs, sitemapPaths } from '#http/shop/catalog/slots.ts'
  * of the collection that the shopper came from.
  */
 export const collectionBreadcrumbs = productBreadcrumbs.fill({
-  render: ({ node }, product) =>
+  render: ({ node, i18n }, product) =>
     node.collections
       .listShowing(product)
-      .map((one) => html`<li hidden>${textLink(collectionPath(one), one.title)}</li>`),
+      .map((one) => html`<li hidden>${textLink(collectionPath(one), i18n.translate(one.title))}</li>`),
 })
 
 /** Adds the published collections to the sitemap. */

@@ -112,10 +112,12 @@ function prepareTiles(visit: SharedVisit): Promise<void> | null {
 }
 
 /** Renders collections as links with their images. */
-export function collectionTiles(tiles: readonly Tile[]): Html {
+export function collectionTiles({ i18n }: SharedContext, tiles: readonly Tile[]): Html {
   const tile = ({ collection, image }: Tile): Html =>
     html`<a class="collection-card" href="${collectionPath(collection)}"
-      >${productImage(image?.src, '', 'card', false, image)}<span>${collection.title}</span></a
+      >${productImage(image?.src, '', 'card', false, image)}<span
+        >${i18n.translate(collection.title)}</span
+      ></a
     >`
   return itemList(tiles.map(tile), 'collection-grid plain-list breakable')
 }
@@ -144,7 +146,8 @@ function collectionPage(visit: SharedVisit): View {
   if (handle === 'all' && tags.length > 0 && node.collections.find(handle)?.published !== true)
     return browse(visit, tags)
   const collection = node.collections.requirePublished(handle)
-  const { description, image } = collection
+  const { image } = collection
+  const description = shop.i18n.translate(collection.description)
   const { view, heading, results, products } = productList(visit, collection, tags)
   const body = html`<section id="results">
     <header class="collection-head spread">
@@ -152,7 +155,7 @@ function collectionPage(visit: SharedVisit): View {
         ${heading}
         ${description === '' ? '' : html`<div class="description">${safeDescription(description)}</div>`}
       </div>
-      ${image === null ? '' : productImage(image.src, image.alt, 'page', true, image)}
+      ${image === null ? '' : productImage(image.src, shop.i18n.translate(image.alt), 'page', true, image)}
     </header>
     ${results}
   </section>`
@@ -171,7 +174,14 @@ function collectionsPage(visit: SharedVisit): View {
   const title = i18n.t('catalog.collections')
   const next = buttonLink(`/collections?page=${page + 1}`, i18n.t('catalog.next'), 'next')
   const body = html`<h1>${title}</h1>
-    ${shown.length === 0 ? '' : collectionTiles(shown.map((collection) => getTile(node, collection)))}
+    ${
+      shown.length === 0
+        ? ''
+        : collectionTiles(
+            visit.shop,
+            shown.map((collection) => getTile(node, collection)),
+          )
+    }
     <div class="pages">${textLink('/products', i18n.t('catalog.title'))} ${hasMore ? next : ''}</div>`
   const canonical = page === 1 && shown.length > 0 ? { canonical: '/collections' } : {}
   return { title, body, ...canonical, menuPath: '/collections' }

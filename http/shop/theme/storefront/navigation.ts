@@ -32,10 +32,10 @@ export function findTarget({ node }: SharedContext, href: string): 'shown' | 'un
 }
 
 /** Returns the links to as many collections as a menu can show. */
-function listCollectionLinks({ node }: SharedContext): Link[] {
+function listCollectionLinks({ node, i18n }: SharedContext): Link[] {
   const listed = node.collections.published.values().filter(({ inMenu }) => inMenu)
   return [...listed.take(themeLimits.sublinks)].map((one) => ({
-    label: one.title,
+    label: i18n.translate(one.title),
     href: collectionPath(one),
   }))
 }
@@ -68,7 +68,7 @@ export function createFooterColumns(shop: SharedContext): { label: string; links
   const legal = new Set(legalPageKinds.map((kind) => node.content.findLegalPage(kind)?.name))
   const pages = node.content.footerPages
     .filter(({ name }) => !legal.has(name))
-    .map((page) => ({ label: page.title, href: contentPageHref(page) }))
+    .map((page) => ({ label: i18n.translate(page.title), href: contentPageHref(page) }))
   const collections = listCollectionLinks(shop)
   const catalog = [
     ...collections.slice(0, collectionsMax),

@@ -75,7 +75,9 @@ function homePage(visit: SharedVisit): View {
 function contentPage({ shop, params }: SharedVisit): View {
   const page = shop.node.content.findPage(params['name'])
   if (page === null) throw new SoukError('not-found', 'there is no such page')
-  const { name, title, text } = page
+  const { name } = page
+  const title = shop.i18n.translate(page.title)
+  const text = shop.i18n.translate(page.text)
   const sections = getSections(shop.branding.theme, name)
   const [hero, rest] = splitHero(sections)
   const own = html`<section class="content-page">

@@ -5,7 +5,7 @@ import { productBlocks } from '#http/shop/catalog/slots.ts'
 /** Adds collapsible rows below a product's description. Each shows a content page, such as a size guide. */
 export const productRows = productBlocks.fill({
   position: 10,
-  render({ node, branding }, { product }) {
+  render({ node, branding, i18n }, { product }) {
     const tags = new Set(product.tags.map((tag) => tag.toLowerCase()))
     const rows = branding.theme.productRows.filter(({ tag }) => tag === '' || tags.has(tag.toLowerCase()))
     const pages = [...new Set(rows.map(({ page }) => page))].flatMap(
@@ -14,8 +14,8 @@ export const productRows = productBlocks.fill({
     return html`${pages.map(
       ({ title, text }) =>
         html`<details class="product-row">
-          <summary>${title}</summary>
-          <div class="description">${safeDescription(text)}</div>
+          <summary>${i18n.translate(title)}</summary>
+          <div class="description">${safeDescription(i18n.translate(text))}</div>
         </details>`,
     )}`
   },

@@ -92,7 +92,8 @@ function collectionSection(shop: SharedContext, section: SectionOf<'collection'>
   if (collection === undefined) return null
   const products = listShownProducts(shop.node, find(collection)).slice(0, section.limit)
   if (products.length === 0) return null
-  const title = section.heading || (collection?.title ?? shop.i18n.t('catalog.arrivals'))
+  const title =
+    section.heading || (collection ? shop.i18n.translate(collection.title) : shop.i18n.t('catalog.arrivals'))
   const href = collection ? collectionPath(collection) : '/products?sort=newest'
   return listSection(shop, section, title, productGrid(shop, products), href)
 }
@@ -117,7 +118,7 @@ function collectionListSection(shop: SharedContext, section: SectionOf<'collecti
     .filter((collection) => find(collection).total > 0)
     .map((collection) => toTile(collection, find(collection)))
   const title = section.heading || shop.i18n.t('catalog.collections')
-  return tiles.length === 0 ? null : listSection(shop, section, title, collectionTiles(tiles))
+  return tiles.length === 0 ? null : listSection(shop, section, title, collectionTiles(shop, tiles))
 }
 
 /** Returns whether a section shows products or collections. */

@@ -6,6 +6,7 @@ import type { ServedRoute } from '#http/core/routes/options.ts'
 import { getBuiltInMessages } from '#http/core/ui/i18n/messages.ts'
 import type { Translator } from '#http/core/ui/i18n/translator.ts'
 import type { Look } from '#http/core/ui/theme/branding.ts'
+import type { SearchService } from '#node/shop/search/search.ts'
 import { Dictionary } from './dictionary.ts'
 import { mapTexts } from './look.ts'
 import { languagesSetting } from './settings.ts'
@@ -118,6 +119,9 @@ function translateBranding(shop: AppContext, locale: string, translator: Transla
   }
 }
 
+/** The search of each language that has been used on this node. */
+const getSearches = defineService(() => new Map<string, SearchService>())
+
 function createContext(shop: AppContext, locale: string): AppContext {
   const dictionary = getDictionary(shop, locale)
   const translator: Translator = {
@@ -127,8 +131,21 @@ function createContext(shop: AppContext, locale: string): AppContext {
         ? toPrefix(locale) + href
         : href,
   }
+  const createSearch = () =>
+    shop.node.search.createTranslated(locale, {
+      translate: translator.translate,
+      revision: () => dictionary.revision(),
+    })
+  const node = {
+    ...shop.node,
+    // Create the search only when it is needed, because it loads the whole catalog. An e-mail needs none.
+    get search() {
+      return getSearches(shop).getOrInsertComputed(locale, createSearch)
+    },
+  }
   return withI18n({
     ...shop,
+    node,
     inOwnLanguage: shop,
     branding: translateBranding(shop, locale, translator),
     responses: shop.responses.withTranslator(translator),

@@ -120,7 +120,8 @@ function afterListsPrepared(shop: AppContext, { search }: Route, handler: Handle
     const q = search === undefined ? '' : read('q')
     const isNearest =
       search === 'either' ? flagSchema.optional().safeParse(read('nearest')).data : search === 'nearest'
-    const prepare = (): Promise<void> | null => shop.node.search.preparingLists(q, isNearest)
+    const prepare = (): Promise<void> | null =>
+      inRequestLanguage(shop, context).node.search.preparingLists(q, isNearest)
     const preparing = prepare()
     if (preparing === null) return handler(context)
     // `waitForTurn` resumes the waiting requests one per event loop tick. Call `prepare` again after that,

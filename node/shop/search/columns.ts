@@ -1,7 +1,7 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { expandProductJson } from '#node/shop/catalog/canonical.ts'
+import { titleKey } from '#node/shop/catalog/normalize.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import type { ProductTable } from '#node/shop/catalog/products-table.ts'
 import type { AvailabilityTable } from '#node/shop/stock/availability-table.ts'
 import { sumBy } from '#util/lists.ts'
 import { ListColumn, ensureLength } from './arrays.ts'
@@ -15,6 +15,7 @@ import {
 } from './fingerprints.ts'
 import { SoldOutColumn } from './sold-out-column.ts'
 import { SortedIndex, compareNumbers, compareTexts } from './sorting.ts'
+import type { ProductSource } from './source.ts'
 import { StringPool } from './string-pool.ts'
 import { VariantColumns } from './variant-columns.ts'
 
@@ -63,7 +64,7 @@ export function statusCode(status: Product['status'] | undefined): number {
  */
 export class ProductColumns implements Cacheable {
   readonly #connection: Connection
-  readonly #products: ProductTable
+  readonly #products: ProductSource
   /** The database that the columns follow. Installing a snapshot replaces it. */
   #database: Connection['database'] | null = null
   /** The rows that were written since they were loaded. Null before the first load. */
@@ -117,7 +118,7 @@ export class ProductColumns implements Cacheable {
    */
   #isTimeUp = (): boolean => false
 
-  constructor(connection: Connection, products: ProductTable, availability: AvailabilityTable) {
+  constructor(connection: Connection, products: ProductSource, availability: AvailabilityTable) {
     this.soldOut = new SoldOutColumn(connection, availability)
     this.#connection = connection
     this.#products = products
@@ -365,7 +366,9 @@ export class ProductColumns implements Cacheable {
   }
 
   #set(row: Row): void {
-    const { id, status, category, vendor, price, created, title, handle, tags } = row
+    const { id, status, category, vendor, price, created, handle, tags } = row
+    const { translate } = this.#products
+    const title = translate ? titleKey(translate((JSON.parse(row.json) as Product).title)) : row.title
     this.#grow(id + 1)
     this.#fingerprints.set(row)
     this.status[id] = statusCodes[status]

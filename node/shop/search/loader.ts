@@ -45,7 +45,7 @@ class SteppedTask {
   }
 }
 
-type Caches = { readonly columns: StructureCache; readonly texts: StructureCache }
+type Caches = { readonly columns?: StructureCache; readonly texts?: StructureCache }
 
 /**
  * Loads changed products into memory in steps: first the columns, which all lists need, and then the text
@@ -88,7 +88,7 @@ export class ProductLoader {
 
   /** Returns a promise while the columns are being loaded, otherwise null. */
   loadingLists(): Promise<void> | null {
-    return this.#caches.columns.restore()?.then(() => this.startLists() ?? undefined) ?? this.#lists.running
+    return this.#caches.columns?.restore()?.then(() => this.startLists() ?? undefined) ?? this.#lists.running
   }
 
   /**
@@ -118,7 +118,7 @@ export class ProductLoader {
    * more remains. Returns a promise for that remaining work, or null.
    */
   startLists(): Promise<void> | null {
-    return this.#caches.columns.restore() ?? this.#lists.start()
+    return this.#caches.columns?.restore() ?? this.#lists.start()
   }
 
   /**
@@ -128,7 +128,10 @@ export class ProductLoader {
    */
   #start(): Promise<void> | null {
     return (
-      this.startLists() ?? this.#loadingLanguage ?? this.#caches.texts.restore() ?? this.#textIndexing.start()
+      this.startLists() ??
+      this.#loadingLanguage ??
+      this.#caches.texts?.restore() ??
+      this.#textIndexing.start()
     )
   }
 

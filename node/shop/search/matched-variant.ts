@@ -20,12 +20,15 @@ const codeWeights = [
 export class VariantMatcher {
   readonly #ranking: Ranking
   readonly #dictionary: TermDictionary
+  /** Translates an option value into the language of the search. */
+  readonly #translate: (text: string) => string
   /** For each option value, how well it matches each word (clause) of the search. */
   readonly #weights = new Map<string, number[]>()
   /** The same weights, indexed by the value's numeric code in the option pool. */
   readonly #weightsByCode: number[][] = []
 
-  constructor(ranking: Ranking, dictionary: TermDictionary) {
+  constructor(ranking: Ranking, dictionary: TermDictionary, translate: (text: string) => string) {
+    this.#translate = translate
     this.#ranking = ranking
     this.#dictionary = dictionary
   }
@@ -77,7 +80,7 @@ export class VariantMatcher {
 
   #weighText(text: string): number[] {
     const ids: number[] = []
-    visitTerms(text, (term) => ids.push(this.#dictionary.find(term) ?? -1))
+    visitTerms(this.#translate(text), (term) => ids.push(this.#dictionary.find(term) ?? -1))
     return this.#ranking.words.map((match) => {
       const found = match.filter(([, terms]) => ids.some((id) => terms.includes(id)))
       // Subtract a little for each term in the value, so that shorter values win: "Black" fits the query

@@ -25,6 +25,7 @@ export class ProductRanking {
   readonly #connection: Connection
   readonly #columns: ProductColumns
   readonly #index: TextIndex
+  readonly #translate: (text: string) => string
   readonly #rankings = new LruMap<string, Ranking>(rankingsMax)
   #changeCount = -1
   /**
@@ -34,7 +35,13 @@ export class ProductRanking {
   #synonyms: Synonyms = []
   #thesaurus: Thesaurus | null = null
 
-  constructor(connection: Connection, columns: ProductColumns, index: TextIndex) {
+  constructor(
+    connection: Connection,
+    columns: ProductColumns,
+    index: TextIndex,
+    translate = (text: string) => text,
+  ) {
+    this.#translate = translate
     this.#connection = connection
     this.#columns = columns
     this.#index = index
@@ -150,7 +157,7 @@ export class ProductRanking {
   #createMatcherFinder(query: ProductQuery): (id: number) => VariantMatcher | null {
     const ranking = this.search(query)
     if (ranking === null) return () => null
-    const matcher = new VariantMatcher(ranking, this.#index.dictionary)
+    const matcher = new VariantMatcher(ranking, this.#index.dictionary, this.#translate)
     return (id) => (ranking.scores[id]! % 2 === 1 ? matcher : null)
   }
 

@@ -7,14 +7,11 @@ import { trackReads } from '#util/read-set.ts'
 import { every, yieldToEventLoop } from '#util/timing.ts'
 import { StructureCache } from './cache/cache.ts'
 import type { CacheStorage } from './cache/file.ts'
-import type { ProductColumns } from './columns.ts'
-import type { ProductFacetCounts } from './facets.ts'
-import type { TextIndex } from './index/text-index.ts'
-import type { ProductLists } from './lists.ts'
 import { ProductLoader } from './loader.ts'
 import type { ProductQuery, ProductPage, ProductFacets, VariantFacets } from './product-query.ts'
-import type { ProductRanking } from './ranking.ts'
 import type { RelatedQuery } from './related.ts'
+import { type ProductSource, TranslatedProducts, type Translations } from './source.ts'
+import type { SearchStructures } from './structures.ts'
 import { synonyms } from './synonyms.ts'
 
 /**
@@ -22,22 +19,29 @@ import { synonyms } from './synonyms.ts'
  */
 const prepareListsIntervalMs = 400
 
-/** The in-memory structures that are derived from the `products` table. */
-export type SearchRows = {
-  readonly productColumns: ProductColumns
-  readonly lists: ProductLists
-  readonly facets: ProductFacetCounts
-  readonly ranking: ProductRanking
-  readonly textIndex: TextIndex
+/** The structures of the shop's own language, and the function that creates those of another language. */
+export type SearchRows = SearchStructures & {
+  readonly createSearchStructures: (source: ProductSource) => SearchStructures
 }
 
 function hashTexts(...texts: readonly string[]): string {
   return hash('sha256', texts.join('\n'), 'base64')
 }
 
-/** Lists and searches the products of the local replica. */
+/** Creates the cache files of the shop's own language, and keeps them saved. */
+function createCaches({ shop, clock, logger, diskSpace }: Core<SearchRows>, storage: CacheStorage) {
+  const context = { clock, logger, storage, diskSpace, findRowsEnd: () => shop.productColumns.findRowsEnd() }
+  const columns = new StructureCache(context, 'search-columns', shop.productColumns)
+  const texts = new StructureCache(context, 'search-index', shop.textIndex)
+  StructureCache.keepSaved(context, [columns, texts])
+  return { columns, texts }
+}
+
+/** Lists and searches the products of the local replica, in one language. */
 export class SearchService {
-  readonly #rows: StockRows & SearchRows
+  readonly #core: Core<StockRows & SearchRows>
+  readonly #settings: SettingsService
+  readonly #rows: Pick<StockRows, 'products' | 'availability'> & SearchStructures
   readonly #clock: Clock
   readonly #loader: ProductLoader
   #fullLoads = 0
@@ -84,31 +88,45 @@ export class SearchService {
     fingerprint: (categories) => hashTexts(JSON.stringify(categories)),
   })
 
-  constructor(core: Core<StockRows & SearchRows>, settings: SettingsService, storage: CacheStorage) {
-    const { shop, clock, logger, diskSpace } = core
-    this.#rows = shop
+  /**
+   * `origin` is the storage of the cache files, for the search in the shop's own language. For a search in
+   * another language, it is the translated products. That search has no cache files, because they would have to
+   * be validated against the translations too.
+   */
+  constructor(
+    core: Core<StockRows & SearchRows>,
+    settings: SettingsService,
+    origin: CacheStorage | TranslatedProducts,
+  ) {
+    const { shop, clock, logger } = core
+    this.#core = core
+    this.#settings = settings
     this.#clock = clock
-    const context = {
+    const isTranslated = origin instanceof TranslatedProducts
+    const { products, availability } = shop
+    const rows = { products, availability, ...(isTranslated ? shop.createSearchStructures(origin) : shop) }
+    this.#rows = rows
+    this.#loader = new ProductLoader(
       clock,
       logger,
-      storage,
-      diskSpace,
-      findRowsEnd: () => shop.productColumns.findRowsEnd(),
-    }
-    const columns = new StructureCache(context, 'search-columns', shop.productColumns)
-    const texts = new StructureCache(context, 'search-index', shop.textIndex)
-    StructureCache.keepSaved(context, [columns, texts])
-    this.#loader = new ProductLoader(clock, logger, shop.lists, shop.textIndex, { columns, texts })
+      rows.lists,
+      rows.textIndex,
+      isTranslated ? {} : createCaches(core, origin),
+    )
     this.#loadAll()
     shop.replaced.on(() => this.#loadAll())
-    core.readiness.addForIngress(() => (this.#fullLoads > 0 ? 'is loading its products' : null))
+    if (!isTranslated)
+      core.readiness.addForIngress(() => (this.#fullLoads > 0 ? 'is loading its products' : null))
     // Load changed products in the background. Otherwise the first list request after an import would block
     // the event loop while it loads them all.
-    every(clock, prepareListsIntervalMs, () => void this.#loader.load())
+    every(clock, prepareListsIntervalMs, () => {
+      if (this.#loader.load() === null && isTranslated)
+        origin.reportOutdated(rows.productColumns.findRowsEnd())
+    })
     const loadSynonyms = (): void => {
-      shop.ranking.setSynonyms(settings.read(synonyms).value)
+      rows.ranking.setSynonyms(settings.read(synonyms).value)
       // Invalidate the cached search results, which may depend on the old synonyms.
-      shop.products.invalidate()
+      products.invalidate()
     }
     loadSynonyms()
     settings.onChange(loadSynonyms)
@@ -156,6 +174,17 @@ export class SearchService {
     const plain = trackReads({ version: this.#version, read, fingerprint })
     const withStock = trackReads({ version: this.#stockVersion, read, fingerprint })
     return (query: ProductQuery): Value => (query.available === undefined ? plain : withStock)(query)
+  }
+
+  /**
+   * Creates a search over the same products in another language. It has structures of its own, which stay in
+   * memory until the node stops, so create only one search for each language.
+   */
+  createTranslated(locale: string, translations: Translations): SearchService {
+    const products = new TranslatedProducts(this.#core.shop.products, translations)
+    const search = new SearchService(this.#core, this.#settings, products)
+    search.setLocale(locale)
+    return search
   }
 
   /** Sets the shop's locale, whose language decides which words a search treats as forms of one another. */

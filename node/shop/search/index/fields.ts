@@ -31,21 +31,33 @@ export function listVariantTexts({ options, title }: Variant): string[] {
   return (values.length > 0 ? values : [title]).filter((text) => text !== singleVariantTitle)
 }
 
-/** Calls `add` with each term of a product and the bit of its field. A term may be repeated. */
-export function visitProductTerms(product: Product, add: (term: string, field: number) => void): void {
+/**
+ * Calls `add` with each term of a product and the bit of its field. A term may be repeated. With `translate`, the
+ * terms are those of the translated texts.
+ */
+export function visitProductTerms(
+  product: Product,
+  add: (term: string, field: number) => void,
+  translate = (text: string) => text,
+): void {
   const visit = (text: string, field: number): void =>
     visitTerms(text, (term, isWeak) => add(term, isWeak === true ? 0 : field), field === fieldBits.title)
-  const join = (texts: Iterable<string>): string => [...texts].join('; ').slice(0, listLengthMax)
+  const join = (texts: Iterable<string>): string =>
+    [...texts]
+      .map((text) => translate(text))
+      .join('; ')
+      .slice(0, listLengthMax)
   const values = new Set(product.variants.flatMap(listVariantTexts))
-  visit(product.title, fieldBits.title)
+  const title = translate(product.title)
+  visit(title, fieldBits.title)
   // Index the title's last word also as if it were the category. That word tends to name the kind of product,
   // so a search for "dress" ranks "Red Dress" above "Dress Shirt".
-  visit(lastWord.exec(product.title)?.[1] ?? '', fieldBits.category)
+  visit(lastWord.exec(title)?.[1] ?? '', fieldBits.category)
   visit(join(values), fieldBits.options)
   visit(product.vendor, fieldBits.vendor)
-  visit(product.category, fieldBits.category)
+  visit(translate(product.category), fieldBits.category)
   visit(join(product.tags), fieldBits.tags)
-  visit(extractText(product.description).slice(0, descriptionLengthMax), 0)
+  visit(extractText(translate(product.description)).slice(0, descriptionLengthMax), 0)
   // Also index the names of the options, because shoppers type them too, as in "size 42".
   if (values.size > 0) visit(join(product.options.map(({ name }) => name)), 0)
 }

@@ -1,7 +1,6 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import type { ProductTable } from '#node/shop/catalog/products-table.ts'
 import { ensureLength } from '#node/shop/search/arrays.ts'
 import type { Cacheable, Part, TakePart } from '#node/shop/search/cache/parts.ts'
 import {
@@ -10,6 +9,7 @@ import {
   rowsByIdSql,
   type FingerprintedRow,
 } from '#node/shop/search/fingerprints.ts'
+import type { ProductSource } from '#node/shop/search/source.ts'
 import { english, type Language } from '#node/shop/search/text/languages.ts'
 import { sumBy } from '#util/lists.ts'
 import { CodeIndex } from './codes.ts'
@@ -39,7 +39,7 @@ const searchedTermsMax = 300
  */
 export class TextIndex implements Cacheable {
   readonly #connection: Connection
-  readonly #products: ProductTable
+  readonly #products: ProductSource
   /**
    * The database that the index follows. Installing a snapshot replaces it. Null forces a comparison with the
    * rows.
@@ -72,7 +72,7 @@ export class TextIndex implements Cacheable {
   dictionary = new TermDictionary(english)
   codes = new CodeIndex()
 
-  constructor(connection: Connection, products: ProductTable) {
+  constructor(connection: Connection, products: ProductSource) {
     this.#connection = connection
     this.#products = products
     products.written.on((id) => {
@@ -304,12 +304,13 @@ export class TextIndex implements Cacheable {
     this.#isActive[id] = Number(isActive)
     this.codes.add(id, product.variants)
     const start = terms.length
-    visitProductTerms(product, (text, field) => {
+    const add = (text: string, field: number): void => {
       const term = dictionary.intern(text)
       if (term >= this.#seen.length) this.#seen = ensureLength(this.#seen, term + 1)
       if (this.#seen[term] === 0) terms.push(term)
       this.#seen[term]! |= field | (allFields + 1)
-    })
+    }
+    visitProductTerms(product, add, this.#products.translate)
     for (let at = start; at < terms.length; at += 1) {
       const term = terms[at]!
       const fields = this.#seen[term]! & allFields

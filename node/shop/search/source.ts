@@ -1,0 +1,66 @@
+/** Tells the search's structures which products to load, and in which words. */
+
+import type { ProductTable } from '#node/shop/catalog/products-table.ts'
+import { Emitter } from '#util/emitter.ts'
+import { segmentRows } from './index/segment.ts'
+
+/**
+ * The changes of the `products` table. With `translate`, products are searched and sorted by their translated
+ * texts. Filters still take the original names.
+ */
+export type ProductSource = Pick<ProductTable, 'written' | 'changeCount' | 'invalidate'> & {
+  readonly translate?: (text: string) => string
+}
+
+/** The translations of the merchant's texts into another language. */
+export type Translations = {
+  /** Returns the translation of a text, or the text itself if it has none. */
+  readonly translate: (text: string) => string
+  /** Returns a number that changes whenever a translation does. */
+  readonly revision: () => number
+}
+
+/**
+ * The products in another language than the shop's own.
+ *
+ * A translation does not know the products that use it. So when translations change, all products are reported
+ * as written. That happens for one segment of the text index at a time, so that a search never waits for the
+ * whole catalog to be indexed again. Until then, a product is found by its earlier translation.
+ */
+export class TranslatedProducts implements ProductSource {
+  readonly written = new Emitter<[id: number]>()
+  readonly translate: Translations['translate']
+  readonly #table: ProductTable
+  readonly #translations: Translations
+  #revision: number
+  /** The first row id of each segment that still has earlier translations, in the order of their turns. */
+  readonly #outdated = new Set<number>()
+
+  constructor(table: ProductTable, translations: Translations) {
+    this.#table = table
+    this.#translations = translations
+    this.translate = translations.translate
+    this.#revision = translations.revision()
+    table.written.on((id) => this.written.emit(id))
+  }
+
+  get changeCount(): number {
+    return this.#table.changeCount
+  }
+
+  invalidate(): void {
+    this.#table.invalidate()
+  }
+
+  /** Reports the next outdated segment as written, if there is one. `rowsEnd` exceeds every product's row id. */
+  reportOutdated(rowsEnd: number): void {
+    const revision = this.#translations.revision()
+    if (revision !== this.#revision) for (let id = 0; id < rowsEnd; id += segmentRows) this.#outdated.add(id)
+    this.#revision = revision
+    const [first] = this.#outdated
+    if (first === undefined) return
+    this.#outdated.delete(first)
+    for (let id = first; id < Math.min(rowsEnd, first + segmentRows); id += 1) this.written.emit(id)
+    this.invalidate()
+  }
+}

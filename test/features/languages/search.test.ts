@@ -1,0 +1,65 @@
+import { expect, test, vi } from 'vitest'
+import { setLanguages, translate } from '#test/fixtures/languages.ts'
+import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
+
+const price = { amount: 1_000, currency: 'USD' }
+
+async function setUp() {
+  const { app } = await startShop()
+  const put = (handle: string, title: string, colors = ['Red']) =>
+    fetchFrom(app, `/api/admin/products/${handle}`, {
+      method: 'PUT',
+      headers: asAdmin,
+      json: {
+        title,
+        options: [{ name: 'Color', values: colors }],
+        variants: colors.map((Color) => ({ options: { Color }, price })),
+      },
+    })
+  await put('apple', 'Apple')
+  await put('horse', 'Horse', ['Red', 'Green'])
+  await setLanguages(app, { fr: true })
+  await translate(app, 'fr', { Apple: 'Pomme', Horse: 'Cheval', Green: 'Vert' })
+  const list = async (query: string) => (await fetchFrom(app, `/api/products?${query}`)).json
+  const find = async (query: string) => (await list(query))['items']!.map(({ handle }) => handle)
+  return { app, put, list, find }
+}
+
+test('a search in another language finds the translated words, and their other forms in that language', async () => {
+  const { app, find } = await setUp()
+  expect(await find('language=fr&q=chevaux')).toEqual(['horse'])
+  expect((await fetchFrom(app, '/fr/products?q=pommes')).text).toContain('/fr/products/apple')
+  expect((await fetchFrom(app, '/fr/suggestions?q=pom')).text).toContain('/fr/products/apple')
+})
+
+test('a search in the shop’s own language does not find translations', async () => {
+  const { find } = await setUp()
+  await find('language=fr&q=pomme')
+  expect(await find('q=pomme')).toEqual([])
+})
+
+test('a translated option value in a search selects the variant with that value', async () => {
+  const { items, matchedVariants } = await (await setUp()).list('language=fr&q=cheval+vert')
+  expect(matchedVariants).toEqual({ horse: items![0]!['variants']![1]!['id'] })
+})
+
+test('a list is sorted by the translated titles', async () => {
+  const { find } = await setUp()
+  expect(await find('sort=title')).toEqual(['apple', 'horse'])
+  expect(await find('language=fr&sort=title')).toEqual(['horse', 'apple'])
+})
+
+test('a search follows a changed translation', async () => {
+  const { app, find } = await setUp()
+  expect(await find('language=fr&q=reinette')).toEqual([])
+  await translate(app, 'fr', { Apple: 'Reinette' })
+  await vi.waitFor(async () => expect(await find('language=fr&q=reinette')).toEqual(['apple']), 5_000)
+  expect(await find('language=fr&q=pomme')).toEqual([])
+})
+
+test('a search in another language finds a new product by its original title', async () => {
+  const { put, find } = await setUp()
+  await find('language=fr&q=pomme')
+  await put('kite', 'Kite')
+  expect(await find('language=fr&q=kite')).toEqual(['kite'])
+})

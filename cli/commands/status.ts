@@ -48,7 +48,9 @@ function formatCertificate(certificate: ClusterView['certificate']): string {
   return `\nThe certificate for ${names.join(', ')} is valid until ${expiresAt?.slice(0, 10)}${renewal}.`
 }
 
-function formatBackup({ backup }: ClusterView): string {
+function formatBackup({ backup, isCopy }: ClusterView): string {
+  if (backup === null && !isCopy)
+    return '\nThis shop has no continuous backup, because --backup-to is not set.'
   if (!backup || backup.isBehind) return ''
   if (backup.ageMs === null) return '\nNo copy in the bucket is known yet.'
   const state = backup.lagMs === 0 ? 'no change is waiting' : 'newer changes are being uploaded'

@@ -33,6 +33,7 @@ export const stepIds = [
   'email',
   'legal',
   'alerts',
+  'backups',
   'recovery',
 ] as const
 /** A step of the checklist. */
@@ -159,6 +160,16 @@ function checkAlerts({ node }: AppContext): string | null {
   return t('Make sure that you hear of it when a server or a backup fails.')
 }
 
+function checkBackups({ node }: AppContext): string | null {
+  const { backup, isCopy } = node.cluster.view()
+  if (isCopy) return null
+  if (backup === null)
+    return t(
+      'Without a backup, losing your servers loses your shop. Ask whoever runs them to set up a bucket with --backup-to. Skip this if you save backup files yourself.',
+    )
+  return backup.copiedAt === null ? t('The first backup has not reached the bucket yet.') : null
+}
+
 type StepDefinition = {
   /** The English title, marked with `msg` for translation. */
   readonly title: string
@@ -178,6 +189,7 @@ const definitions: Record<StepId, StepDefinition> = {
   email: { title: msg('Set up email'), path: '/admin/mail', check: checkEmail },
   legal: { title: msg('Add your legal pages'), path: '/admin/legal', check: checkLegal },
   alerts: { title: msg('Send a test alert'), path: '/admin/alerts', check: checkAlerts },
+  backups: { title: msg('Set up backups'), path: '/cluster', check: checkBackups },
   recovery: { title: msg('Store the recovery file'), path: '/admin/setup', check: checkRecoveryFile },
 }
 

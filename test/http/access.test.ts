@@ -310,6 +310,15 @@ describe('the cluster', () => {
     expect(text).toContain('<code>account.password-forgotten</code> has')
   })
 
+  test('every link in the table of contents of /docs leads to a heading', async () => {
+    const { app } = await startShop()
+    const { text } = await fetchFrom(app, '/docs')
+    const contents = /aria-label="Contents"[^]*?<\/nav>/.exec(text)![0]
+    const targets = Array.from(contents.matchAll(/href="#([^"]+)"/g), ([, id]) => id)
+    expect(targets).toEqual(Array.from(text.matchAll(/<h[23] id="([^"]+)"/g), ([, id]) => id))
+    expect(targets).toContain('administration-orders')
+  })
+
   test('every response has the node name and the catalog version', async () => {
     const { app } = getShop()
     const paths = ['/', '/cart', '/assets/shop.css', '/drawings/x.svg', '/docs', '/openapi.json', '/metrics']

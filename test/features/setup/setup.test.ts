@@ -1,6 +1,6 @@
 /** The setup checklist, and the removal of the sample shop. */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { Checklist } from '#features/setup/checklist.ts'
 import { legalPageKinds, legalSetting } from '#node/shop/content/legal.ts'
 import { sampleCollections, sampleHome } from '#scripts/cluster/sample-collections.ts'
@@ -55,7 +55,18 @@ async function openSample() {
   return shop
 }
 
-const steps = ['storefront', 'products', 'seller', 'shipping', 'tax', 'payment', 'email', 'legal', 'alerts']
+const steps = [
+  'storefront',
+  'products',
+  'seller',
+  'shipping',
+  'tax',
+  'payment',
+  'email',
+  'legal',
+  'alerts',
+  'backups',
+]
 
 test('sample content completes no checklist step, and one click removes all of it except the shipping and tax rates', async () => {
   const { app, clerk, read, listOpen } = await openSample()
@@ -112,7 +123,7 @@ test('removing the sample content preserves everything that the merchant added o
     onDelivery: { enabled: false, instructions: '' },
   })
   expect(quotes.settings().value.seller).toEqual({ name: 'Ada', address: '1 Main St', taxId: '', note: '' })
-  expect(await listOpen()).toEqual(['storefront', 'shipping', 'tax', 'email', 'legal', 'alerts'])
+  expect(await listOpen()).toEqual(['storefront', 'shipping', 'tax', 'email', 'legal', 'alerts', 'backups'])
 })
 
 test('the shipping and tax steps are done once the merchant keeps the sample’s rates, or deletes them and enters their own', async () => {
@@ -135,6 +146,7 @@ test('the shipping and tax steps are done once the merchant keeps the sample’s
     'email',
     'legal',
     'alerts',
+    'backups',
   ])
 })
 
@@ -161,6 +173,7 @@ test('the dashboard shows the checklist until every step is done or skipped', as
     revision: 0,
   })
   await send('POST', 'alerts/test')
+  await send('POST', 'setup/skip', { step: 'backups', skipped: true })
   await expect.poll(listOpen).toEqual(['legal'])
   expect(await isShown()).toBe(true)
 
@@ -174,6 +187,16 @@ test('the dashboard shows the checklist until every step is done or skipped', as
   const pages = Object.fromEntries(legalPageKinds.map((kind) => [kind, 'law']))
   await app.node.settings.update(legalSetting, (legal) => ({ ...legal, pages }))
   expect(await isShown()).toBe(false)
+})
+
+test('the step for backups is done once a copy is in the bucket, and not by merely configuring one', async () => {
+  const { app, listOpen } = await openAdmin()
+  const view = app.node.cluster.view()
+  const backup = { location: 'abc', copiedAt: null, ageMs: null, lagMs: 0, error: null, isBehind: false }
+  const spy = vi.spyOn(app.node.cluster, 'view').mockReturnValue({ ...view, backup })
+  expect(await listOpen()).toContain('backups')
+  spy.mockReturnValue({ ...view, backup: { ...backup, copiedAt: '2027-01-01T00:00:00Z', ageMs: 1 } })
+  expect(await listOpen()).not.toContain('backups')
 })
 
 test('an empty list of orders to ship links to the orders that await payment', async () => {

@@ -118,6 +118,11 @@ export async function openShopAt(
 
 /** Returns a recorded body with the changes that were made on purpose since its release. */
 export function addChanges(version: string, { route, body }: Exchange): unknown {
+  if (route === 'GET /api/admin/setup') {
+    const { steps } = body as { steps: { id: string }[] }
+    const added = ['alerts', 'backups'].filter((id) => steps.every((step) => step.id !== id))
+    return { ...(body as object), steps: [...steps, ...added.map((id) => ({ id, status: 'open' }))] }
+  }
   if (version === '1.0.0-rc.2' && route === 'GET /api/admin/subscribers/export')
     return (body as { Email: string }[]).map(({ Email: email, ...others }) => ({ email, ...others }))
   if (version !== '1.0.0-rc.1') return body
@@ -127,8 +132,5 @@ export function addChanges(version: string, { route, body }: Exchange): unknown 
     changed.balances.unpaid.amount.amount += 1_289 - 13_788
     return changed
   }
-  if (route !== 'GET /api/admin/setup') return body
-  const { steps } = body as { steps: { id: string }[] }
-  const added = steps.some(({ id }) => id === 'alerts') ? [] : [{ id: 'alerts', status: 'open' }]
-  return { ...(body as object), steps: [...steps, ...added] }
+  return body
 }

@@ -171,6 +171,21 @@ function eventHtml(nowMs: number, { at, kind, sentence }: ClusterEvent): Html {
   </li>`
 }
 
+/**
+ * Says whether the data is on more than one node. `settled` alone can't tell, because a node without any
+ * peers has nothing to fetch or hand off either.
+ */
+function describeReplication({ members, settled }: ClusterView): string {
+  if (members.filter(({ voter }) => voter).length < 2) return 'none: only one node stores the orders'
+  return settled && members.every(({ alive }) => alive) ? 'complete' : 'not complete'
+}
+
+function describeBackup({ backup }: ClusterView): string {
+  if (backup === null) return 'none: --backup-to is not set'
+  if (backup.ageMs === null) return 'no copy in the bucket yet'
+  return backup.isBehind ? 'behind' : `the newest copy is ${formatDuration(backup.ageMs)} old`
+}
+
 function detailsHtml(view: ClusterView): Html {
   const { primary, catalog, orders, certificate, upgrade } = view
   return descriptionList({
@@ -179,7 +194,8 @@ function detailsHtml(view: ClusterView): Html {
     Catalog: `version ${catalog.version}`,
     'Log applied': `${view.appliedIndex} of ${view.commitIndex}`,
     Term: view.term,
-    'Fully replicated': view.settled ? 'yes' : 'not yet',
+    Replication: describeReplication(view),
+    Backup: describeBackup(view),
     ...(upgrade.sentence !== null && { Release: upgrade.sentence }),
     ...(certificate && { 'Certificate expires': certificate.expiresAt?.slice(0, 10) ?? 'none yet' }),
   })

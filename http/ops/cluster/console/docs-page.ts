@@ -82,25 +82,50 @@ function operationHtml(path: string, method: string, operation: Operation): Html
   </details>`
 }
 
+/** Returns the resource that a path belongs to, such as `orders` for `/api/admin/orders/{id}`. */
+function toResource(path: string): string {
+  return path.replace(/^(\/api)?(\/admin)?\//, '').split('/')[0]!
+}
+
 /** Renders the OpenAPI document as an API reference that needs no scripts. */
 export function docsView(shop: AppContext): View {
   const document: Document = shop.openApiDocument()
   const operations = Object.entries(document.paths ?? {}).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({ path, method, operation })),
   )
-  const groups = Map.groupBy(operations, ({ operation }) => operation.tags?.[0] ?? 'other')
+  const byTag = Map.groupBy(operations, ({ operation }) => operation.tags?.[0] ?? 'other')
+  const chapters = [...byTag].map(([tag, list]) => ({
+    tag,
+    resources: [...Map.groupBy(list, ({ path }) => toResource(path))].sort(([one], [other]) =>
+      one.localeCompare(other, 'en'),
+    ),
+  }))
   const body = html`<h1>API reference</h1>
     <p>${codeHtml(document.info?.description ?? '')}</p>
     <p>
       <a href="/openapi.json">OpenAPI 3.1 document</a> · <a href="/problems">problems</a> · version
       ${document.info?.version ?? ''}
     </p>
-    ${[...groups].map(
-      ([tag, list]) =>
-        html`<h2>${tag}</h2>
-          ${list.map(({ path, method, operation }) => operationHtml(path, method, operation))}`,
+    <nav class="contents" aria-label="Contents">
+      ${chapters.map(
+        ({ tag, resources }) =>
+          html`<p class="chips">
+            <strong>${textLink(`#${tag}`, tag)}</strong>
+            ${resources.map(([resource]) => textLink(`#${tag}-${resource}`, resource))}
+          </p>`,
+      )}
+      <strong><a href="#schemas">Schemas</a></strong>
+    </nav>
+    ${chapters.map(
+      ({ tag, resources }) =>
+        html`<h2 id="${tag}">${tag}</h2>
+          ${resources.map(
+            ([resource, list]) =>
+              html`<h3 id="${tag}-${resource}">${resource}</h3>
+                ${list.map(({ path, method, operation }) => operationHtml(path, method, operation))}`,
+          )}`,
     )}
-    <h2>Schemas</h2>
+    <h2 id="schemas">Schemas</h2>
     ${Object.entries(document.components?.schemas ?? {}).map(
       ([name, schema]) =>
         html`<details id="schema-${name}">

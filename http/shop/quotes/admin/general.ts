@@ -54,7 +54,9 @@ function locationInputs(input: InputTypes) {
   const country = input.text(t('Country'), {
     choices: [['', ''], ...listCountryChoices()],
     marker: '',
-    hint: t('The cart estimates shipping and tax for this location.'),
+    hint: t(
+      'The cart estimates shipping and tax for this location. Invoices state VAT only in your shop’s currency. That may not be enough if you owe VAT in another currency, as a shop in Poland that sells in euros does.',
+    ),
     attributes: html`hx-get="${path}" hx-select="#regions" hx-target="#regions" hx-swap="outerHTML"`,
   })
   const timeZone = input.text(t('Time zone'), {

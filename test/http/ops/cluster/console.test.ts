@@ -46,6 +46,18 @@ test('the cluster console shows a health problem and its remedy in the headline,
   }, waitTimeoutMs)
 })
 
+test('the console says that a single node without a backup has no second copy', async () => {
+  const { app } = await startShop()
+  expect(await page(app)).toMatch(/Replication[^]*none: only one node[^]*Backup[^]*none: --backup-to/)
+})
+
+test('the console calls replication complete only while every member is up', async () => {
+  const { cluster, app } = await startShop({ nodes: 3 })
+  await vi.waitFor(async () => expect(await page(app)).toMatch(/>\s*complete\s*</), waitTimeoutMs)
+  cluster.host('n3').kill()
+  await vi.waitFor(async () => expect(await page(app)).toContain('not complete'), waitTimeoutMs)
+})
+
 test('the charts show the last hour of every member, and label the outlier', async () => {
   const { cluster, app } = await startShop({ nodes: 2 })
   const load = async (shown: RegExp): Promise<string> =>

@@ -1,10 +1,11 @@
 /**
- * Converts an invoice or credit note to the data model of EN 16931, the European standard for electronic
- * invoices. The result uses the element names of UBL, which the library `@e-invoice-eu/core` converts to the
- * Factur-X format.
+ * Converts an invoice or credit note to an e-invoice by EN 16931, the European standard for electronic
+ * invoices. The syntax is UN/CEFACT's Cross Industry Invoice (CII), which Factur-X uses.
+ *
+ * CII's schema prescribes the order of the elements, so the order of the keys in this file matters. An
+ * element without content is left out (`prune`).
  */
 
-import type { Invoice as Ubl } from '@e-invoice-eu/core'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -25,6 +26,12 @@ import {
   type Sheet,
 } from './sheet.ts'
 
+/**
+ * The content of an XML element. A key is the name of a child element, `@_` and the name of an attribute, or
+ * `#text`. An array repeats its element.
+ */
+export type XmlContent = { readonly [name: string]: unknown }
+
 /** A line of the e-invoice. `net` and `discount` are without tax, and `net` is after the discount. */
 type Item = {
   name: string
@@ -34,6 +41,8 @@ type Item = {
   net: number
   discount: number
 }
+/** The seller or the buyer. `vatId` is empty for a seller who has only a tax number. */
+type Party = Address & { name: string; vatId: string; taxId?: string }
 type Source = Invoice & { readonly i18n: I18n; readonly digits: number }
 
 /**
@@ -97,39 +106,49 @@ function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
  * (export) or `E` (exempt). `O` (outside the scope of VAT) is never used, because it forbids stating VAT IDs
  * (rule BR-O-02).
  */
-function toCategory({ exemption, seller }: Source, rate: string) {
+function toCategory({ exemption, seller }: Source, rate: string): XmlContent {
   // The category for exports requires the seller's VAT ID (rule BR-G-02 of EN 16931). Without one, an export
   // counts as exempt.
   const isExport = exemption?.reason === 'export' && getTaxIds(seller).vatId !== ''
-  const id = rate !== '0' ? 'S' : exemption === undefined ? 'Z' : isExport ? 'G' : 'E'
-  return { 'cbc:ID': id, 'cbc:Percent': rate, 'cac:TaxScheme': { 'cbc:ID': 'VAT' } }
+  const code = rate !== '0' ? 'S' : exemption === undefined ? 'Z' : isExport ? 'G' : 'E'
+  return { 'ram:CategoryCode': code, 'ram:RateApplicablePercent': rate }
 }
 
-function toAmount({ digits, currency }: Source, name: string, amount: number): object {
-  return { [`cbc:${name}`]: formatSignedPrice(amount, digits), [`cbc:${name}@currencyID`]: currency }
+/** Returns the day of the time `at` in the document's time zone, in the format 102 (`YYYYMMDD`). */
+function toDate({ timeZone }: Source, at: string | null | undefined, name = 'udt:DateTimeString') {
+  return at && { [name]: { '@_format': '102', '#text': toDay(at, timeZone).replaceAll('-', '') } }
+}
+
+/** Returns an identifier together with the code of its scheme, such as `VA` for a VAT ID. */
+function toId(id: string | undefined, scheme: string) {
+  return id && { '@_schemeID': scheme, '#text': id }
 }
 
 function toLine(source: Source, { name, sku, quantity, rate, net, discount }: Item, index: number) {
+  const { i18n, digits } = source
   // Compute the unit price with two more decimals than the currency has, so that quantity times price still
   // rounds to the line's amount. For example, 10.00 for 3 units is 3.3333 each.
   const price = scale(Math.abs(net + discount), 100, Math.abs(quantity))
-  const allowance = {
-    'cbc:ChargeIndicator': 'false',
-    'cbc:AllowanceChargeReason': formatDiscountLabel(source.i18n, source),
-    ...toAmount(source, 'Amount', discount),
-  }
   return {
-    'cbc:ID': String(index + 1),
-    'cbc:InvoicedQuantity': String(quantity),
-    'cbc:InvoicedQuantity@unitCode': 'C62',
-    ...toAmount(source, 'LineExtensionAmount', net),
-    'cac:AllowanceCharge': discount === 0 ? [] : [allowance],
-    'cac:Item': {
-      'cbc:Name': name,
-      'cac:SellersItemIdentification': { 'cbc:ID': sku },
-      'cac:ClassifiedTaxCategory': toCategory(source, rate),
+    'ram:AssociatedDocumentLineDocument': { 'ram:LineID': String(index + 1) },
+    'ram:SpecifiedTradeProduct': { 'ram:SellerAssignedID': sku, 'ram:Name': name },
+    'ram:SpecifiedLineTradeAgreement': {
+      'ram:NetPriceProductTradePrice': { 'ram:ChargeAmount': formatSignedPrice(price, digits + 2) },
     },
-    'cac:Price': toAmount({ ...source, digits: source.digits + 2 }, 'PriceAmount', price),
+    'ram:SpecifiedLineTradeDelivery': {
+      'ram:BilledQuantity': { '@_unitCode': 'C62', '#text': String(quantity) },
+    },
+    'ram:SpecifiedLineTradeSettlement': {
+      'ram:ApplicableTradeTax': { 'ram:TypeCode': 'VAT', ...toCategory(source, rate) },
+      'ram:SpecifiedTradeAllowanceCharge': discount !== 0 && {
+        'ram:ChargeIndicator': { 'udt:Indicator': 'false' },
+        'ram:ActualAmount': formatSignedPrice(discount, digits),
+        'ram:Reason': formatDiscountLabel(i18n, source),
+      },
+      'ram:SpecifiedTradeSettlementLineMonetarySummation': {
+        'ram:LineTotalAmount': formatSignedPrice(net, digits),
+      },
+    },
   }
 }
 
@@ -138,58 +157,56 @@ function recodeKosovo(code: string | undefined): string | undefined {
   return code?.replace(/^XK/, '1A')
 }
 
-function toAddress({ address = '', postalCode, city, region, country }: Address) {
+function toAddress({ address = '', postalCode, city, region, country }: Address): XmlContent {
   const [street, second, ...rest] = address.split('\n')
   return {
-    'cbc:StreetName': street,
-    'cbc:AdditionalStreetName': second,
-    'cac:AddressLine': { 'cbc:Line': rest.join(', ') },
-    'cbc:CityName': city,
-    'cbc:PostalZone': postalCode,
-    'cbc:CountrySubentity': region,
-    'cac:Country': { 'cbc:IdentificationCode': recodeKosovo(country) },
+    'ram:PostcodeCode': postalCode,
+    'ram:LineOne': street,
+    'ram:LineTwo': second,
+    'ram:LineThree': rest.join(', '),
+    'ram:CityName': city,
+    'ram:CountryID': recodeKosovo(country),
+    'ram:CountrySubDivisionName': region,
   }
 }
 
 /**
- * Returns the legal entity element of the seller or buyer. On a French invoice, it includes the party's SIREN
- * (the French company number), both as identifier and as electronic address (rules BR-FR-10 to BR-FR-13).
+ * Returns the seller or the buyer. On a French invoice, a party includes its SIREN (the French company
+ * number), both as identifier and as electronic address (rules BR-FR-10 to BR-FR-13).
  */
-function toLegalEntity(source: Source, name: string | undefined, siren: string | undefined) {
-  const entity = { 'cbc:RegistrationName': name }
-  if (siren === undefined || !isFrench(source)) return { 'cac:PartyLegalEntity': entity }
-  return {
-    'cbc:EndpointID': siren,
-    'cbc:EndpointID@schemeID': '0225',
-    'cac:PartyLegalEntity': { ...entity, 'cbc:CompanyID': siren, 'cbc:CompanyID@schemeID': '0002' },
-  }
-}
-
-function toSeller(source: Source) {
-  const { seller, sellerCountry } = source
-  const { vatId, taxId } = getTaxIds(seller)
+function toParty(source: Source, party: Party, contact: XmlContent): XmlContent {
+  const { name, vatId, taxId } = party
+  const siren = isFrench(source) ? findSiren(vatId, taxId) : undefined
   return {
     // A seller without a VAT ID needs another identifier (rule BR-CO-26 of EN 16931), so use the tax number.
-    'cac:PartyIdentification': vatId === '' ? [{ 'cbc:ID': taxId }] : [],
-    'cac:PostalAddress': toAddress({ ...seller, country: sellerCountry! }),
-    'cac:PartyTaxScheme': [
-      { 'cbc:CompanyID': recodeKosovo(vatId) || taxId, 'cac:TaxScheme': { 'cbc:ID': vatId ? 'VAT' : 'FC' } },
-    ],
-    ...toLegalEntity(source, seller.name, findSiren(vatId, taxId)),
-    'cac:Contact': { 'cbc:Telephone': seller.phone, 'cbc:ElectronicMail': seller.email },
+    'ram:ID': vatId === '' && taxId,
+    'ram:Name': name,
+    'ram:SpecifiedLegalOrganization': { 'ram:ID': toId(siren, '0002') },
+    'ram:DefinedTradeContact': contact,
+    'ram:PostalTradeAddress': toAddress(party),
+    'ram:URIUniversalCommunication': { 'ram:URIID': toId(siren, '0225') },
+    'ram:SpecifiedTaxRegistration': { 'ram:ID': toId(recodeKosovo(vatId), 'VA') || toId(taxId, 'FC') },
   }
 }
 
-function toBuyer(source: Source) {
+function toAgreement(source: Source): XmlContent {
+  const { seller, sellerCountry, orderNumber } = source
   const buyer = source.buyer!
   return {
-    'cac:PostalAddress': toAddress(buyer),
-    'cac:PartyTaxScheme': {
-      'cbc:CompanyID': recodeKosovo(buyer.vatId),
-      'cac:TaxScheme': { 'cbc:ID': 'VAT' },
-    },
-    ...toLegalEntity(source, buyer.company || buyer.name, findSiren(buyer.vatId!)),
-    'cac:Contact': { 'cbc:Name': buyer.company && buyer.name },
+    'ram:BuyerReference': orderNumber,
+    'ram:SellerTradeParty': toParty(
+      source,
+      { ...seller, ...getTaxIds(seller), country: sellerCountry! },
+      {
+        'ram:TelephoneUniversalCommunication': { 'ram:CompleteNumber': seller.phone },
+        'ram:EmailURIUniversalCommunication': { 'ram:URIID': seller.email },
+      },
+    ),
+    'ram:BuyerTradeParty': toParty(
+      source,
+      { ...buyer, name: buyer.company || buyer.name!, vatId: buyer.vatId! },
+      { 'ram:PersonName': buyer.company && buyer.name },
+    ),
   }
 }
 
@@ -202,115 +219,139 @@ function findDeliveredAt({ formatVersion, shippedAt, requiresShipping, paidAt }:
 }
 
 /**
- * Returns the document's type code from UNTDID 1001: 380 for an invoice, 386 for a prepayment invoice, and
- * 381 for a credit note.
- *
- * A German document without a delivery date must either be a prepayment invoice or state a billing period
- * (rule BR-FX-EN-04). A credit note can't be a prepayment invoice, so it states a period: from the order date
- * to the credit note's date of issue.
+ * Returns whether a German document has no date of delivery. Such a document must either be a prepayment
+ * invoice or state a billing period (rule BR-FX-EN-04). A credit note can't be a prepayment invoice, so it
+ * states a period: from the order date to the credit note's date of issue.
  */
-function toType(source: Source) {
-  const { formatVersion, kind, sellerCountry, orderedAt, issuedAt, timeZone } = source
-  const isUndated = formatVersion !== undefined && sellerCountry === 'DE' && findDeliveredAt(source) === null
-  if (kind === 'invoice') return { 'cbc:InvoiceTypeCode': isUndated ? '386' : '380' }
-  const period = { 'cbc:StartDate': toDay(orderedAt, timeZone), 'cbc:EndDate': toDay(issuedAt, timeZone) }
-  return { 'cbc:InvoiceTypeCode': '381', ...(isUndated && { 'cac:InvoicePeriod': period }) }
+function isUndated(source: Source): boolean {
+  const { formatVersion, sellerCountry } = source
+  return formatVersion !== undefined && sellerCountry === 'DE' && findDeliveredAt(source) === null
 }
 
 /**
- * Returns the e-invoice's notes and due date, and in France its billing mode. In France, the due date of a
- * paid invoice is the day of payment (rule BR-FR-CO-09).
+ * Returns the document's number, type, date and notes. The type is a code from UNTDID 1001: 380 for an
+ * invoice, 386 for a prepayment invoice, and 381 for a credit note.
  */
-function toTerms(source: Source, sheet: Sheet) {
-  const terms = listFrenchTerms(source.i18n, source).filter(({ text }) => prune(text) !== undefined)
-  const mode = isFrench(source) ? toBillingMode(source) : undefined
-  const dueAt = mode?.endsWith('2') === true ? source.paidAt : findDueAt(source)
+function toHeader(source: Source, { intro, finePrint }: Sheet): XmlContent {
+  const { i18n, number, kind, issuedAt } = source
+  const terms = listFrenchTerms(i18n, source).filter(({ text }) => prune(text) !== undefined)
   return {
-    'cbc:ProfileID': mode,
-    'cbc:DueDate': dueAt && toDay(dueAt, source.timeZone),
-    // The library pairs each note with the subject code at the same index, so the notes that have a subject
-    // must come first.
-    'cbc:Note': [...terms.map(({ text }) => text), sheet.intro, sheet.finePrint],
-    'x-cii:SubjectCode': terms.map(({ subject }) => subject),
+    'ram:ID': number,
+    'ram:TypeCode': kind === 'invoice' ? (isUndated(source) ? '386' : '380') : '381',
+    'ram:IssueDateTime': toDate(source, issuedAt),
+    'ram:IncludedNote': [
+      ...terms.map(({ text, subject }) => ({ 'ram:Content': text, 'ram:SubjectCode': subject })),
+      { 'ram:Content': intro },
+      { 'ram:Content': finePrint },
+    ],
   }
 }
 
-function toDelivery(source: Source) {
-  const { formatVersion, buyer, destinationCountry, timeZone } = source
-  const { recipient } = buyer!
-  const deliveredAt = findDeliveredAt(source)
+/** Returns where and when the goods were delivered. Without a recipient, only the country is named. */
+function toDelivery(source: Source): XmlContent {
+  const { formatVersion, buyer, destinationCountry } = source
+  const { recipient, country } = buyer!
+  const destination: Address = formatVersion === undefined ? {} : { country: destinationCountry ?? country! }
   return {
-    'cbc:ActualDeliveryDate': deliveredAt && toDay(deliveredAt, timeZone),
-    ...(formatVersion !== undefined && {
-      'cac:DeliveryLocation': {
-        'cac:Address': toAddress({ country: destinationCountry ?? buyer!.country! }),
-      },
-    }),
-    ...(recipient?.country !== undefined && {
-      'cac:DeliveryLocation': { 'cac:Address': toAddress(recipient) },
-      'cac:DeliveryParty': { 'cac:PartyName': { 'cbc:Name': recipient.name } },
-    }),
+    'ram:ShipToTradeParty':
+      recipient?.country === undefined
+        ? { 'ram:PostalTradeAddress': toAddress(destination) }
+        : { 'ram:Name': recipient.name, 'ram:PostalTradeAddress': toAddress(recipient) },
+    'ram:ActualDeliverySupplyChainEvent': {
+      'ram:OccurrenceDateTime': toDate(source, findDeliveredAt(source)),
+    },
   }
 }
 
 /**
- * Returns the means of payment, with its code from UNTDID 4461: 30 (credit transfer) if the invoice names a
- * bank account, and otherwise 1 (not defined). A credit transfer requires an account (rule BR-61).
+ * Returns how the document is paid, its taxes and totals, and the invoice that it corrects or replaces.
+ * `billingMode` is that of a French document.
  */
-function toPaymentMeans({ payment, orderNumber }: Source) {
-  if (payment?.account === undefined) return { 'cbc:PaymentMeansCode': '1' }
-  const { iban, holder, bic } = payment.account
-  const account = { 'cbc:ID': iban, 'cbc:Name': holder, 'cac:FinancialInstitutionBranch': { 'cbc:ID': bic } }
-  return { 'cbc:PaymentMeansCode': '30', 'cbc:PaymentID': orderNumber, 'cac:PayeeFinancialAccount': account }
-}
-
-function toTotals(source: Source, taxes: readonly TaxLine[]) {
-  const { i18n, kind, total, amountDue } = source
-  const amount = (name: string, value: number): object => toAmount(source, name, value)
+function toSettlement(
+  source: Source,
+  sheet: Sheet,
+  taxes: readonly TaxLine[],
+  billingMode?: string,
+): XmlContent {
+  const { i18n, kind, currency, total, corrects } = source
+  const format = (amount: number): string => formatSignedPrice(amount, source.digits)
+  const account = source.payment?.account
+  const isInvoice = kind === 'invoice'
   const net = sumBy(taxes, (line) => line.net)
-  const due = kind === 'invoice' ? amountDue : total
-  const subtotals = taxes.map((line) => ({
-    ...amount('TaxableAmount', line.net),
-    ...amount('TaxAmount', line.tax),
-    'cac:TaxCategory': {
-      ...toCategory(source, line.rate),
-      'cbc:TaxExemptionReason': line.rate === '0' ? formatExemption(i18n, source) : '',
-    },
-  }))
+  const due = isInvoice ? source.amountDue : total
+  // In France, the due date of a paid invoice is the day of payment (rule BR-FR-CO-09).
+  const dueAt = billingMode?.endsWith('2') === true ? source.paidAt : findDueAt(source)
   return {
-    'cac:TaxTotal': [{ ...amount('TaxAmount', total - net), 'cac:TaxSubtotal': subtotals }],
-    'cac:LegalMonetaryTotal': {
-      ...amount('LineExtensionAmount', net),
-      ...amount('TaxExclusiveAmount', net),
-      ...amount('TaxInclusiveAmount', total),
-      ...amount('PrepaidAmount', total - due),
-      ...amount('PayableAmount', due),
+    'ram:PaymentReference': account && source.orderNumber,
+    'ram:InvoiceCurrencyCode': currency,
+    'ram:SpecifiedTradeSettlementPaymentMeans': {
+      // The codes of UNTDID 4461: 30 is a credit transfer, which requires an account (rule BR-61 of
+      // EN 16931), and 1 is "not defined".
+      'ram:TypeCode': account ? '30' : '1',
+      'ram:PayeePartyCreditorFinancialAccount': {
+        'ram:IBANID': account?.iban,
+        'ram:AccountName': account?.holder,
+      },
+      'ram:PayeeSpecifiedCreditorFinancialInstitution': { 'ram:BICID': account?.bic },
+    },
+    'ram:ApplicableTradeTax': taxes.map((line) => ({
+      'ram:CalculatedAmount': format(line.tax),
+      'ram:TypeCode': 'VAT',
+      'ram:ExemptionReason': line.rate === '0' && formatExemption(i18n, source),
+      'ram:BasisAmount': format(line.net),
+      ...toCategory(source, line.rate),
+    })),
+    'ram:BillingSpecifiedPeriod': !isInvoice &&
+      isUndated(source) && {
+        'ram:StartDateTime': toDate(source, source.orderedAt),
+        'ram:EndDateTime': toDate(source, source.issuedAt),
+      },
+    'ram:SpecifiedTradePaymentTerms': {
+      'ram:Description': isInvoice ? sheet.remarks.join('\n') : sheet.intro,
+      'ram:DueDateDateTime': toDate(source, dueAt),
+    },
+    'ram:SpecifiedTradeSettlementHeaderMonetarySummation': {
+      'ram:LineTotalAmount': format(net),
+      'ram:TaxBasisTotalAmount': format(net),
+      'ram:TaxTotalAmount': { '@_currencyID': currency, '#text': format(total - net) },
+      'ram:GrandTotalAmount': format(total),
+      'ram:TotalPrepaidAmount': format(total - due),
+      'ram:DuePayableAmount': format(due),
+    },
+    'ram:InvoiceReferencedDocument': {
+      'ram:IssuerAssignedID': corrects ?? source.replaces,
+      'ram:FormattedIssueDateTime': corrects && toDate(source, source.invoicedAt, 'qdt:DateTimeString'),
     },
   }
 }
 
 /**
- * Recursively removes empty strings, arrays and objects, for which the library would write empty XML
- * elements. Replaces control characters by spaces.
+ * The elements that CII's schema requires even if they are empty. A document without a `formatVersion` may
+ * say nothing about its delivery.
+ */
+const requiredElements: XmlContent = { 'ram:ApplicableHeaderTradeDelivery': {} }
+
+/**
+ * Recursively removes everything that has no text, such as `false`, `''` and `{}`, because Factur-X forbids
+ * empty elements. Replaces control characters, which XML can't contain, by spaces.
  */
 function prune(value: unknown): unknown {
   if (typeof value === 'string')
     return value.replaceAll(/(?![\t\n])[\p{Cc}\uFFFE\uFFFF]/gu, ' ').trim() || undefined
   if (typeof value !== 'object' || value === null) return undefined
   const entries = Object.entries(value)
-    .map(([name, part]) => [name, prune(part)] as const)
+    .map(([name, part]) => [name, prune(part) ?? requiredElements[name]] as const)
     .filter(([, part]) => part !== undefined)
   if (entries.length === 0) return undefined
   return Array.isArray(value) ? entries.map(([, part]) => part) : Object.fromEntries(entries)
 }
 
 /**
- * Returns the e-invoice data for an invoice or credit note. Returns null if the buyer has no VAT ID, or if
- * `findEInvoiceProblem` reports a problem.
+ * Returns the content of the root element of a document's e-invoice. Returns null if the buyer has no VAT ID,
+ * or if `findEInvoiceProblem` reports a problem.
  */
-export function toEInvoice(i18n: I18n, invoice: Invoice, sheet: Sheet, digits: number): Ubl | null {
-  const { buyer, kind, corrects, replaces, timeZone } = invoice
-  if (!buyer?.vatId || findEInvoiceProblem(invoice, digits) !== null) return null
+export function toEInvoice(i18n: I18n, invoice: Invoice, sheet: Sheet, digits: number): XmlContent | null {
+  if (!invoice.buyer?.vatId || findEInvoiceProblem(invoice, digits) !== null) return null
   const source = { ...invoice, i18n, digits }
   const found = invoice.taxes.flatMap((line) => listItems(source, line))
   // Every e-invoice needs at least one line (rule BR-16 of EN 16931), so a document with a total of zero and
@@ -325,26 +366,18 @@ export function toEInvoice(i18n: I18n, invoice: Invoice, sheet: Sheet, digits: n
   }
   const items = found.length > 0 ? found : [empty]
   const taxes = invoice.taxes.filter((line) => items.some(({ rate }) => rate === line.rate))
-  const preceding = {
-    'cbc:ID': corrects ?? replaces,
-    'cbc:IssueDate': corrects && toDay(invoice.invoicedAt, timeZone),
-  }
-  const content = {
-    'cbc:CustomizationID': 'urn:cen.eu:en16931:2017',
-    'cbc:ID': invoice.number,
-    'cbc:IssueDate': toDay(invoice.issuedAt, timeZone),
-    ...toType(source),
-    ...toTerms(source, sheet),
-    'cbc:DocumentCurrencyCode': invoice.currency,
-    'cbc:BuyerReference': invoice.orderNumber,
-    'cac:BillingReference': [{ 'cac:InvoiceDocumentReference': preceding }],
-    'cac:AccountingSupplierParty': { 'cac:Party': toSeller(source) },
-    'cac:AccountingCustomerParty': { 'cac:Party': toBuyer(source) },
-    'cac:Delivery': toDelivery(source),
-    'cac:PaymentMeans': [toPaymentMeans(source)],
-    'cac:PaymentTerms': { 'cbc:Note': kind === 'invoice' ? sheet.remarks.join('\n') : sheet.intro },
-    ...toTotals(source, taxes),
-    'cac:InvoiceLine': items.map((item, index) => toLine(source, item, index)),
-  }
-  return prune({ 'ubl:Invoice': content }) as Ubl
+  const billingMode = isFrench(source) ? toBillingMode(source) : undefined
+  return prune({
+    'rsm:ExchangedDocumentContext': {
+      'ram:BusinessProcessSpecifiedDocumentContextParameter': { 'ram:ID': billingMode },
+      'ram:GuidelineSpecifiedDocumentContextParameter': { 'ram:ID': 'urn:cen.eu:en16931:2017' },
+    },
+    'rsm:ExchangedDocument': toHeader(source, sheet),
+    'rsm:SupplyChainTradeTransaction': {
+      'ram:IncludedSupplyChainTradeLineItem': items.map((item, index) => toLine(source, item, index)),
+      'ram:ApplicableHeaderTradeAgreement': toAgreement(source),
+      'ram:ApplicableHeaderTradeDelivery': toDelivery(source),
+      'ram:ApplicableHeaderTradeSettlement': toSettlement(source, sheet, taxes, billingMode),
+    },
+  }) as XmlContent
 }

@@ -1,13 +1,9 @@
 /** Makes a PDF/A-3 an e-invoice. Source: Factur-X 1.07, chapter 6. */
 
-import type { Invoice as Ubl } from '@e-invoice-eu/core'
+import XmlBuilder from 'fast-xml-builder'
+import type { XmlContent } from '#http/shop/invoices/e-invoice.ts'
 
 const fileName = 'factur-x.xml'
-/**
- * A placeholder for `&` while the XML is generated, because the library does not always escape `&`
- * (findings/xmlbuilder2-entity-text.sh). It is a control character, which `prune` has removed from all texts.
- */
-const ampersand = '\u0080'
 const namespace = 'urn:factur-x:pdfa:CrossIndustryDocument:invoice:1p0#'
 const properties = Object.entries({
   DocumentType: 'INVOICE',
@@ -29,10 +25,7 @@ const declarations = properties.map(
   </rdf:li>`,
 )
 const propertyNamespace = 'xmlns:pdfaProperty="http://www.aiim.org/pdfa/ns/property#"'
-/**
- * The XMP metadata of an e-invoice. Don't change its whitespace: PDFs are rendered again on each download,
- * and an issued invoice must always have the same bytes.
- */
+/** The XMP metadata of an e-invoice. */
 const metadata = `<rdf:Description rdf:about="" xmlns:fx="${namespace}">
   ${properties.map(([name, value]) => `<fx:${name}>${value}</fx:${name}>`).join('')}
 </rdf:Description>
@@ -46,18 +39,36 @@ const metadata = `<rdf:Description rdf:about="" xmlns:fx="${namespace}">
   </rdf:li></rdf:Bag></pdfaExtension:schemas>
 </rdf:Description>`
 
-/** Attaches an invoice as CII XML, and declares it in the metadata. */
-export async function attachEInvoice(pdf: PDFKit.PDFDocument, invoice: Ubl, issuedAt: Date): Promise<void> {
-  // Import the library lazily, because most documents are not e-invoices.
-  const { FormatFactoryService } = await import('@e-invoice-eu/core')
-  // Use the library's format service directly. Its higher-level `InvoiceService` compiles a schema for every
-  // invoice, and refuses currencies that are newer than the library.
-  const format = new FormatFactoryService().createFormatService('CII', console)
-  const masked = JSON.parse(JSON.stringify(invoice).replaceAll('&', ampersand)) as Ubl
-  const xml = String(await format.generate(masked, { format: 'CII', lang: 'en' })).replaceAll(
-    ampersand,
-    '&amp;',
-  )
+const standard = 'urn:un:unece:uncefact:data:standard'
+const rootAttributes = {
+  '@_xmlns:xsi': 'http://www.w3.org/2001/XMLSchema-instance',
+  '@_xsi:schemaLocation': `${standard}:CrossIndustryInvoice:100 ../schema/D16B%20SCRDM%20(Subset)/uncoupled%20clm/CII/uncefact/data/standard/CrossIndustryInvoice_100pD16B.xsd`,
+  '@_xmlns:qdt': `${standard}:QualifiedDataType:100`,
+  '@_xmlns:udt': `${standard}:UnqualifiedDataType:100`,
+  '@_xmlns:rsm': `${standard}:CrossIndustryInvoice:100`,
+  '@_xmlns:ram': `${standard}:ReusableAggregateBusinessInformationEntity:100`,
+}
+const builder = new XmlBuilder({
+  ignoreAttributes: false,
+  suppressEmptyNode: true,
+  format: true,
+  indentBy: '\t',
+})
+
+/**
+ * Returns the XML file of an e-invoice. Don't change its format: the file is written again on each download,
+ * and must have the same bytes as the file that the buyer has received, which is the legal original.
+ */
+export function formatEInvoice(invoice: XmlContent): string {
+  const xml = builder.build({ 'rsm:CrossIndustryInvoice': { ...rootAttributes, ...invoice } })
+  // Undo the escaping of quotes, which issued files don't have. Only an attribute would need it, and the
+  // attributes contain nothing but codes.
+  const root = xml.trimEnd().replaceAll('&quot;', '"').replaceAll('&apos;', "'")
+  return `<?xml version="1.0" encoding="utf-8"?>\n${root}`
+}
+
+/** Attaches an e-invoice to a PDF, and declares it in the metadata. */
+export function attachEInvoice(pdf: PDFKit.PDFDocument, invoice: XmlContent, issuedAt: Date): void {
   const dates = { creationDate: issuedAt, modifiedDate: issuedAt }
   const options = {
     name: fileName,
@@ -66,6 +77,6 @@ export async function attachEInvoice(pdf: PDFKit.PDFDocument, invoice: Ubl, issu
     relationship: 'Alternative',
     ...dates,
   }
-  pdf.file(Buffer.from(xml), options)
+  pdf.file(Buffer.from(formatEInvoice(invoice)), options)
   pdf.appendXML(metadata)
 }

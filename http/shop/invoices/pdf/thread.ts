@@ -1,4 +1,4 @@
-import type { Invoice as Ubl } from '@e-invoice-eu/core'
+import type { XmlContent } from '#http/shop/invoices/e-invoice.ts'
 import type { Sheet } from '#http/shop/invoices/sheet.ts'
 import { Semaphore } from '#util/concurrency.ts'
 import { dayMs } from '#util/durations.ts'
@@ -10,7 +10,7 @@ export type PdfLogo = { width: number; height: number; bytes: Uint8Array }
 /** The texts of a PDF in one locale. */
 export type PdfTexts = {
   readonly sheet: Sheet
-  readonly eInvoice: Ubl | null
+  readonly eInvoice: XmlContent | null
   readonly locale: string
   /**
    * A note that is added at the end of the PDF if any character had to be replaced because the font lacks it.

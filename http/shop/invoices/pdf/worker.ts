@@ -31,7 +31,7 @@ async function render(request: PdfRequest): Promise<Uint8Array> {
     info: { Title: sheet.title, Author: sheet.seller.label, Creator: 'Souk', CreationDate: issuedAt },
   })
   drawSheet(pdf, request)
-  if (eInvoice !== null) await attachEInvoice(pdf, eInvoice, issuedAt)
+  if (eInvoice !== null) attachEInvoice(pdf, eInvoice, issuedAt)
   pdf.end()
   return await buffer(pdf)
 }

@@ -1,16 +1,17 @@
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { unzipSync } from 'fflate'
 import { describe, expect, test } from 'vitest'
 import { I18n } from '#http/core/ui/i18n/messages.ts'
 import { findEInvoiceProblem, toEInvoice } from '#http/shop/invoices/e-invoice.ts'
-import { attachEInvoice } from '#http/shop/invoices/pdf/factur-x.ts'
+import { formatEInvoice } from '#http/shop/invoices/pdf/factur-x.ts'
 import { toSheet } from '#http/shop/invoices/sheet.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { buyLamps, configure } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop } from '#test/fixtures/shop.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
-import { needs } from '#test/harness/requirements.ts'
+import { linux, needs, program } from '#test/harness/requirements.ts'
 import { sum } from '#util/lists.ts'
 import {
   company,
@@ -19,11 +20,16 @@ import {
   readAttachedXml,
   renderPdf,
   seller,
+  transfer,
 } from './documents.ts'
 
 const i18n = new I18n('en', () => 2)
 const base = issueInvoice()
 const toCents = (amount: string): number => Math.round(Number(amount) * 100)
+
+function formatXml(invoice: Invoice): string {
+  return formatEInvoice(toEInvoice(i18n, invoice, toSheet(i18n, invoice), 2)!)
+}
 
 /** Says afterward that a refund of 10.70, which was spread over both rates, was for a book. */
 const reassignment: Invoice = {
@@ -43,17 +49,17 @@ const reassignment: Invoice = {
 
 test('an e-invoice’s lines add up to each tax rate’s net amount, and each line’s amount is its quantity times its price', () => {
   for (const invoice of [reassignment, ...issueRandomDocuments(60, 1)]) {
-    const lines = toEInvoice(i18n, invoice, toSheet(i18n, invoice), 2)!['ubl:Invoice']['cac:InvoiceLine']
+    const lines = formatXml(invoice)
+      .split('<ram:IncludedSupplyChainTradeLineItem>')
+      .slice(1)
+      .map((xml) => (name: string) => new RegExp(`<ram:${name}[^>]*>([^<]*)`).exec(xml)?.[1])
     for (const { rate, net } of invoice.taxes) {
-      const own = lines.filter(
-        (line) => line['cac:Item']['cac:ClassifiedTaxCategory']['cbc:Percent'] === rate,
-      )
-      expect(sum(own.map((line) => toCents(line['cbc:LineExtensionAmount'])))).toBe(net)
+      const own = lines.filter((read) => read('RateApplicablePercent') === rate)
+      expect(sum(own.map((read) => toCents(read('LineTotalAmount')!)))).toBe(net)
     }
-    for (const line of lines) {
-      const price = Number(line['cac:Price']['cbc:PriceAmount']) * Number(line['cbc:InvoicedQuantity'])
-      const discount = Number(line['cac:AllowanceCharge']?.[0]?.['cbc:Amount'] ?? 0)
-      expect(price - discount).toBeCloseTo(Number(line['cbc:LineExtensionAmount']), 2)
+    for (const read of lines) {
+      const price = Number(read('ChargeAmount')) * Number(read('BilledQuantity'))
+      expect(price - Number(read('ActualAmount') ?? 0)).toBeCloseTo(Number(read('LineTotalAmount')), 2)
     }
   }
 })
@@ -76,6 +82,60 @@ test('the PDF for a buyer with a VAT ID embeds Factur-X XML, with special charac
   expect(readAttachedXml(await renderPdf(app, { ...base, buyer: { name: 'Erika' } }))).toBeUndefined()
 })
 
+/** An unpaid French invoice that uses most elements, and whose content does not depend on the order code. */
+const detailed: Invoice = {
+  number: 'INV-000002',
+  formatVersion: 2,
+  kind: 'invoice',
+  corrects: null,
+  replaces: 'INV-000001',
+  order: base.order,
+  orderNumber: '1001',
+  orderedAt: '2026-01-01T10:00:00.000Z',
+  shippedAt: '2026-01-02T10:00:00.000Z',
+  invoicedAt: '2026-01-03T10:00:00.000Z',
+  issuedAt: '2026-01-03T10:00:00.000Z',
+  paidAt: null,
+  amountDue: 2_760,
+  due: { from: '2026-01-03T10:00:00.000Z', days: 14 },
+  payment: transfer,
+  timeZone: 'Europe/Paris',
+  locale: 'en',
+  texts: {},
+  seller: { ...seller, vatId: 'FR40303265045' },
+  sellerCountry: 'FR',
+  destinationCountry: 'FR',
+  taxCountry: 'FR',
+  buyer: {
+    ...company,
+    address: "1 rue de l'Église\nBâtiment B\nÉtage 2\nPorte 3",
+    region: 'Bretagne',
+    country: 'FR',
+    vatId: 'FR83404833048',
+    recipient: { name: 'Max', address: '2 quai Est', postalCode: '29200', city: 'Brest', country: 'FR' },
+  },
+  currency: 'EUR',
+  pricesIncludeTax: false,
+  lines: [{ title: 'Lamp', sku: 'LAMP', quantity: 2, unitPrice: 1_000, amount: 1_800, rate: '20' }],
+  discountCode: 'SALE',
+  shipping: { name: 'Parcel', amount: 500, shares: [{ rate: '20', amount: 500 }] },
+  adjustment: 0,
+  taxes: [{ rate: '20', net: 2_300, tax: 460 }],
+  total: 2_760,
+}
+const { formatVersion: _version, ...unversioned } = detailed
+/** A document of release 1.0.0-rc.1 that says nothing about its delivery. */
+const undelivered: Invoice = { ...unversioned, sellerCountry: 'AT', shippedAt: null, buyer: company }
+
+test('the XML of an issued invoice has the same bytes as in release 1.0.0-rc.3', () => {
+  // That release has written the file. Don't update it: buyers keep the XML as the legal original.
+  expect(formatXml(detailed)).toBe(readFileSync(new URL('./issued-e-invoice.xml', import.meta.url), 'utf8'))
+})
+
+test('the XML has the element for the delivery, which the schema requires, even if it is empty', () => {
+  expect(formatXml(undelivered)).toContain('<ram:ApplicableHeaderTradeDelivery/>')
+})
+
 describe('the XML', () => {
   const unshipped: Invoice = {
     ...base,
@@ -85,32 +145,27 @@ describe('the XML', () => {
     shippedAt: null,
     amountDue: 0,
   }
-  async function toXml(changes: Partial<Invoice>): Promise<string> {
-    const invoice = { ...unshipped, ...changes }
-    let xml = ''
-    const pdf = { file: (bytes: Buffer) => (xml = String(bytes)), appendXML: () => undefined }
-    await attachEInvoice(pdf as never, toEInvoice(i18n, invoice, toSheet(i18n, invoice), 2)!, new Date(0))
+  function toXml(changes: Partial<Invoice>): string {
+    const xml = formatXml({ ...unshipped, ...changes })
     expect(xml).not.toContain('/>')
     return xml.replaceAll(/>\s+</g, '><').replaceAll(/\b(?:ram|udt):/g, '')
   }
 
-  test('names the country of delivery, and has a delivery date only if the order was delivered', async () => {
-    const invoice = await toXml({})
+  test('names the country of delivery, and has a delivery date only if the order was delivered', () => {
+    const invoice = toXml({})
     expect(invoice).toContain('<ShipToTradeParty><PostalTradeAddress><CountryID>DE<')
     expect(invoice).toContain('<TypeCode>386<')
     expect(invoice).not.toMatch(/ActualDelivery|BillingSpecifiedPeriod/)
-    expect(await toXml({ kind: 'credit-note' })).toMatch(
-      />381<.*<BillingSpecifiedPeriod>.*20260101.*20260102/s,
-    )
-    expect(await toXml({ requiresShipping: false })).toMatch(/>380<.*<OccurrenceDateTime><[^>]*>20260102/s)
-    expect(await toXml({ shippedAt: '2026-01-01T23:30:00.000Z' })).toMatch(
+    expect(toXml({ kind: 'credit-note' })).toMatch(/>381<.*<BillingSpecifiedPeriod>.*20260101.*20260102/s)
+    expect(toXml({ requiresShipping: false })).toMatch(/>380<.*<OccurrenceDateTime><[^>]*>20260102/s)
+    expect(toXml({ shippedAt: '2026-01-01T23:30:00.000Z' })).toMatch(
       />380<.*<OccurrenceDateTime><[^>]*>20260102/s,
     )
   })
 
-  test('has the due date, and writes Kosovo as 1A', async () => {
+  test('has the due date, and writes Kosovo as 1A', () => {
     const buyer = { ...company, country: 'XK', vatId: 'XK330012345' }
-    const xml = await toXml({
+    const xml = toXml({
       buyer,
       destinationCountry: 'XK',
       amountDue: 1,
@@ -120,9 +175,9 @@ describe('the XML', () => {
     expect(xml.match(/>(?:1A|XK)\d*</g)).toEqual(['>1A<', '>1A330012345<', '>1A<'])
   })
 
-  test('of a French seller has the terms, the billing mode, and each SIREN', async () => {
+  test('of a French seller has the terms, the billing mode, and each SIREN', () => {
     const buyer = { ...company, country: 'FR', vatId: 'FR83404833048' }
-    const xml = await toXml({ sellerCountry: 'FR', seller: { ...seller, vatId: 'FR40303265045' }, buyer })
+    const xml = toXml({ sellerCountry: 'FR', seller: { ...seller, vatId: 'FR40303265045' }, buyer })
     expect(xml).toMatch(
       /<ID>B2<.*>380<.*points\.<\/Content><SubjectCode>PMD<.*>PMT<.*>AAB<.*<DueDateDateTime>/s,
     )
@@ -148,20 +203,29 @@ test('an unpaid invoice is due at its order’s deadline, or else after the sell
   expect(toSheet(i18n, items[0]!).facts.map(({ label }) => label)).toContain('Due date')
 })
 
-/** A checkout of github.com/fnfempe/France_RFE. See `node/shop/invoices/README.md`. */
-const rules = process.env['SOUK_E_INVOICE_RULES']
-/** The requirement has no remedy, so that CI skips the test too: no script installs the rules. */
-const rulesRequirement = {
-  name: 'SOUK_E_INVOICE_RULES (see node/shop/invoices/README.md)',
-  isMet: Boolean(rules),
-  remedy: null,
+const saxonPath = '/usr/share/java/Saxon-HE.jar'
+const saxon = { name: 'Saxon', isMet: existsSync(saxonPath), remedy: 'apt-get install libsaxonhe-java' }
+const validators = needs(
+  linux,
+  program('java', 'default-jre-headless'),
+  program('xmllint', 'libxml2-utils'),
+  saxon,
+)
+
+/** Unpacks the official rules, and returns their directory. See test/fixtures/e-invoice-rules/README.md. */
+function unpackRules(): string {
+  const directory = temporaryDirectory()
+  const archive = readFileSync(new URL(import.meta.resolve('#test/fixtures/e-invoice-rules/rules.zip')))
+  for (const [name, bytes] of Object.entries(unzipSync(archive))) writeFileSync(join(directory, name), bytes)
+  return directory
 }
 
 /** Applies a Schematron stylesheet to each file of a directory, and returns all errors and warnings. */
 function validate(directory: string, stylesheet: string): string[] {
   const reports = temporaryDirectory()
-  const paths = [`-s:${directory}`, `-xsl:${join(rules!, 'FNFE_RFE_INVOICE', stylesheet)}`, `-o:${reports}`]
-  execFileSync('java', ['-jar', '/usr/share/java/Saxon-HE.jar', ...paths], { stdio: 'pipe' })
+  const paths = [`-s:${directory}`, `-xsl:${stylesheet}`, `-o:${reports}`]
+  // Without the optimizing compiler, this short run of Java takes less processor time.
+  execFileSync('java', ['-XX:TieredStopAtLevel=1', '-jar', saxonPath, ...paths], { stdio: 'pipe' })
   const names = readdirSync(directory)
   expect(names.length).toBeGreaterThan(0)
   return names.flatMap((name) => {
@@ -173,8 +237,8 @@ function validate(directory: string, stylesheet: string): string[] {
 }
 
 test(
-  '100 random invoices and credit notes pass the validation rules of EN 16931, Factur-X and France',
-  { timeout: 600_000, ...needs(rulesRequirement) },
+  '100 random invoices and credit notes pass the schema, and the rules of EN 16931, Factur-X and France',
+  validators,
   async () => {
     const { app } = await startShop()
     const directory = process.env['SOUK_E_INVOICE_OUT'] ?? temporaryDirectory()
@@ -182,16 +246,21 @@ test(
     const french = join(directory, 'french')
     for (const folder of [all, french]) mkdirSync(folder, { recursive: true })
     const seed = Number(process.env['SOUK_E_INVOICE_SEED'] ?? 1)
-    for (const [index, invoice] of [reassignment, ...issueRandomDocuments(100, seed)].entries()) {
+    for (const [index, invoice] of [reassignment, detailed, ...issueRandomDocuments(100, seed)].entries()) {
       const pdf = await renderPdf(app, { ...invoice, locale: ['de-DE', 'en', 'fr'][index % 3]! })
       writeFileSync(join(directory, `${index}.pdf`), pdf)
       for (const folder of invoice.sellerCountry === 'FR' ? [all, french] : [all])
         writeFileSync(join(folder, `${index}.xml`), readAttachedXml(pdf)!)
     }
+    const rules = unpackRules()
+    const files = readdirSync(all).map((name) => join(all, name))
+    execFileSync('xmllint', ['--noout', '--schema', join(rules, 'Factur-X_EN16931.xsd'), ...files], {
+      stdio: 'pipe',
+    })
     expect([
-      ...validate(all, 'CII/EN16931/2xslt/EN16931-CII-validation.xslt'),
-      ...validate(all, 'Factur-X/EN16931/2xslt/FACTUR-X_EN16931.xslt'),
-      ...validate(french, 'Factur-X/EN16931/2xslt/BR-FR-Flux2-Schematron-CII.xslt'),
+      ...validate(all, join(rules, 'EN16931-CII-validation.xslt')),
+      ...validate(all, join(rules, 'FACTUR-X_EN16931.xslt')),
+      ...validate(french, join(rules, 'BR-FR-Flux2-Schematron-CII.xslt')),
     ]).toEqual([])
   },
 )

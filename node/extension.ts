@@ -563,8 +563,21 @@ export type QuoteResult = {
    * Requires `shipping`.
    */
   readonly replacesRates?: boolean
-  /** Charges no tax, except for a pickup at the shop. Invoices print the `note`, of up to 300 characters. */
-  readonly taxExemption?: { readonly note: string }
+  /** Charges no tax, except for a pickup at the shop. It needs a `reason`, a `note`, or both. */
+  readonly taxExemption?: {
+    /**
+     * For a sale to a company in another member state of the EU, whose VAT ID you have checked:
+     * `intra-community` if the order ships goods, and `reverse-charge` if it has only services. Souk still
+     * charges tax unless both the address and the VAT ID are of another member state than the shop's.
+     */
+    readonly reason?: 'intra-community' | 'reverse-charge'
+    /** Up to 300 characters, which invoices print after the standard sentence of the `reason`. */
+    readonly note?: string
+    /** Up to 500 characters about your check, such as the answer of VIES. Staff see them with the order. */
+    readonly proof?: string
+  }
+  /** Shown below the checkout's VAT ID field, such as why the VAT ID gives no exemption. */
+  readonly vatIdNotice?: Text
   /** Refuses the order, and tells the shopper why. */
   readonly refusal?: Text
 }

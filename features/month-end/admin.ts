@@ -21,7 +21,7 @@ import { archivedDocumentsMax, downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
 import { archiveQuery, monthEndQuery, sumsExportQuery } from './schemas.ts'
 import { countDocuments, getToday, loadMonthEnd, type MonthEnd } from './summary.ts'
-import { formatMonth, monthsTable, salesTable, taxesTable } from './tables.ts'
+import { euSalesTable, formatMonth, monthsTable, salesTable, taxesTable } from './tables.ts'
 
 const path = '/admin/month-end'
 /**
@@ -148,6 +148,9 @@ function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
   const explanation = t(
     'Sales and refunds are without tax, and with shipping. Refunds are all credit notes, also those of canceled orders.',
   )
+  const euSales = html`<section class="box month-card">
+    ${head(t('Sales to companies in the EU'), 'eu-sales')} ${euSalesTable(shop, summary)}
+  </section>`
   return html`<section class="box month-card">
       ${head(t('Sales by destination'), 'sales')} ${salesTable(shop, summary)}
       <p class="muted">
@@ -156,7 +159,8 @@ function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
     </section>
     <section class="box month-card">
       ${head(t('Tax by country'), 'taxes')} ${taxesTable(shop, summary)}
-    </section>`
+    </section>
+    ${summary.euSales?.length ? euSales : ''}`
 }
 
 function downloadHtml(summary: MonthEnd): Html | '' {

@@ -12,7 +12,11 @@ import { loadMonthEnd, type MonthEnd } from './summary.ts'
  */
 function toResponse(monthEnd: MonthEnd) {
   const { awaitingTrustedDate, withheldAfterRestore, ...balances } = monthEnd.balances
-  return { ...monthEnd, balances: { ...balances, held: awaitingTrustedDate, withheld: withheldAfterRestore } }
+  return {
+    ...monthEnd,
+    euSales: monthEnd.euSales ?? [],
+    balances: { ...balances, held: awaitingTrustedDate, withheld: withheldAfterRestore },
+  }
 }
 
 /** The endpoints of a month's sums, their export, and the archive of its documents. */

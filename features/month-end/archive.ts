@@ -116,7 +116,7 @@ async function* listEntries(
   }
   if (isMonth)
     for (const [table, input] of Object.entries(formatSums(shop, summary, decimalMark)))
-      yield { name: `${table}-${date}.csv`, input }
+      if (table !== 'eu-sales' || summary.euSales?.length) yield { name: `${table}-${date}.csv`, input }
   yield { name: `documents-${date}.csv`, input: formatInvoicesCsv(shop, listChecked(), decimalMark) }
   for await (const invoice of listChecked()) {
     const { name, bytes } = await retry(() => renderInvoicePdf(shop, invoice, 'staff')).catch(

@@ -4,7 +4,7 @@ import { formatHeader, formatRows, type Columns, type DecimalMark } from '#http/
 import { formatPages } from '#http/core/routes/responses.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
 import { toMoneyCell } from '#http/shop/invoices/export.ts'
-import type { MonthSummary } from '#node/shop/invoices/month.ts'
+import type { EuSalesRow, MonthSummary } from '#node/shop/invoices/month.ts'
 import type { BalancePage } from '#node/shop/orders/balances/balances.ts'
 import type { sumsExportQuery } from './schemas.ts'
 import { resolveQuery } from './summary.ts'
@@ -13,7 +13,7 @@ type Rate = Omit<MonthSummary['taxes'][number], 'name'>
 type Open = BalancePage['items'][number]
 
 /**
- * Returns the two tables of a month or a year as CSV. They have no row of totals, so that each column of
+ * Returns the tables of a month or a year as CSV. They have no row of totals, so that each column of
  * amounts can be summed.
  */
 export function formatSums({ node }: AppContext, summary: MonthSummary, decimalMark: DecimalMark) {
@@ -47,7 +47,17 @@ export function formatSums({ node }: AppContext, summary: MonthSummary, decimalM
     ...rate,
     ...amounts,
   }
-  return { sales: format(sales, summary.rows), taxes: format(taxes, summary.taxes) }
+  const euSales: Columns<EuSalesRow> = {
+    'VAT ID': ({ vatId }) => vatId,
+    Exemption: ({ reason }) => reason,
+    Currency: () => code,
+    Net: ({ net }) => money(net),
+  }
+  return {
+    sales: format(sales, summary.rows),
+    taxes: format(taxes, summary.taxes),
+    'eu-sales': format(euSales, summary.euSales ?? []),
+  }
 }
 
 /**

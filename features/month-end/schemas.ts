@@ -3,7 +3,7 @@ import { moneyResponse } from '#http/core/routes/money.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { reportQuery } from '#http/shop/orders/schemas.ts'
 import { monthPattern, yearPattern } from '#node/shop/invoices/month.ts'
-import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
+import { euSaleSchema, reasonSchema } from '#node/shop/quotes/exemption.ts'
 
 const monthQuery = z.object({
   month: z
@@ -35,7 +35,7 @@ const { decimalMark } = reportQuery.shape
 export const sumsExportQuery = monthEndQuery.extend({
   decimalMark,
   table: z
-    .enum(['sales', 'taxes', 'balances'])
+    .enum(['sales', 'taxes', 'eu-sales', 'balances'])
     .default('sales')
     .describe('`sales` has the `rows` of the month-end, and `balances` each order with an open balance'),
 })
@@ -66,7 +66,7 @@ const amountFields = {
 const rateFields = {
   taxCountry: z.string().nullable().describe('The country whose tax was charged'),
   rate: z.string().describe('A percentage'),
-  exemption: z.enum(exemptionSchema.shape.reason.options).nullable().describe('Why the rate is 0'),
+  exemption: z.enum(reasonSchema.options).nullable().describe('Why the rate is 0'),
 }
 const balance = z.object({ orders: z.int(), amount: moneyResponse })
 
@@ -86,6 +86,15 @@ export const monthEndResponse = responseObject('MonthEnd', {
   taxes: z
     .array(z.object({ ...rateFields, name: z.string().nullable(), net: moneyResponse, tax: moneyResponse }))
     .describe('By tax country and tax. Named taxes that are charged together each have the whole `net`'),
+  euSales: z
+    .array(
+      z.object({
+        vatId: z.string().nullable().describe('Null if the buyer was erased, and is not retained'),
+        reason: z.enum(euSaleSchema.options),
+        net: moneyResponse.describe('Invoices minus credit notes'),
+      }),
+    )
+    .describe('Tax-free sales to companies in other EU countries, for the recapitulative statement'),
   months: z
     .array(z.object({ month: z.string(), ...amountFields }))
     .describe('The twelve months through this one, oldest first'),

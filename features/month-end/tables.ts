@@ -7,7 +7,7 @@ import { formatDecimal, formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { countryName } from '#http/shop/addresses/countries.ts'
-import { exemptionLabels } from '#http/shop/quotes/admin/tax-form.ts'
+import { formatReason } from '#http/shop/quotes/admin/tax-form.ts'
 import type { MonthAmounts, MonthSummary } from '#node/shop/invoices/month.ts'
 
 type Rate = Pick<MonthSummary['rows'][number], 'rate' | 'exemption'>
@@ -38,7 +38,7 @@ function sortByCountry<Row>(
 function formatRate({ rate, exemption }: Rate): string {
   const percent = t('{rate}%', { rate: formatDecimal(rate, getAdminLanguage()) })
   return rate === '0'
-    ? `${percent} · ${exemption === null ? t('Untaxed') : t(exemptionLabels[exemption])}`
+    ? `${percent} · ${exemption === null ? t('Untaxed') : formatReason(exemption)}`
     : percent
 }
 
@@ -121,6 +121,15 @@ export function taxesTable(shop: AppContext, { taxes, total }: MonthSummary): Ht
   ])
   const foot = [t('Total'), '', formatMoney(shop, total.tax)]
   return sumsTable(t('Tax by country'), [t('Tax country'), t('Net'), t('Tax')], body, foot)
+}
+
+/** Renders a month's tax-free sales to companies in other EU countries, by VAT ID. */
+export function euSalesTable(shop: AppContext, { euSales = [] }: MonthSummary): Html {
+  const body = euSales.map(({ vatId, reason, net }) => [
+    html`${vatId ?? t('Erased customer')} <small>${formatReason(reason)}</small>`,
+    formatMoney(shop, net),
+  ])
+  return sumsTable(t('Sales to companies in the EU'), [t('VAT ID'), t('Net')], body)
 }
 
 /** Renders the sums of twelve months, newest first, with links to their pages. */

@@ -36,6 +36,7 @@ import {
   serializeOrder,
   withHowToPay,
 } from '#http/shop/orders/serializers.ts'
+import { buyerExemptionSchema, toOrderExemption } from '#http/shop/quotes/buyer-exemption.ts'
 import { choiceFields, shippingOptionResponse, totalsFields } from '#http/shop/quotes/schemas.ts'
 import { serializeShippingOption, serializeTotals } from '#http/shop/quotes/serializers.ts'
 import { findBySku } from '#http/shop/stock/api.ts'
@@ -89,6 +90,7 @@ const createBody = requestObject('NewStaffOrder', {
   ...draftFields,
   ...orderBody.pick({ contact: true, note: true, paymentMethod: true }).shape,
   metadata: newMetadataField.describe('Only staff see it'),
+  taxExemption: buyerExemptionSchema.optional().describe('Charges no tax. Check the buyer’s VAT ID yourself'),
 })
 const editBody = requestObject('OrderEdit', {
   ...draftFields,
@@ -206,12 +208,14 @@ export const staffOrderRoutes = [
     body: createBody,
     responses: createResponses,
     handler: (request) => {
-      const { shop, body, query } = request
+      const { shop, query } = request
+      const { taxExemption, ...body } = request.body
+      const exemption = taxExemption && toOrderExemption(shop, taxExemption)
       const read = body.contact && readContact(shop, body.contact)
       if (read !== undefined && read.errors.length > 0) throw invalidAddress(read.errors)
       return create(
         request,
-        { ...body, lines: toLines(shop, body.lines), contact: read?.address },
+        { ...body, lines: toLines(shop, body.lines), contact: read?.address, exemption },
         query.dryRun,
       )
     },

@@ -12,11 +12,14 @@ import { addressToFormValues, validateAddress } from '#http/shop/addresses/addre
 import { billingToFormValues, validateBilling } from '#http/shop/addresses/billing.ts'
 import { readRevision } from '#http/shop/orders/admin/components.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
+import { formatReason } from '#http/shop/quotes/admin/tax-form.ts'
+import { toOrderExemption } from '#http/shop/quotes/buyer-exemption.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { discountCodeLengthMax, normalizeCode } from '#node/shop/discounts/discount.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { euSaleSchema, exemptionProofLengthMax } from '#node/shop/quotes/exemption.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseVariantId, type VariantId } from '#util/ids.ts'
@@ -50,6 +53,7 @@ export type ReadForm = {
 export function createDraftInputs(shop: AppContext) {
   const input = createInputs(shop)
   const optional = <Value>(required: Input<Value>) => required.default(undefined)
+  const euSales = euSaleSchema.options.map((sale) => [sale, formatReason(sale)] as const)
   return {
     quantity: input.integer(t('Quantity'), 1, lineQuantityMax),
     price: (placeholder = '') => optional(input.money(t('Price'), { marker: '', placeholder })),
@@ -61,6 +65,13 @@ export function createDraftInputs(shop: AppContext) {
       input.email(t('Email'), { hint: t('The confirmation goes there, and says how to pay.') }),
     ),
     note: optional(input.text(t('Note from the customer'), { lengthMax: noteLengthMax, rows: 2 })),
+    euSale: optional(input.select(t('Tax-free sale to a company in the EU'), [['', ''], ...euSales])),
+    proof: optional(
+      input.text(t('Proof of the VAT ID'), {
+        lengthMax: exemptionProofLengthMax,
+        hint: t('Check the VAT ID in VIES, and enter the date and the consultation number.'),
+      }),
+    ),
   }
 }
 
@@ -215,7 +226,14 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
   }
   if (order === null) {
     const { contact, ...others } = readCustomer(shop, typed, read(inputs.email, 'email'))
-    return { draft: { ...draft, contact, note: read(inputs.note, 'note') }, rows, errors, ...others }
+    const reason = read(inputs.euSale, 'euSale') || undefined
+    const exemption = reason && toOrderExemption(shop, { reason, proof: read(inputs.proof, 'proof') })
+    return {
+      draft: { ...draft, contact, exemption, note: read(inputs.note, 'note') },
+      rows,
+      errors,
+      ...others,
+    }
   }
   const base = { order: order.id, revision: readRevision(shop, typed) }
   const returned = order.lines

@@ -204,15 +204,17 @@ function customerSearchHtml({ form, customers }: DraftPage): Html {
 function customerHtml(page: DraftPage): Html {
   const { shop, form } = page
   const { admin } = shop.branding
-  const { email, note } = createDraftInputs(shop)
-  const hasBilling = ['company', 'vatId', 'hasBilling'].some((name) => form.typed[name])
+  const { email, note, euSale, proof } = createDraftInputs(shop)
+  const hasBilling = ['company', 'vatId', 'hasBilling', 'euSale'].some((name) => form.typed[name])
+  const billing = html`${billingInput(admin).definition.render(form, '')}
+  ${euSale.definition.render(form, 'euSale')} ${proof.definition.render(form, 'proof')}`
   return section(t('Customer'), [
     customerSearchHtml(page),
     email.definition.render(form, 'email'),
     html`<div id="customer" ${refreshes('customer', 'change from:#country')}>
       ${addressFields(admin, form)}
     </div>`,
-    disclosure(t('Company and billing address'), billingInput(admin).definition.render(form, ''), hasBilling),
+    disclosure(t('Company and billing address'), billing, hasBilling),
     note.definition.render(form, 'note'),
   ])
 }

@@ -81,7 +81,7 @@ test('with the example extensions loaded, an e-mail that an extension queued is 
   const own = write('files.js', files)
   const book = Buffer.alloc(30_000_000, 'ff00c3', 'hex')
   writeFileSync(join(own, '../book.bin'), book)
-  const examples = ['gift', 'live-rates', 'reviews', 'back-in-stock'].map((name) =>
+  const examples = ['gift', 'live-rates', 'reviews', 'back-in-stock', 'vies'].map((name) =>
     join(root, `examples/extensions/${name}.ts`),
   )
   await cluster.command(

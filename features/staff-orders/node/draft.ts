@@ -11,6 +11,7 @@ import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { personalKeysSchema } from '#node/shop/orders/metadata.ts'
 import { itemsSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { orderExemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shippingMethodLengthMax, shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
 import { messageSchema, orderIdSchema, text, variantIdSchema } from '#util/id-schemas.ts'
@@ -61,6 +62,8 @@ export const draftSchema = z.object({
   /** If omitted, an edit keeps the order's discount code. Null removes the code. */
   discountCode: discountCodeSchema.nullable().optional(),
   paymentMethod: paymentMethodSchema.optional(),
+  /** Exempts the buyer of a new order from tax. An edit or an exchange keeps the order's exemption. */
+  exemption: orderExemptionSchema.optional(),
   ...orderDetailsSchema.shape,
   /** Set for an edit: the order whose items the draft's `lines` replace. */
   edit: baseSchema.optional(),

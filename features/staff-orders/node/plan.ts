@@ -55,6 +55,12 @@ const tooLarge = {
   path: 'lines',
 }
 
+const notExempt = {
+  problem:
+    'the tax exemption does not cover this order; a pickup is taxed, and a sale in the EU needs a VAT ID and an address in another EU country, and the right reason for goods or services',
+  path: 'taxExemption',
+}
+
 function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
   const { base } = subject
   if (base === null) return null
@@ -316,6 +322,7 @@ export function planDraft(tables: OrderRows, subject: Subject, at: string): Draf
     checkLines(tables, subject, priced, units) ??
     (refusal && { problem: refusalMessages[refusal], path: 'discountCode' }) ??
     (priced.shippingProblem && { problem: noRate, path: 'shippingMethod' }) ??
+    (priced.lacksExemption ? notExempt : null) ??
     (Math.max(subtotal, total) > orderTotalMax ? tooLarge : settled.rejection)
   return { ...settled, rejection, units }
 }

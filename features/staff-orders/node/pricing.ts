@@ -44,6 +44,8 @@ export type PricedDraft = Pick<QuoteResult, 'shippingOptions' | 'shippingProblem
   readonly credit: Credit | undefined
   /** The lines outside the draft that share its discount code, with their new shares of the discount. */
   readonly beside: readonly HeldLine[]
+  /** True if the draft does not meet the conditions of a tax exemption that it must have. */
+  readonly lacksExemption: boolean
 }
 
 /** Returns the order that a draft edits, or null. */
@@ -89,7 +91,7 @@ function quoteDraft(
   })
   const placed = base?.quote?.shippingMethod ?? undefined
   const { shippingMethod = placed?.name } = draft
-  const exemption = getBuyerExemption(base?.quote)
+  const exemption = base === null ? draft.exemption : getBuyerExemption(base.quote)
   // If an extension supplied the order's shipping method (it has a `code`), offer that stored method again.
   // Extensions' checkout hooks don't run for staff, so the method would otherwise disappear.
   const shipping = placed?.code === undefined ? undefined : [placed]
@@ -202,6 +204,18 @@ function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount
 }
 
 /**
+ * Returns whether a draft must be refused unless its buyer is exempt from tax. An order that is exempt can
+ * lose the exemption only if all of its lines are taxed anew, as in an exchange, or in a switch to a pickup
+ * before anything has shipped. Even then the order can't if the shop's tax was deducted from its prices: a
+ * price of 119.00 that became 100.00 would stay 100.00, and the shop would pay the tax out of it.
+ */
+function needsExemption({ draft, base }: Subject, parts: readonly Part[], isMoved: boolean): boolean {
+  if (!base?.quote?.isBuyerExempt) return draft.exemption !== undefined
+  const isTaxedAnew = draft.edit === undefined || (isMoved && parts.every(({ staying }) => staying === 0))
+  return !isTaxedAnew || base.quote.isHomeTaxDeducted === true
+}
+
+/**
  * Prices a draft's parts. In the result, `wanted` has the amounts that the order should end up with, and its
  * `shipping` is null if the shipping is unchanged. `start` has the order's amounts before the draft, with the
  * new discount code and shipping method.
@@ -258,6 +272,7 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
   return {
     parts,
     beside,
+    lacksExemption: needsExemption(subject, parts, isMoved) && !rated.isBuyerExempt,
     shippingOptions: offered.shippingOptions,
     shippingProblem: isShippingKept ? null : offered.shippingProblem,
     lines: describeLines(tables, subject, parts, prices),

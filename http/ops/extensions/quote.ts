@@ -5,10 +5,10 @@ import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import type { Fill } from '#http/core/slots.ts'
 import { readFields } from '#http/shop/carts/fields.ts'
+import { buyerExemptionSchema, toOrderExemption } from '#http/shop/quotes/buyer-exemption.ts'
 import { quoteHooks, type HookAnswer, type HookInput } from '#http/shop/quotes/hooks.ts'
 import type { QuoteHook, QuoteRequest } from '#node/extension.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
-import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { offeredOptionsMax } from '#node/shop/quotes/offer.ts'
 import { shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
 import type { UserId } from '#util/ids.ts'
@@ -39,7 +39,8 @@ const resultSchema = z
       .refine((all) => new Set(all.map(({ name }) => name)).size === all.length, 'two options have one name')
       .optional(),
     replacesRates: z.boolean().optional(),
-    taxExemption: z.strictObject({ note: exemptionSchema.shape.note.min(1) }).optional(),
+    taxExemption: buyerExemptionSchema.optional(),
+    vatIdNotice: textSchema.optional(),
     refusal: textSchema.optional(),
   })
   .refine(
@@ -75,11 +76,12 @@ export function toQuoteFill(scope: Scope, hook: QuoteHook, options: unknown): Fi
       const result = await withDeadline(scope, hookTimeoutMs, (signal) =>
         hook(createShop(shop, scope.name), { ...question, shopper: () => findShopper(shop, user), signal }),
       )
-      const { shipping, replacesRates, taxExemption, refusal } =
+      const { shipping, replacesRates, taxExemption, vatIdNotice, refusal } =
         parse('its result', resultSchema, result) ?? {}
-      const exemption = taxExemption && ({ reason: 'other', ...taxExemption } as const)
+      const exemption = taxExemption && toOrderExemption(shop, taxExemption)
       return {
         offer: (shipping ?? exemption) && { shipping, replacesRates, exemption },
+        vatIdNotice: vatIdNotice && translate(vatIdNotice, locale),
         refusal: refusal && translate(refusal, locale),
       }
     } catch (error) {

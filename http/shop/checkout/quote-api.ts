@@ -43,6 +43,7 @@ const quoteResponse = responseObject('Quote', {
   isVatIdSuspect: z
     .boolean()
     .describe('Whether `contact.vatId` fails its check digit. Warn the shopper; the order is accepted'),
+  vatIdNotice: z.string().optional().describe('What an extension tells the shopper about `contact.vatId`'),
 })
 
 const countriesResponse = responseObject('ShippingCountries', {
@@ -78,6 +79,7 @@ export const quoteRoutes = [
           .map((id) => describeMethod(shop, id, purchase.total)),
         isPayable: shop.node.payments.isPayable(purchase),
         isVatIdSuspect: await isVatIdSuspect(contact.vatId),
+        vatIdNotice: quoted.vatIdNotice,
       } satisfies z.input<typeof quoteResponse>
     },
   }),

@@ -5,7 +5,7 @@ import { sumByVariant } from '#crdt/lines.ts'
 import { noteLengthMax } from '#crdt/order-details.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
-import { alert, buttonLink, hidden, textLink } from '#http/core/ui/components.ts'
+import { alert, buttonLink, hidden, textLink, warningNotice } from '#http/core/ui/components.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { checkbox, field, type Errors, type FormState } from '#http/core/ui/forms/fields.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -80,7 +80,7 @@ function updateButton(text: string, anchor: string): Html {
  * collapsed, and the billing address is rendered only once its checkbox is checked.
  */
 function billingFields(
-  { shop, typed, destination }: PricedCheckout,
+  { shop, typed, destination, quoted }: PricedCheckout,
   filled: FormState,
   isShipped: boolean,
 ): Html {
@@ -90,10 +90,13 @@ function billingFields(
   const form = { ...filled, typed: { 'billing.country': destination.country ?? '', ...typed } }
   const choice = html`${checkbox(form, 'hasBilling', i18n.t('billing.other'))}
   ${updateButton(i18n.t('billing.showFields'), 'billing')}`
+  const warning = quoted.vatIdNotice
+    ? warningNotice(quoted.vatIdNotice)
+    : vatIdWarning(i18n, destination.vatId)
   return html`<details id="billing" ${isOpen ? 'open' : ''}>
     <summary>${i18n.t(isShipped ? 'billing.add' : 'billing.addCompany')}</summary>
     ${companyFields(i18n, form)}
-    <div id="vat-id-warning" role="status">${vatIdWarning(i18n, destination.vatId)}</div>
+    <div id="vat-id-warning" role="status">${warning}</div>
     ${isShipped || hasBilling ? choice : ''}
     <div id="other-address">${hasBilling ? addressFields(i18n, form, { isBilling: true }) : ''}</div>
   </details>`

@@ -103,16 +103,24 @@ function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
 
 /**
  * Returns a tax rate's category from the code list UNTDID 5305: `S` (standard), `Z` (zero-rated), `G`
- * (export) or `E` (exempt). `O` (outside the scope of VAT) is never used, because it forbids stating VAT IDs
- * (rule BR-O-02).
+ * (export), `K` (intra-community supply), `AE` (reverse charge) or `E` (exempt). `O` (outside the scope of
+ * VAT) is never used, because it forbids stating VAT IDs (rule BR-O-02).
  */
-function toCategory({ exemption, seller }: Source, rate: string): XmlContent {
-  // The category for exports requires the seller's VAT ID (rule BR-G-02 of EN 16931). Without one, an export
-  // counts as exempt.
-  const isExport = exemption?.reason === 'export' && getTaxIds(seller).vatId !== ''
-  const code = rate !== '0' ? 'S' : exemption === undefined ? 'Z' : isExport ? 'G' : 'E'
-  return { 'ram:CategoryCode': code, 'ram:RateApplicablePercent': rate }
+function findCategory({ exemption, seller }: Source, rate: string): string {
+  if (rate !== '0') return 'S'
+  if (exemption === undefined) return 'Z'
+  if (exemption.euSale === 'reverse-charge') return 'AE'
+  // `G` and `K` require the seller's VAT ID (rules BR-G-02 and BR-IC-02 of EN 16931). Without a VAT ID, the
+  // sale counts as exempt.
+  if (getTaxIds(seller).vatId === '') return 'E'
+  return exemption.euSale === 'intra-community' ? 'K' : exemption.reason === 'export' ? 'G' : 'E'
 }
+
+/**
+ * The codes of the list VATEX, by category. `G` has no code here, because the XML of issued documents must not
+ * change.
+ */
+const exemptionCodes: { readonly [category: string]: string } = { K: 'VATEX-EU-IC', AE: 'VATEX-EU-AE' }
 
 /** Returns the day of the time `at` in the document's time zone, in the format 102 (`YYYYMMDD`). */
 function toDate({ timeZone }: Source, at: string | null | undefined, name = 'udt:DateTimeString') {
@@ -139,7 +147,11 @@ function toLine(source: Source, { name, sku, quantity, rate, net, discount }: It
       'ram:BilledQuantity': { '@_unitCode': 'C62', '#text': String(quantity) },
     },
     'ram:SpecifiedLineTradeSettlement': {
-      'ram:ApplicableTradeTax': { 'ram:TypeCode': 'VAT', ...toCategory(source, rate) },
+      'ram:ApplicableTradeTax': {
+        'ram:TypeCode': 'VAT',
+        'ram:CategoryCode': findCategory(source, rate),
+        'ram:RateApplicablePercent': rate,
+      },
       'ram:SpecifiedTradeAllowanceCharge': discount !== 0 && {
         'ram:ChargeIndicator': { 'udt:Indicator': 'false' },
         'ram:ActualAmount': formatSignedPrice(discount, digits),
@@ -229,6 +241,16 @@ function isUndated(source: Source): boolean {
 }
 
 /**
+ * Returns whether a document must state a billing period in place of a date of delivery. That holds for an
+ * undated credit note (`isUndated`), and for an intra-community supply that has not shipped yet (rule BR-IC-11
+ * of EN 16931).
+ */
+function needsPeriod(source: Source): boolean {
+  const isUndatedSupply = findCategory(source, '0') === 'K' && findDeliveredAt(source) === null
+  return isUndatedSupply || (source.kind !== 'invoice' && isUndated(source))
+}
+
+/**
  * Returns the document's number, type, date and notes. The type is a code from UNTDID 1001: 380 for an
  * invoice, 386 for a prepayment invoice, and 381 for a credit note.
  */
@@ -299,13 +321,14 @@ function toSettlement(
       'ram:TypeCode': 'VAT',
       'ram:ExemptionReason': line.rate === '0' && formatExemption(i18n, source),
       'ram:BasisAmount': format(line.net),
-      ...toCategory(source, line.rate),
+      'ram:CategoryCode': findCategory(source, line.rate),
+      'ram:ExemptionReasonCode': exemptionCodes[findCategory(source, line.rate)],
+      'ram:RateApplicablePercent': line.rate,
     })),
-    'ram:BillingSpecifiedPeriod': !isInvoice &&
-      isUndated(source) && {
-        'ram:StartDateTime': toDate(source, source.orderedAt),
-        'ram:EndDateTime': toDate(source, source.issuedAt),
-      },
+    'ram:BillingSpecifiedPeriod': needsPeriod(source) && {
+      'ram:StartDateTime': toDate(source, source.orderedAt),
+      'ram:EndDateTime': toDate(source, source.issuedAt),
+    },
     'ram:SpecifiedTradePaymentTerms': {
       'ram:Description': isInvoice ? sheet.remarks.join('\n') : sheet.intro,
       'ram:DueDateDateTime': toDate(source, dueAt),

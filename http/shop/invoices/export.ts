@@ -6,6 +6,7 @@ import { formatPages } from '#http/core/routes/responses.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
 import { formatSignedPrice } from '#http/core/ui/i18n/price.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
+import { getReason } from '#node/shop/quotes/exemption.ts'
 import type { TaxLine } from '#node/shop/quotes/totals.ts'
 import { serializeInvoiceForStaff, toInvoiceQuery, type invoiceExportQuery } from './schemas.ts'
 
@@ -45,7 +46,7 @@ const columns: Columns<Row> = {
   'Buyer VAT ID': ({ buyer }) => buyer?.vatId,
   'Destination country': ({ destinationCountry }) => destinationCountry,
   'Tax country': ({ taxCountry }) => taxCountry,
-  Exemption: ({ exemption, rate }) => (rate === '0' ? exemption?.reason : null),
+  Exemption: ({ exemption, rate }) => (rate === '0' && exemption ? getReason(exemption) : null),
   'Named taxes': ({ parts, money }) =>
     parts?.map(({ name, rate, tax }) => `${name} ${rate}%: ${money(tax).value}`).join('; '),
   Replaces: ({ replaces }) => replaces,

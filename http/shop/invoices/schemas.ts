@@ -10,6 +10,8 @@ import { resolvePeriod, toDay, toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import { sellerResponse } from '#http/shop/addresses/seller.ts'
 import { orderFilterQuery, reportQuery } from '#http/shop/orders/schemas.ts'
 import { totalsFields } from '#http/shop/quotes/schemas.ts'
+import { exemptionResponse } from '#http/shop/quotes/schemas.ts'
+import { serializeExemption } from '#http/shop/quotes/serializers.ts'
 import {
   invoiceKindSchema,
   invoiceNumberLengthMax,
@@ -18,7 +20,6 @@ import {
   type InvoiceQuery,
 } from '#node/shop/invoices/invoice.ts'
 import { getRetainedUntil } from '#node/shop/invoices/retention.ts'
-import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
 import type { Currency } from '#util/currencies.ts'
 import { idSchema, omitUndefined } from '#util/id-schemas.ts'
@@ -90,7 +91,7 @@ export const invoiceResponse = responseObject('Invoice', {
   sellerCountry: z.string().nullable(),
   destinationCountry: z.string().nullable().describe('The country to which the goods went'),
   taxCountry: z.string().nullable().describe('The country whose tax was charged'),
-  exemption: z.object(exemptionSchema.shape).optional().describe('Why no tax was charged'),
+  exemption: exemptionResponse,
   buyer: z
     .object(invoiceSchema.shape.buyer.unwrap().shape)
     .nullable()
@@ -163,7 +164,8 @@ export function serializeInvoice(invoice: Invoice, currency: Currency) {
   const tax = sumBy(invoice.taxes, (line) => line.tax)
   const dueAt = findDueAt(invoice)
   const due = dueAt === undefined ? {} : { dueDate: toDay(dueAt, invoice.timeZone) }
-  return encode(invoiceResponse, { ...invoice, ...sumLines(invoice), ...due, tax }, currency)
+  const exemption = invoice.exemption && serializeExemption(invoice.exemption)
+  return encode(invoiceResponse, { ...invoice, ...sumLines(invoice), ...due, tax, exemption }, currency)
 }
 
 /**

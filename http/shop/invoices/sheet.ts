@@ -208,10 +208,12 @@ function toTaxes(source: Source): Sheet['taxes'] {
 /**
  * Returns the sentence that explains why no tax was charged, or '' if the document records no exemption. The
  * standard sentence for an export applies only to shipped goods, so an export that needs no shipping gets the
- * general sentence instead.
+ * general sentence instead. A note replaces the standard sentence, except in a sale to a company in the EU,
+ * whose wording the law prescribes (Directive 2006/112, article 226, points 11 and 11a).
  */
 export function formatExemption(i18n: I18n, { exemption, requiresShipping }: Invoice): string {
   if (exemption === undefined) return ''
+  if (exemption.euSale) return `${i18n.t(`sheet.exempt.${exemption.euSale}`)} ${exemption.note}`.trim()
   const reason = exemption.reason === 'export' && requiresShipping === false ? 'other' : exemption.reason
   return exemption.note || i18n.t(`sheet.exempt.${reason}`)
 }

@@ -317,6 +317,7 @@ export const orderResponse = responseObject('Order', {
     .optional()
     .describe('Refunds that are pending at a gateway. They are still in `balance`; do not send them again'),
   credited: moneyResponse.describe('What cancellation, returns and goodwill have taken off the total'),
+  exemptionProof: z.string().optional().describe('How the buyer of a tax-free order was checked. For staff'),
   writtenOff: moneyResponse.optional().describe('What the shop has given up. Absent if nothing'),
   balance: moneyResponse.describe(
     'total − credited − paid + refunded − writtenOff. Below 0, a refund is due',

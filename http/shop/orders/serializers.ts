@@ -146,6 +146,7 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     // Use the order's own `total`. A pending or refused order has no stored quote, and its total is the one
     // that the shopper saw at checkout.
     ...serializeTotals({ ...withDelivery(order, quote), total: order.total }, currency),
+    exemptionProof: quote.exemption?.proof,
     current: serializeCurrent(order, currency),
     paid: serializeMoney(paid, currency),
     refunded: serializeMoney(refunded, currency),
@@ -161,7 +162,7 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
 
 /**
  * Serializes an order for its shopper. It omits what only staff may see: staff names, staff metadata, payment
- * references, holds and the erasure flag.
+ * references, holds, the proof of a tax exemption, and the erasure flag.
  */
 export function serializeOrderForShopper(
   { erasure: _erasure, staffMetadata: _added, editedMetadata: _edited, ...order }: OrderRecord,
@@ -170,7 +171,11 @@ export function serializeOrderForShopper(
   const history = order.history.map(
     ({ name: _name, reference: _reference, restock: _restock, ...entry }) => entry,
   )
-  const { holds: _holds, ...serialized } = serializeOrder({ ...order, history }, currency)
+  const {
+    holds: _holds,
+    exemptionProof: _proof,
+    ...serialized
+  } = serializeOrder({ ...order, history }, currency)
   return serialized
 }
 

@@ -16,9 +16,13 @@ import type { Metadata } from '#util/metadata.ts'
 export type HookInput = { readonly contact?: Contact | undefined; readonly metadata?: Metadata | undefined }
 /**
  * The result of the quote hooks. `offer` has their shipping options and tax exemption. `refusal` is a message
- * for the shopper, if a hook refuses the order.
+ * for the shopper, if a hook refuses the order. `vatIdNotice` is a message about the shopper's VAT ID.
  */
-export type HookAnswer = { readonly offer?: Offer | undefined; readonly refusal?: string | undefined }
+export type HookAnswer = {
+  readonly offer?: Offer | undefined
+  readonly vatIdNotice?: string | undefined
+  readonly refusal?: string | undefined
+}
 
 /**
  * The slot for quote hooks, with which extensions offer shipping options, exempt an order from tax, or refuse
@@ -45,7 +49,7 @@ function combine(one: Offer, other: Offer): Offer {
 
 /**
  * Calls all quote hooks concurrently, and merges their results. If two hooks return a shipping option with
- * the same name, an exemption or a refusal, that of the earlier extension wins.
+ * the same name, an exemption, a notice or a refusal, that of the earlier extension wins.
  */
 export async function askHooks(request: AppRequest, cart: CartView, input: HookInput): Promise<HookAnswer> {
   const hooks = quoteHooks.list(request.shop)
@@ -54,6 +58,7 @@ export async function askHooks(request: AppRequest, cart: CartView, input: HookI
   const offers = answers.flatMap(({ offer }) => offer ?? [])
   return {
     offer: offers.length === 0 ? undefined : offers.reduce(combine),
+    vatIdNotice: answers.find(({ vatIdNotice }) => vatIdNotice !== undefined)?.vatIdNotice,
     refusal: answers.find(({ refusal }) => refusal !== undefined)?.refusal,
   }
 }

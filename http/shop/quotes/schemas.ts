@@ -4,7 +4,7 @@ import { z } from '@hono/zod-openapi'
 import { moneyResponse, optionalMoneyResponse } from '#http/core/routes/money.ts'
 import { timeField, responseObject } from '#http/core/routes/response-schemas.ts'
 import { discountCodeLengthMax, discountRefusalSchema, normalizeCode } from '#node/shop/discounts/discount.ts'
-import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
+import { reasonSchema } from '#node/shop/quotes/exemption.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 
 /** The response schema of the taxes of a quote, a credit or an invoice. */
@@ -35,6 +35,12 @@ export const shippingOptionResponse = responseObject('ShippingOption', {
     .optional()
     .describe('Set if an extension has offered it: its id of the service or pickup point'),
 })
+/** The response schema of the reason why an order or a document has no tax. */
+export const exemptionResponse = z
+  .object({ reason: z.enum(reasonSchema.options), note: z.string() })
+  .optional()
+  .describe('Why no tax is charged')
+
 /** The response fields of the totals of a cart or an order. */
 export const totalsFields = {
   pricesIncludeTax: z.boolean().describe('Whether `subtotal`, `discount` and shipping include tax'),
@@ -45,10 +51,7 @@ export const totalsFields = {
   shipping: z.union([shippingOptionResponse, z.null()]),
   taxes: taxesResponse,
   tax: moneyResponse,
-  exemption: z
-    .object({ reason: z.enum(exemptionSchema.shape.reason.options), note: z.string() })
-    .optional()
-    .describe('Why the destination has no tax'),
+  exemption: exemptionResponse,
   isHomeTaxDeducted: z
     .literal(true)
     .optional()

@@ -1,5 +1,6 @@
 import type { AppContext } from '#http/core/context.ts'
 import { serializeMoney } from '#http/core/routes/money.ts'
+import { getReason, type OrderExemption } from '#node/shop/quotes/exemption.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import type { ShippingOption } from '#node/shop/quotes/shipping.ts'
 import type { TaxLine } from '#node/shop/quotes/totals.ts'
@@ -25,6 +26,11 @@ export function serializeShippingOption(option: ShippingOption, currency: Curren
   return { ...option, price: serializeMoney(option.price, currency) }
 }
 
+/** Serializes an exemption without its proof, which shoppers must not see. */
+export function serializeExemption(exemption: OrderExemption) {
+  return { reason: getReason(exemption), note: exemption.note }
+}
+
 /** Serializes a quote as `totalsFields`. */
 export function serializeTotals(quote: Quote, currency: Currency) {
   const { pricesIncludeTax, shippingMethod, taxes, exemption, isHomeTaxDeducted } = quote
@@ -43,7 +49,7 @@ export function serializeTotals(quote: Quote, currency: Currency) {
       sumBy(taxes, ({ tax }) => tax),
       currency,
     ),
-    ...(exemption && { exemption }),
+    ...(exemption && { exemption: serializeExemption(exemption) }),
     ...(isHomeTaxDeducted && { isHomeTaxDeducted }),
     total: serializeMoney(quote.total, currency),
   }

@@ -4,6 +4,7 @@
  */
 
 import type { Connection } from '#node/core/sqlite/connection.ts'
+import { getReason } from '#node/shop/quotes/exemption.ts'
 import { computeTaxes } from '#node/shop/quotes/totals.ts'
 import { sum, sumBy } from '#util/lists.ts'
 import type { Invoice } from './invoice.ts'
@@ -61,7 +62,7 @@ export function addToTotals(connection: Connection, document: Document): void {
   const sign = document.kind === 'invoice' ? 1 : -1
   const deducted = listDeducted(connection, document)
   for (const [index, { rate, net, tax, parts }] of taxes.entries()) {
-    const reason = rate === '0' ? (exemption?.reason ?? '') : ''
+    const reason = rate === '0' && exemption ? getReason(exemption) : ''
     const shipping = getShipping(document, deducted, rate)
     const add = (labels: readonly string[], count: number, amounts: readonly number[]) =>
       connection.run(upsert, ...key, ...labels, count, ...amounts.map((amount) => sign * amount))

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
+import { orderExemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { omittedText } from '#node/shop/quotes/offer.ts'
 import { sellerSchema } from '#node/shop/quotes/seller.ts'
 import { taxLineSchema } from '#node/shop/quotes/totals.ts'
@@ -79,8 +79,8 @@ export const invoiceSchema = z.object({
   destinationCountry: text().nullable(),
   /** The country whose tax was charged. It is the shop's own if the shop charges its home rate in the EU. */
   taxCountry: text().nullable(),
-  /** Why the destination has no tax. */
-  exemption: exemptionSchema.optional(),
+  /** Why the order has no tax. */
+  exemption: orderExemptionSchema.optional(),
   /**
    * Null if the order has no contact, or if it was erased. `recipient` is set if the goods went to another
    * address.

@@ -52,6 +52,11 @@ export const invoicesModule = defineModule({
       ) WITHOUT ROWID;
       CREATE TABLE held_invoices ("order" TEXT PRIMARY KEY) WITHOUT ROWID;`,
       { additive: 'ALTER TABLE invoice_buyers ADD COLUMN offered TEXT' },
+      {
+        level: 2,
+        additive: `CREATE INDEX invoices_of_eu_sales ON invoices (issued_at)
+          WHERE json ->> '$.exemption.euSale' IS NOT NULL`,
+      },
     ],
   },
   rows: ({ connection }, rows) => ({

@@ -1,7 +1,8 @@
 import type { Reader, Report } from '#node/core/state/reports/report.ts'
+import { sumBy } from '#util/lists.ts'
 import { Temporal } from '#util/temporal.ts'
-import { addMonths, toMonths, type MonthAmounts, type MonthSummary } from './month.ts'
-import { getWidestRange } from './periods.ts'
+import { addMonths, toMonths, type EuSalesRow, type MonthAmounts, type MonthSummary } from './month.ts'
+import { getWidestRange, toPeriod } from './periods.ts'
 
 const monthsShown = 12
 
@@ -32,6 +33,11 @@ const taxesSql = `SELECT ${rate}, nullif(name, '') AS name, total(net) AS net, t
   AND scope != 'sum'
   GROUP BY tax_country, name, rate, exemption ${isUsed}
   ORDER BY tax_country, name, CAST(rate AS REAL) DESC, exemption`
+// These documents have no tax, so their total is their net amount.
+const euDocumentsSql = `SELECT buyer ->> 'vatId' AS vatId, json ->> '$.exemption.euSale' AS reason,
+    iif(kind = 'invoice', total, -total) AS net, invoices.issued_at AS at, json ->> 'timeZone' AS zone
+  FROM invoices INDEXED BY invoices_of_eu_sales LEFT JOIN invoice_buyers USING (id)
+  WHERE json ->> '$.exemption.euSale' IS NOT NULL AND at >= ? AND at < ? ORDER BY vatId, reason`
 
 /** Returns the instant at which a month (`YYYY-MM`) begins in a time zone. */
 function findStart(month: string, timeZone: string): string {
@@ -58,6 +64,24 @@ function findPeriods(reader: Reader, monthOrYear: string): string {
 }
 
 /**
+ * Sums the tax-free sales to companies in other member states by VAT ID and reason, for the recapitulative
+ * statement. This reads the documents themselves, because `invoice_totals` must hold no personal data.
+ * @param periods The result of `findPeriods` for `monthOrYear`.
+ */
+function sumEuSales(reader: Reader, monthOrYear: string, periods: string): EuSalesRow[] {
+  const [first, last] = toMonths(monthOrYear)
+  const range = [getWidestRange(first).from, getWidestRange(last).to]
+  const documents = reader
+    .all<EuSalesRow & { at: string; zone: string }>(euDocumentsSql, ...range)
+    .filter(({ at, zone }) => periods.includes(JSON.stringify([toPeriod(at), zone])))
+  const groups = Map.groupBy(documents, ({ vatId, reason }) => `${vatId} ${reason}`)
+  return Array.from(groups.values(), (group) => {
+    const { vatId, reason } = group[0]!
+    return { vatId, reason, net: sumBy(group, ({ net }) => net) }
+  })
+}
+
+/**
  * Sums the documents whose printed date is in a month (`YYYY-MM`) or a year (`YYYY`). The totals and tables
  * of that period are read without yielding in between, so they are consistent with each other.
  */
@@ -81,6 +105,7 @@ export const monthReport: Report<{ readonly month: string }, MonthSummary> = {
       total,
       rows: reader.all<MonthSummary['rows'][number]>(rowsSql, periods),
       taxes: reader.all<MonthSummary['taxes'][number]>(taxesSql, periods),
+      euSales: sumEuSales(reader, request.month, periods),
       months: isYear ? months : [...months, { month, ...total }],
     }
   },

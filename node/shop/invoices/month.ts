@@ -1,7 +1,7 @@
 /** The sums of a month's documents. Amounts are in minor units, and those of credit notes are negative. */
 
 import { z } from 'zod'
-import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
+import { euSaleSchema, reasonSchema } from '#node/shop/quotes/exemption.ts'
 import { text } from '#util/id-schemas.ts'
 
 /** Matches a month, such as `2026-12`. */
@@ -26,7 +26,7 @@ const rateShape = {
   taxCountry: text().nullable(),
   rate: text(),
   /** Why the rate is 0, if the documents say so. */
-  exemption: exemptionSchema.shape.reason.nullable(),
+  exemption: reasonSchema.nullable(),
 }
 
 const amountsSchema = z.object({
@@ -66,8 +66,15 @@ export const monthSummarySchema = z.object({
    * of their rows includes its whole `net`.
    */
   taxes: z.array(z.object({ ...rateShape, name: text().nullable(), net: z.int(), tax: z.int() })),
+  /**
+   * The tax-free sales to companies in other member states, by VAT ID and reason. `vatId` is null if the buyer
+   * was erased, and is not retained. A primary that runs 1.0.0-rc.3 sends no list.
+   */
+  euSales: z.array(z.object({ vatId: text().nullable(), reason: euSaleSchema, net: z.int() })).optional(),
   /** The twelve months through this one, oldest first. */
   months: z.array(amountsSchema.extend({ month: text() })),
 })
 /** The sums of the documents whose printed date is in a month or a year. */
 export type MonthSummary = z.infer<typeof monthSummarySchema>
+/** The net amount of one kind of tax-free sales to one company in another member state. */
+export type EuSalesRow = NonNullable<MonthSummary['euSales']>[number]

@@ -15,7 +15,8 @@ function omitFromItems<Items extends OrderItems>(items: Items): Items {
   const quote = { ...items.quote! }
   if (quote.shippingMethod?.code !== undefined)
     quote.shippingMethod = { ...quote.shippingMethod, name: omittedText, code: omittedText }
-  if (quote.isBuyerExempt && quote.exemption) quote.exemption = { ...quote.exemption, note: '' }
+  if (quote.isBuyerExempt && quote.exemption)
+    quote.exemption = { ...quote.exemption, note: '', proof: undefined }
   return { ...items, quote }
 }
 
@@ -29,7 +30,7 @@ export function hasOffer(order: OrderRecord): boolean {
 
 /**
  * Returns the order without the texts from an extension: the shipping method's name and code, and the tax
- * exemption's note.
+ * exemption's note and proof.
  */
 export function omitOfferedTexts(order: OrderRecord): OrderRecord {
   const history = order.history.map((entry) =>

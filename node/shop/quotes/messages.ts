@@ -3,7 +3,7 @@ import { query } from '#node/core/module.ts'
 import { cartViewSchema } from '#node/shop/carts/cart.ts'
 import { discountRefusalSchema } from '#node/shop/discounts/discount.ts'
 import { text } from '#util/id-schemas.ts'
-import { addressSchema } from '#util/postal-address.ts'
+import { billingAddressSchema } from '#util/postal-address.ts'
 import { offerSchema } from './offer.ts'
 import { quoteSchema } from './quote.ts'
 import { shippingOptionSchema } from './shipping.ts'
@@ -13,7 +13,9 @@ export const quoteQuery = query('cart-quote', {
   level: 1,
   request: z.object({
     cart: cartViewSchema,
-    destination: addressSchema.pick({ country: true, region: true, postalCode: true, city: true }).optional(),
+    destination: billingAddressSchema
+      .pick({ country: true, region: true, postalCode: true, city: true, vatId: true })
+      .optional(),
     shippingMethod: text().optional(),
     discountCode: text().optional(),
     offer: offerSchema.optional(),

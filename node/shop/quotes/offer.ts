@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import { listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
-import { exemptionSchema } from './exemption.ts'
+import { orderExemptionSchema } from './exemption.ts'
 import { shippingOptionSchema, type ShippingOption } from './shipping.ts'
 
 /** The most shipping options of an offer. */
@@ -26,7 +26,7 @@ export const offerSchema = z.object({
   shipping: z.array(shippingOptionSchema).max(offeredOptionsMax).optional(),
   /** If true, the merchant's own delivery methods are not offered. Pickups still are. */
   replacesRates: z.boolean().optional(),
-  exemption: exemptionSchema.optional(),
+  exemption: orderExemptionSchema.optional(),
 })
 /** The combined results of all extensions' quote hooks for one cart and address. */
 export type Offer = z.infer<typeof offerSchema>

@@ -34,8 +34,10 @@ export const placeSchema = z.object({
 /** A country, or a part of one. */
 export type Place = z.infer<typeof placeSchema>
 
-/** Where an order goes. */
-export type Destination = Pick<Address, 'country' | 'region' | 'postalCode' | 'city'>
+/** Where an order goes, and the VAT ID of its buyer. */
+export type Destination = Pick<Address, 'country' | 'region' | 'postalCode' | 'city'> & {
+  readonly vatId?: string | undefined
+}
 
 /** The countries with Royal Mail's postcodes. */
 export const postcodeCountries: ReadonlySet<string> = new Set(['GB', 'GG', 'IM', 'JE'])

@@ -120,8 +120,14 @@ export class PricingTable {
    * have the same tax today, because the rates may have changed since the order.
    */
   isTaxedAlike(lines: readonly PricedLine[], placed: Quote, from: Destination, to: Destination): boolean {
-    const describe = ({ lines: taxed, shipping, taxes }: Omit<Quote, 'discountCode'>): string =>
+    const describe = ({
+      lines: taxed,
+      shipping,
+      taxes,
+      isBuyerExempt,
+    }: Omit<Quote, 'discountCode'>): string =>
       JSON.stringify([
+        isBuyerExempt,
         taxed.map(({ rate }) => rate),
         shipping.map(({ rate }) => rate),
         taxes.flatMap(({ parts = [] }) => (parts.length > 1 ? parts.map(({ rate }) => rate) : [])),

@@ -10,7 +10,8 @@ import {
 import { text } from '#util/id-schemas.ts'
 import { sumBy } from '#util/lists.ts'
 import { chargesTax, getHome } from './checkout-settings.ts'
-import { exemptionSchema, type Exemption } from './exemption.ts'
+import { isEuSale } from './eu-sales.ts'
+import { orderExemptionSchema, type OrderExemption } from './exemption.ts'
 import { addOffered, type Offer } from './offer.ts'
 import type { Destination } from './places.ts'
 import { parsePercent, scale, sumPercents, wholePercent } from './rounding.ts'
@@ -39,11 +40,11 @@ export const quoteSchema = totalsSchema.extend({
   shippingMethod: shippingOptionSchema.nullable(),
   /** The country whose tax is charged. Absent if the shop has no location. */
   taxCountry: text().optional(),
-  /** Why the destination has no tax. */
-  exemption: exemptionSchema.optional(),
+  /** Why the order has no tax. */
+  exemption: orderExemptionSchema.optional(),
   /**
-   * Set if `exemption` applies to the buyer and not to the destination. It then comes from an extension, and
-   * edits and exchanges keep it.
+   * Set if `exemption` applies to the buyer and not to the destination. It then comes from an extension or
+   * from staff, and edits and exchanges keep it.
    */
   isBuyerExempt: z.literal(true).optional(),
   /** Set if the shop charges tax, but had neither a rate nor an exemption for the destination. */
@@ -90,8 +91,8 @@ export type QuoteChoices = {
   readonly offer?: Offer | undefined
 }
 
-/** Returns the tax exemption that an extension has given to an order's buyer, if any. */
-export function getBuyerExemption(placed: Quote | undefined): Exemption | undefined {
+/** Returns the tax exemption that an extension or staff have given to an order's buyer, if any. */
+export function getBuyerExemption(placed: Quote | undefined): OrderExemption | undefined {
   return placed?.isBuyerExempt ? placed.exemption : undefined
 }
 
@@ -147,7 +148,7 @@ function applyTax(
   lines: readonly QuoteLine[],
   destination: Destination,
   rules: TaxRules,
-  exemption?: Exemption,
+  exemption?: OrderExemption,
 ) {
   const usual = findTax(rules, destination)
   const tax = exemption === undefined ? usual : toExempt(usual, exemption)
@@ -193,7 +194,7 @@ function applyTax(
 /**
  * Computes the totals of lines that go to a destination with a given shipping method. A pickup is taxed at
  * the shop's location. It also ignores the buyer's tax exemption, which may require the goods to leave the
- * country.
+ * country. The exemption of a sale within the EU applies only if the order meets its conditions.
  */
 export function priceLines(
   lines: readonly QuoteLine[],
@@ -201,10 +202,13 @@ export function priceLines(
   shippingMethod: ShippingOption | null,
   rules: TaxRules,
   discount?: Reduction,
-  buyerExemption?: Exemption,
+  buyerExemption?: OrderExemption,
 ): Omit<Quote, 'discountCode'> {
   const isAtHome = destination.country === undefined || shippingMethod?.pickup !== undefined
-  const exemption = shippingMethod?.pickup === undefined ? buyerExemption : undefined
+  const sale = buyerExemption?.euSale
+  const isShipped = lines.some((line) => line.requiresShipping)
+  const applies = sale === undefined || isEuSale(sale, isShipped, destination, rules)
+  const exemption = applies && shippingMethod?.pickup === undefined ? buyerExemption : undefined
   const taxed = applyTax(lines, isAtHome ? getHome(rules.settings) : destination, rules, exemption)
   const totals = computeTotals({
     pricesIncludeTax: rules.settings.pricesIncludeTax,

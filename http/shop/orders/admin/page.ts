@@ -42,6 +42,7 @@ import {
   customerPaths,
   type AdminOrder,
 } from '#http/shop/orders/slots.ts'
+import { formatReason } from '#http/shop/quotes/admin/tax-form.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
@@ -49,6 +50,8 @@ import { countReturnable, getAmountDue, isOpenStatus } from '#node/shop/orders/l
 import { releasableHoldSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import { countUnshipped, isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
+import { getReason } from '#node/shop/quotes/exemption.ts'
+import { getBuyerExemption } from '#node/shop/quotes/quote.ts'
 import type { OrderId } from '#util/ids.ts'
 import { addressLink } from './address.ts'
 import {
@@ -134,6 +137,14 @@ function buyerHtml({ i18n, branding: { admin } }: AppContext, { contact = {} }: 
     ${vatIdWarning(admin, contact.vatId)}`
 }
 
+/** Renders why the buyer pays no tax, with the proof. Returns '' if the buyer is not exempt. */
+function exemptionHtml({ quote }: OrderRecord): Html | '' {
+  const exemption = getBuyerExemption(quote)
+  if (exemption === undefined) return ''
+  const lines = [formatReason(getReason(exemption)), exemption.note, exemption.proof].filter(Boolean)
+  return html`<p><strong>${t('No tax')}</strong>${lines.map((line) => html`<br />${line}`)}</p>`
+}
+
 function customerCard(visit: AdminVisit, order: OrderRecord): Html {
   const { shop, staff } = visit
   const { contact, note, user } = order
@@ -154,7 +165,7 @@ function customerCard(visit: AdminVisit, order: OrderRecord): Html {
     ${hasZipOfOtherState(contact ?? {}) ? quietNotice(unusualZip) : ''}
     ${email === undefined ? '' : html`<p>${textLink(toMailtoUrl(email), formatEmail(email))}</p>`}
     ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`} ${buyerHtml(shop, order)}
-    ${note === undefined ? '' : quietNotice(note)} ${addressLink(staff, order)}
+    ${exemptionHtml(order)} ${note === undefined ? '' : quietNotice(note)} ${addressLink(staff, order)}
     <p>${textLink(all, t('View this customer’s orders'))}</p>`
   return section(t('Customer'), card)
 }

@@ -6,7 +6,7 @@ import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { getAddressRules } from '#http/shop/addresses/rules.ts'
-import { exemptionNoteLengthMax } from '#node/shop/quotes/exemption.ts'
+import { exemptionNoteLengthMax, type getReason } from '#node/shop/quotes/exemption.ts'
 import { otherCountries } from '#node/shop/quotes/places.ts'
 import { sumPercents } from '#node/shop/quotes/rounding.ts'
 import { taxNameLengthMax, type TaxPart, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
@@ -19,6 +19,17 @@ export const exemptionLabels = {
   'not-registered': msg('Not registered there'),
   other: msg('Another reason'),
 } as const
+
+const reasonLabels = {
+  ...exemptionLabels,
+  'intra-community': msg('Intra-community supply of goods'),
+  'reverse-charge': msg('Services with reverse charge'),
+} as const
+
+/** Returns the label of any reason why no tax is charged, in the admin's language. */
+export function formatReason(reason: ReturnType<typeof getReason>): string {
+  return t(reasonLabels[reason])
+}
 
 /** Returns the inputs for an additional tax within one rate, such as Canada's PST on top of GST. */
 function furtherTaxInput(input: InputTypes, position: number): Input<TaxPart | null> {

@@ -43,6 +43,18 @@ function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: C
 }
 
 /**
+ * Rejects a change of the VAT ID for which an order may have been exempted from tax, because nobody has checked
+ * the new VAT ID. Returns null otherwise.
+ */
+function checkVatId({ quote, contact: before }: OrderRecord, { vatId }: Contact): Rejection | null {
+  if (!quote?.isBuyerExempt || before?.vatId === undefined || before.vatId === vatId) return null
+  return {
+    problem: 'the order is tax-free for its VAT ID; cancel the order, and place a new one',
+    path: 'vatId',
+  }
+}
+
+/**
  * Rejects a new address for an unshipped order if its shipping method is not offered there, or has another
  * price there. Returns null otherwise.
  */
@@ -99,6 +111,7 @@ export function applyCorrection(
       before,
     )
   const rejection =
+    checkVatId(before, contact) ??
     checkDestination(tables, before, contact) ??
     (ignoreShippingRates ? null : checkShipping(tables, before, contact))
   if (rejection !== null) return reject(rejection, before)

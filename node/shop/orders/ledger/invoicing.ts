@@ -138,7 +138,8 @@ function toTaxFields(
   return {
     destinationCountry,
     taxCountry: quote?.taxCountry ?? destinationCountry,
-    ...(exemption && { exemption }),
+    // The proof stays with the order, because the buyer can read the document.
+    ...(exemption && { exemption: omitUndefined({ ...exemption, proof: undefined }) }),
   }
 }
 

@@ -14,7 +14,7 @@ const lines = [{ sku: 'SHIRT-M', quantity: 2 }]
 const one = [{ line: 0, quantity: 1 }]
 
 const findTexts = (text: string): string[] =>
-  [...new Set(text.match(/zq-(name|code|note|line|sent|staff)/g))].toSorted()
+  [...new Set(text.match(/zq-(name|code|note|proof|line|sent|staff)/g))].toSorted()
 
 function setup(souk: Souk): void {
   souk.lineFields({ line: field })
@@ -22,7 +22,7 @@ function setup(souk: Souk): void {
   souk.quote(() => ({
     shipping: [{ name: 'zq-name', code: 'zq-code', price: 700 }],
     replacesRates: true,
-    taxExemption: { note: 'zq-note' },
+    taxExemption: { note: 'zq-note', proof: 'zq-proof' },
   }))
 }
 
@@ -59,7 +59,7 @@ test('erasing a customer removes an extension’s data from orders and events, a
   ]
   await staff('DELETE', `orders/${(await buy()).id}`)
   const read = async (path: string) => findTexts((await staff('GET', `${path}?limit=100`)).text)
-  expect(await read('orders')).toHaveLength(6)
+  expect(await read('orders')).toHaveLength(7)
 
   await staff('POST', 'erasures', { email })
   expect(await read('orders')).toContain('zq-code')

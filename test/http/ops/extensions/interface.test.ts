@@ -37,7 +37,7 @@ const frozen = {
   Shopper: 'id email name isVerified',
   Mail: 'key to subject text links order',
   QuoteRequest: 'lines subtotal currency address fields shopper signal',
-  QuoteResult: 'shipping replacesRates taxExemption refusal',
+  QuoteResult: 'shipping replacesRates taxExemption vatIdNotice refusal',
   ShippingOption: 'name code price deliveryDays',
   ShopEvent: 'id type timestamp data',
 }

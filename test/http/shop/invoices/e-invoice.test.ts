@@ -8,6 +8,7 @@ import { findEInvoiceProblem, toEInvoice } from '#http/shop/invoices/e-invoice.t
 import { formatEInvoice } from '#http/shop/invoices/pdf/factur-x.ts'
 import { toSheet } from '#http/shop/invoices/sheet.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
+import { euSaleSchema, type EuSale } from '#node/shop/quotes/exemption.ts'
 import { buyLamps, configure } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop } from '#test/fixtures/shop.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
@@ -26,6 +27,23 @@ import {
 const i18n = new I18n('en', () => 2)
 const base = issueInvoice()
 const toCents = (amount: string): number => Math.round(Number(amount) * 100)
+
+/** Returns `detailed` as a tax-free sale to a Greek company, without the date on which it has shipped. */
+function toEuSale(euSale: EuSale, changes: Partial<Invoice> = {}): Invoice {
+  return {
+    ...detailed,
+    shippedAt: null,
+    exemption: { reason: 'other', note: '', euSale },
+    destinationCountry: 'GR',
+    buyer: { ...company, country: 'GR', vatId: 'EL094259216' },
+    lines: detailed.lines.map((line) => ({ ...line, rate: '0' })),
+    shipping: { name: 'Parcel', amount: 500, shares: [{ rate: '0', amount: 500 }] },
+    taxes: [{ rate: '0', net: 2_300, tax: 0 }],
+    total: 2_300,
+    amountDue: 2_300,
+    ...changes,
+  }
+}
 
 function formatXml(invoice: Invoice): string {
   return formatEInvoice(toEInvoice(i18n, invoice, toSheet(i18n, invoice), 2)!)
@@ -163,6 +181,19 @@ describe('the XML', () => {
     )
   })
 
+  test('of an intra-community supply has the category K, and a period until the goods have shipped', () => {
+    const xml = toXml(toEuSale('intra-community'))
+    expect(xml).toMatch(/<ShipToTradeParty><PostalTradeAddress><CountryID>GR<.*<BillingSpecifiedPeriod>/s)
+    expect(xml).toContain('<CategoryCode>K</CategoryCode><ExemptionReasonCode>VATEX-EU-IC<')
+    const { shippedAt } = detailed
+    expect(toXml(toEuSale('intra-community', { shippedAt }))).not.toContain('BillingSpecifiedPeriod')
+  })
+
+  test('of a service with reverse charge has the category AE', () => {
+    const xml = toXml(toEuSale('reverse-charge'))
+    expect(xml).toContain('<CategoryCode>AE</CategoryCode><ExemptionReasonCode>VATEX-EU-AE<')
+  })
+
   test('has the due date, and writes Kosovo as 1A', () => {
     const buyer = { ...company, country: 'XK', vatId: 'XK330012345' }
     const xml = toXml({
@@ -246,10 +277,31 @@ test(
     const french = join(directory, 'french')
     for (const folder of [all, french]) mkdirSync(folder, { recursive: true })
     const seed = Number(process.env['SOUK_E_INVOICE_SEED'] ?? 1)
-    for (const [index, invoice] of [reassignment, detailed, ...issueRandomDocuments(100, seed)].entries()) {
+    const { vatId: _vatId, ...withoutVatId } = seller
+    const variations: Partial<Invoice>[] = [
+      {},
+      { sellerCountry: 'DE', seller },
+      { sellerCountry: 'DE', seller, kind: 'credit-note', corrects: 'INV-000001' },
+      { sellerCountry: 'DE', seller: withoutVatId },
+      {
+        shippedAt: detailed.shippedAt,
+        destinationCountry: 'GB',
+        buyer: { ...company, country: 'GB', vatId: 'XI123456782' },
+        sellerCountry: 'DE',
+        seller,
+      },
+    ]
+    const euSales = euSaleSchema.options.flatMap((sale) => variations.map((one) => toEuSale(sale, one)))
+    for (const [index, invoice] of [
+      reassignment,
+      detailed,
+      ...euSales,
+      ...issueRandomDocuments(100, seed),
+    ].entries()) {
       const pdf = await renderPdf(app, { ...invoice, locale: ['de-DE', 'en', 'fr'][index % 3]! })
       writeFileSync(join(directory, `${index}.pdf`), pdf)
-      for (const folder of invoice.sellerCountry === 'FR' ? [all, french] : [all])
+      // France's rules are for invoices between two French companies.
+      for (const folder of invoice.sellerCountry === 'FR' && invoice.buyer?.country === 'FR' ? [all, french] : [all])
         writeFileSync(join(folder, `${index}.xml`), readAttachedXml(pdf)!)
     }
     const rules = unpackRules()

@@ -44,6 +44,13 @@ test('an invoice without tax gives the merchant’s note as the reason, or else 
   expect(service.remarks[0]).toBe('Exempt from tax.')
 })
 
+test('a sale to a company in the EU always has the sentence that the law prescribes, and then the note', () => {
+  const remark = (euSale: 'intra-community' | 'reverse-charge', note: string) =>
+    read({ exemption: { reason: 'other', note, euSale } }).remarks[0]
+  expect(remark('intra-community', '')).toMatch(/^Tax-exempt intra-community supply.*138.*\.$/)
+  expect(remark('reverse-charge', '§ 13b UStG')).toMatch(/^Reverse charge.* § 13b UStG$/)
+})
+
 test('a credit note shows a price reduction as a line with its amount, and not as a discount', () => {
   const lines = [{ title: 'Lamp', sku: null, quantity: 0, unitPrice: 11_900, amount: 3_000, rate: '19' }]
   const taxes = [{ rate: '19', net: 2_521, tax: 479 }]

@@ -157,7 +157,9 @@ test.for([
     expect((await callAdmin(app, 'PUT', `orders/${id}/lines?dryRun`, pickup)).json).toMatchObject(expected)
     await app.node.orders.change(id, { to: 'shipped' })
     const exchange = { ...pickup, returns: [{ line: 0, quantity: 1 }] }
-    expect((await callAdmin(app, 'POST', `orders/${id}/exchanges?dryRun`, exchange)).json).toMatchObject(expected)
+    expect((await callAdmin(app, 'POST', `orders/${id}/exchanges?dryRun`, exchange)).json).toMatchObject(
+      expected,
+    )
   },
 )
 

@@ -301,7 +301,9 @@ test(
       const pdf = await renderPdf(app, { ...invoice, locale: ['de-DE', 'en', 'fr'][index % 3]! })
       writeFileSync(join(directory, `${index}.pdf`), pdf)
       // France's rules are for invoices between two French companies.
-      for (const folder of invoice.sellerCountry === 'FR' && invoice.buyer?.country === 'FR' ? [all, french] : [all])
+      for (const folder of invoice.sellerCountry === 'FR' && invoice.buyer?.country === 'FR'
+        ? [all, french]
+        : [all])
         writeFileSync(join(folder, `${index}.xml`), readAttachedXml(pdf)!)
     }
     const rules = unpackRules()

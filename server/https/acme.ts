@@ -11,7 +11,7 @@ import {
   type OrderFailure,
   type RenewalInfo,
 } from '#node/ops/certificates/port.ts'
-import { describeError, parseRetryAfterMs, withDeadline } from '#server/network/http-client.ts'
+import { DeadlineError, describeError, parseRetryAfterMs, withDeadline } from '#server/network/http-client.ts'
 import { readAtMost } from '#util/streams.ts'
 import { exponentialDelayMs } from '#util/timing.ts'
 import { getCertificateId, parseCertificate } from './certificate.ts'
@@ -96,6 +96,8 @@ class OrderRun {
    * message.
    */
   #last = { isError: false, problem: '', retryAfterMs: 0 }
+  /** What to report if the time runs out, while the CA says that it is still validating. */
+  #pendingReason: string | null = null
 
   constructor(options: OrderOptions) {
     this.#options = options
@@ -119,7 +121,8 @@ class OrderRun {
 
   toFailure(error: unknown): OrderFailure {
     const { isError, retryAfterMs } = this.#last
-    return { error: describeError(error), kind: this.#kind, retryAfterMs: isError ? retryAfterMs : 0 }
+    const reason = (error instanceof DeadlineError ? this.#pendingReason : null) ?? describeError(error)
+    return { error: reason, kind: this.#kind, retryAfterMs: isError ? retryAfterMs : 0 }
   }
 
   /**
@@ -185,19 +188,30 @@ class OrderRun {
     if (challenge === undefined) throw new Error('the CA offers no HTTP-01 challenge')
     this.#kind = 'validation'
     if (challenge.status === 'pending') await client.completeChallenge(challenge)
-    if ((await this.#poll(client, order, signal)).status !== 'ready')
-      throw new Error(
-        problemSchema.safeParse((await fetchChallenge())?.error).data?.detail ?? 'the validation failed',
-      )
+    const fetchError = async () => problemSchema.safeParse((await fetchChallenge())?.error).data?.detail
+    // Some CAs, such as Caddy's and Vault's, don't fail an order when they can't reach the shop. They keep
+    // trying, and meanwhile report their latest error in the challenge (RFC 8555, section 8.2).
+    const { status } = await this.#poll(client, order, signal, async () => {
+      const detail = await fetchError()
+      this.#pendingReason = `the validation is still pending${detail ? ` (${detail})` : ''}`
+    })
+    this.#pendingReason = null
+    if (status !== 'ready') throw new Error((await fetchError()) ?? 'the validation failed')
     this.#kind = 'other'
   }
 
-  /** Returns the order once the CA has finished working on it. */
-  async #poll(client: Client, first: Order, signal: AbortSignal): Promise<Order> {
+  /** Returns the order once the CA has finished working on it. Calls `beforeWait` before each pause. */
+  async #poll(
+    client: Client,
+    first: Order,
+    signal: AbortSignal,
+    beforeWait?: () => Promise<void>,
+  ): Promise<Order> {
     let order = first
     for (let round = 1; ['pending', 'processing'].includes(order.status); round += 1) {
-      const delayMs = exponentialDelayMs(round, pollDelay)
-      await sleep(Math.min(pollDelay.maxMs, Math.max(delayMs, this.#last.retryAfterMs)), null, { signal })
+      const delayMs = Math.max(exponentialDelayMs(round, pollDelay), this.#last.retryAfterMs)
+      await beforeWait?.()
+      await sleep(Math.min(pollDelay.maxMs, delayMs), null, { signal })
       order = await client.getOrder(order)
     }
     return order

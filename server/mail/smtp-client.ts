@@ -1,4 +1,5 @@
 import { hostname } from 'node:os'
+import { Readable } from 'node:stream'
 import { domainToASCII } from 'node:url'
 import type { NodemailerError } from 'nodemailer'
 import { sendTimeoutMs, type OutgoingMail, type SmtpClient, type SmtpResponse } from '#node/shop/mail/port.ts'
@@ -12,8 +13,15 @@ const timeouts = {
   greetingTimeout: 15_000,
   socketTimeout: 45_000,
 }
+/** The total time limit for a probe, which sends no content. */
+const probeTimeoutMs = 15_000
 const poolOptions = {
   pool: true,
+  /**
+   * Exim delivers only the first ten e-mails of a connection at once (`smtp_accept_queue_per_connection`).
+   * Further e-mails would wait for its next queue run, which Debian starts every 30 minutes.
+   */
+  maxMessages: 10,
   /**
    * Postfix's default limit for one client. The mail dispatcher keeps the whole cluster below a lower limit
    * anyway.
@@ -40,7 +48,7 @@ function chooseClientName(machine: string, from: string): string {
   return isQualified ? machine : domainToASCII(from.slice(from.lastIndexOf('@') + 1))
 }
 
-async function createPool({ host, port, tls, auth }: SmtpServer, name: string) {
+async function openTransport({ host, port, tls, auth }: SmtpServer, name: string, options = {}) {
   // Import nodemailer lazily, so that a node without an SMTP server never loads it.
   const { createTransport } = await import('nodemailer')
   return createTransport({
@@ -54,9 +62,30 @@ async function createPool({ host, port, tls, auth }: SmtpServer, name: string) {
     tls: { rejectUnauthorized: tls !== 'opportunistic' },
     ...(auth === null ? {} : { auth }),
     ...timeouts,
-    ...poolOptions,
+    ...options,
     disableFileAccess: true,
     disableUrlAccess: true,
+  })
+}
+
+/**
+ * Returns a transport that asks whether the server accepts an envelope, and delivers nothing. nodemailer has
+ * no command for that. So the content is replaced by a stream that fails when it is read, which happens once
+ * the server has accepted the envelope. nodemailer then closes the connection and reports `ESTREAM`, and the
+ * server discards the unfinished transaction (RFC 5321, section 3.8).
+ */
+async function openProbe(server: SmtpServer, name: string) {
+  const transport = await openTransport(server, name)
+  return transport.use('stream', ({ message }, done) => {
+    message.processFunc(
+      () =>
+        new Readable({
+          read() {
+            this.destroy(new Error('the envelope was accepted'))
+          },
+        }),
+    )
+    done()
   })
 }
 
@@ -74,6 +103,8 @@ function toMessage({ from, senderName, to, replyTo, attachments, ...content }: O
 }
 
 function findFailedStep({ code, command, message }: NodemailerError): SmtpResponse['failedAt'] {
+  // Only the content of a probe is a stream that fails, and the probe has then succeeded.
+  if (code === 'ESTREAM') return null
   if (code === 'EAUTH') return 'login'
   if (code === 'EMESSAGE' || command === 'DATA') return 'message'
   if (code === 'EENVELOPE')
@@ -104,18 +135,20 @@ export function createSmtpClient(server: SmtpServer, machine = hostname()): Smtp
    * The connection pool for the current EHLO name. A replaced pool needs no closing, because its connections
    * end once they are idle.
    */
-  let current: { readonly name: string; readonly pool: ReturnType<typeof createPool> } | null = null
+  let current: { readonly name: string; readonly pool: ReturnType<typeof openTransport> } | null = null
   return {
     connectionsMax: server.connectionsMax,
     async send(mail) {
       const name = chooseClientName(machine, mail.from)
-      if (current?.name !== name) current = { name, pool: createPool(server, name) }
+      if (current?.name !== name) current = { name, pool: openTransport(server, name, poolOptions) }
       const used = current
+      const transport = mail.isProbe ? openProbe(server, name) : used.pool
       try {
         // There is no need to check the result's `rejected` list. With a single recipient, `sendMail` throws
         // if the server refuses it.
-        const { response } = await withDeadline(sendTimeoutMs, async (signal) =>
-          (await used.pool).sendMail({ ...toMessage(mail), signal }),
+        const { response } = await withDeadline(
+          mail.isProbe ? probeTimeoutMs : sendTimeoutMs,
+          async (signal) => (await transport).sendMail({ ...toMessage(mail), signal }),
         )
         return { failedAt: null, status: 250, text: redactPassword(response ?? '', server) }
       } catch (caught) {

@@ -209,8 +209,12 @@ export class Notifier {
       if (problem === null || problem === 'recipient') {
         const owed = current.owed.filter((address) => address !== to)
         this.#adopt({ ...current, owed, isTold: current.isTold || problem === null })
-      } else if (outcomes[problem] === 'unavailable') return answer
-      else error = answer
+        continue
+      }
+      // Skip the other addresses if the server is unavailable. But go on if it refuses to send for the shop,
+      // because a server that does not relay still accepts an owner at one of its own domains.
+      if (outcomes[problem] === 'unavailable' && problem !== 'sender') return answer
+      error = answer
     }
     return error
   }

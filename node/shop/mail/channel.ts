@@ -18,7 +18,7 @@ import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { dayMs, hourMs } from '#util/durations.ts'
 import { isSoukError } from '#util/errors.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
-import { classifyResponse, findEnhancedCode, outcomes, redactAddresses } from './classify.ts'
+import { classifyResponse, outcomes, redactAddresses } from './classify.ts'
 import { saveMailProgress } from './commands.ts'
 import { MailLimiter } from './limiter.ts'
 import { mailRunSetting, mailSetting, type Mail } from './mail.ts'
@@ -170,17 +170,12 @@ export class MailChannel implements Channel<MailResult> {
     return { problem: 'limit', status: null, answer: 'over the limit on emails to unverified addresses' }
   }
 
-  conclude({ reader, event, recipient, isConclusive, delivery }: Attempt<MailResult>): DeliveryOutcome {
+  conclude({ reader, event, recipient, delivery }: Attempt<MailResult>): DeliveryOutcome {
     const audience = toAudience(reader)
     this.history.add(audience, { ...delivery, audience })
     if (delivery.problem === null) return 'accepted'
     const { limiter, id } = this.#findLimiter(reader, event)
     if (recipient !== null) limiter.release(id, recipient)
-    // The reply says that the recipient is bad, but retry anyway if it might be aimed at the sending node's
-    // host. Without an enhanced status code, some servers refuse a host with the same reply as a bad address.
-    // So another member should try too.
-    if (delivery.problem === 'recipient' && !isConclusive && findEnhancedCode(delivery.answer) === undefined)
-      return 'rejected'
     // Drop a rate-limited e-mail if its order was canceled or refused. Otherwise the backlog from a flood of
     // fake orders would use up the limits for days.
     return delivery.problem === 'limit' && this.#isVoidOrder(event) ? 'skipped' : outcomes[delivery.problem]
@@ -282,9 +277,12 @@ export class MailChannel implements Channel<MailResult> {
     return {
       recipient: mail.to,
       async transmit() {
-        const response = await client.send({ ...mail, attachments, from, messageId })
+        const outgoing = { ...mail, attachments, from, messageId }
+        const response = await client.send(outgoing)
+        const probe = (to: string) => client.send({ ...outgoing, to, isProbe: true })
+        const problem = await classifyResponse(response, mail.to, probe)
         const answer = sanitizeResponse(redactAddresses(response.text))
-        return { problem: classifyResponse(response), status: response.status, answer }
+        return { problem, status: response.status, answer }
       },
     }
   }

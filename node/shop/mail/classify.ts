@@ -23,16 +23,16 @@ export const outcomes: { readonly [problem in MailProblem]: DeliveryOutcome } = 
  * they answer.
  */
 const sessionProblems: { readonly [status: number]: MailProblem } = { 421: 'connection', 530: 'login' }
-/** The reply codes for a bad recipient, from a server without enhanced status codes. */
-const badRecipientStatuses: ReadonlySet<number> = new Set([501, 550, 551, 552, 553])
-/** The enhanced status codes (RFC 3463) for a bad address or mailbox. 5.1.7 and 5.1.8 concern the sender. */
-const badRecipientCode = /^5\.(1\.([0-46]|10)|2\.[0-2]|6\.7)$/
+
 /**
- * Matches replies that blame the sender. Many servers report a refused sender, a missing login or an
- * exhausted quota only in their reply to the `RCPT TO` command, where it looks like a bad recipient.
+ * The address with which Souk asks whether the SMTP server relays at all. It never gets an e-mail.
+ *
+ * The address must be valid, and every mail domain has a postmaster (RFC 5321, section 4.5.1). It must also
+ * be foreign to the server, because a server that refuses to relay still accepts its own domains. That rules
+ * out the sender's address and the merchant's. An earlier recipient would not do either: a shopper could
+ * choose that address, and a new shop has none. The reserved domains, such as example.com, take no mail.
  */
-const blamesSender =
-  /sender|sending|relay(?! recipient table)|authenticat|authoriz|\bauth\b|log ?in|spam|block|limit|verif/i
+export const controlAddress = 'postmaster@iana.org'
 
 /**
  * Replaces the e-mail addresses in a reply, so that the delivery history and the log hold no personal data.
@@ -41,20 +41,20 @@ export function redactAddresses(text: string): string {
   return text.replaceAll(/\S+/g, (word) => (word.includes('@') ? '[address]' : word))
 }
 
-/** Returns the enhanced status code of a reply (RFC 3463), such as `5.1.1`, if it has one. */
-export function findEnhancedCode(text: string): string | undefined {
-  return /^\d{3}[ -](\d\.\d{1,3}\.\d{1,3})\b/.exec(text)?.[1]
-}
-
-/** Returns true only if the reply clearly blames the recipient. In doubt the e-mail is retried. */
-function isBadRecipient(status: number, text: string): boolean {
-  if (blamesSender.test(redactAddresses(text))) return false
-  const code = findEnhancedCode(text)
-  return code === undefined ? badRecipientStatuses.has(status) : badRecipientCode.test(code)
-}
-
-/** Returns why an SMTP transaction failed, or null if it succeeded. */
-export function classifyResponse({ failedAt, status, text }: SmtpResponse): MailProblem | null {
+/**
+ * Returns why an SMTP transaction failed, or null if it succeeded.
+ *
+ * A refused recipient may mean a mistyped address, or a server that takes no e-mail from this host. Servers
+ * word both alike, so this function asks the server about `controlAddress`, and compares the replies.
+ *
+ * @param to The recipient of the e-mail.
+ * @param probe Asks the server, from the same host, whether it would accept an address.
+ */
+export async function classifyResponse(
+  { failedAt, status, text }: SmtpResponse,
+  to: string,
+  probe: (address: string) => Promise<SmtpResponse>,
+): Promise<MailProblem | null> {
   if (failedAt === null || failedAt === 'copy' || failedAt === 'connection' || failedAt === 'tls')
     return failedAt
   // These replies mean that the server requires TLS before it accepts a login (RFC 3207, RFC 4954). Report a
@@ -64,9 +64,16 @@ export function classifyResponse({ failedAt, status, text }: SmtpResponse): Mail
   if (sessionProblem !== undefined) return sessionProblem
   const isTemporary = status !== null && status < 500
   if (failedAt === 'login' || failedAt === 'sender') return isTemporary ? 'connection' : failedAt
-  if (isTemporary) return 'deferred'
-  if (failedAt === 'message') return 'policy'
-  // If there is no reply code, our own SMTP client rejected the address as malformed, which also counts as a
-  // bad recipient.
-  return status === null || isBadRecipient(status, text) ? 'recipient' : 'policy'
+  const unexplained = isTemporary ? 'deferred' : 'policy'
+  // A probe sends no content, so it can't explain why the server has refused a message after reading it.
+  if (failedAt === 'message') return unexplained
+  // Without a reply code, our own SMTP client has rejected the address as malformed.
+  if (status === null) return 'recipient'
+  const control = await probe(controlAddress)
+  // The same refusal for a good address shows that the server refuses everybody.
+  if (redactAddresses(control.text) === redactAddresses(text)) return 'sender'
+  if (control.failedAt !== null || isTemporary) return unexplained
+  // Ask about the recipient again before giving up. The first refusal may have concerned only its connection,
+  // or the server may have been repaired just before it accepted the control address.
+  return (await probe(to)).status === status ? 'recipient' : 'deferred'
 }

@@ -1,7 +1,15 @@
 import type { ComposeMail, Mail, Audience } from './mail.ts'
 
 /** An e-mail with everything that its delivery needs. */
-export type OutgoingMail = Omit<Mail, 'documents'> & { readonly from: string; readonly messageId: string }
+export type OutgoingMail = Omit<Mail, 'documents'> & {
+  readonly from: string
+  readonly messageId: string
+  /**
+   * If true, nothing is sent. The client only asks, on a new connection, whether the server accepts the
+   * sender and the recipient.
+   */
+  readonly isProbe?: boolean
+}
 
 /** How an SMTP transaction ended. */
 export type SmtpResponse = {

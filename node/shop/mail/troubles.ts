@@ -22,14 +22,17 @@ const refusedMailsMin = 3
  * not raise an alert. Otherwise anybody could raise one by ordering with an address that the SMTP server
  * defers.
  */
-function findCause(channel: MailChannel, { name, active, deferredCount }: Progress): MailProblem | null {
-  const audience = toAudience(name)
+function findCause(channel: MailChannel, progress: Progress): MailProblem | null {
+  const audience = toAudience(progress.name)
   const latest = channel.history
     .list(audience)
     .find(({ event, problem }) => event !== null && problem !== 'recipient' && problem !== 'limit')
   const problem = latest?.problem ?? null
   if (problem === null || outcomes[problem] === 'unavailable' || audience === 'merchant') return problem
-  return problem !== 'deferred' && active.length + deferredCount >= refusedMailsMin ? problem : null
+  // Leave out the e-mails that only wait behind an earlier e-mail of their order. Otherwise one refused
+  // address would count three times, once its order is paid and shipped.
+  const failed = channel.table().deferredRows(progress).scheduledAfter(0, refusedMailsMin)
+  return problem !== 'deferred' && progress.active.length + failed.length >= refusedMailsMin ? problem : null
 }
 
 /** Registers a check that alerts staff when e-mails have been failing for `afterMs`. */

@@ -13,9 +13,13 @@ import { needs, program } from '#test/harness/requirements.ts'
 async function order(handle: RequestListener, timeoutMs = 60_000) {
   const port = await startServer((request, response) => {
     if (request.method === 'POST') return handle(request, response)
-    response
-      .setHeader('Replay-Nonce', 'nonce')
-      .end(JSON.stringify({ newNonce: directoryUrl, newAccount: directoryUrl }))
+    response.setHeader('Replay-Nonce', 'nonce').end(
+      JSON.stringify({
+        newNonce: directoryUrl,
+        newAccount: directoryUrl,
+        newOrder: `${directoryUrl}order`,
+      }),
+    )
   })
   const directoryUrl: string = `http://127.0.0.1:${port}/`
   const client = createAcmeClient({ directoryUrl, email: null, timeoutMs })
@@ -68,6 +72,35 @@ test('the request to a CA that does not respond is aborted', async () => {
   })
   await vi.waitFor(() => expect(closed).toHaveBeenCalled(), 20_000)
 })
+
+test.for([
+  [undefined, 'the validation is still pending'],
+  [{ detail: 'could not connect' }, 'the validation is still pending (could not connect)'],
+] as const)(
+  'if the CA is still validating when the time runs out, and the challenge’s error is %j, the order fails with “%s”',
+  async ([error, expected]) => {
+    const timers = watchTimers()
+    let isOrdered = false
+    const failure = await order(({ url: path, headers }, response) => {
+      const url = `http://${headers.host}/`
+      // Let the time run out when the client asks about its order for the first time.
+      if (isOrdered && path === '/created') timers.expire(20_000)
+      isOrdered ||= path === '/order'
+      // One body serves as the account, the order and the authorization.
+      const body = {
+        status: 'pending',
+        authorizations: [url],
+        challenges: [{ type: 'http-01', status: 'processing', error }],
+      }
+      response.writeHead(path === '/order' ? 201 : 200, {
+        'Replay-Nonce': 'nonce',
+        Location: `${url}created`,
+      })
+      response.end(JSON.stringify(body))
+    }, 20_000)
+    expect(failure).toMatchObject({ error: expected, kind: 'validation' })
+  },
+)
 
 describe('renewal information', needs(program('openssl')), () => {
   /** The example of RFC 9773, section 4.1. Its serial number needs a leading zero. */

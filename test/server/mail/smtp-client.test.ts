@@ -92,6 +92,29 @@ test('the SMTP client reuses its connection, and opens a new one after the serve
   expect(server.mails.length).toBe(5)
 })
 
+test('the SMTP client opens a new connection after ten e-mails', async () => {
+  const server = await start()
+  const { send } = createSmtpClient(parse(server.url))
+  for (let count = 0; count < 10; count += 1) await send(mail)
+  expect(server.connectionCount).toBe(1)
+  expect(await send(mail)).toMatchObject({ failedAt: null })
+  expect(server.connectionCount).toBe(2)
+})
+
+test.for([true, false])(
+  'a probe reports whether the server accepts a recipient, delivers nothing and hangs up (pipelining: %s)',
+  async (hasPipelining) => {
+    const server = await start({ disabledCommands: ['STARTTLS'], hidePIPELINING: !hasPipelining })
+    server.password = 'hunter2'
+    const { send } = createSmtpClient(parse(server.url.replace('//', '//me:hunter2@')))
+    const probe = (to: string) => send({ ...mail, to, isProbe: true })
+    expect(await probe('ada@example.org')).toMatchObject({ failedAt: null })
+    expect(await probe('ada@nowhere.test')).toMatchObject({ failedAt: 'recipient', status: 550 })
+    await expect.poll(() => server.openCount).toBe(0)
+    expect(server.mails).toEqual([])
+  },
+)
+
 test('the SMTP client closes its connections when they are idle', async () => {
   const server = await start()
   const timers = watchTimers()

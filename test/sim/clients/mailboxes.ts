@@ -40,8 +40,10 @@ export class Mailboxes {
     const { network } = this.#cluster
     network.hasSmtp = () => true
     network.mailServer.failsEvery = 3
-    network.mailServer.refuse = ({ subject }) =>
-      isDeferred(subject) ? { failedAt: 'recipient', status: 450, text: '450 4.2.2 try again later' } : null
+    network.mailServer.refuse = ({ subject, isProbe }) =>
+      isDeferred(subject) && !isProbe
+        ? { failedAt: 'recipient', status: 450, text: '450 4.2.2 try again later' }
+        : null
     return await this.#setSender('shop@sim.test')
   }
 

@@ -14,11 +14,19 @@ export class SimMailServer {
   refuse: (mail: OutgoingMail) => SmtpResponse | null = () => null
   /** The option `connections` of the SMTP URL. */
   connectionsMax: number | null = null
+  /** How many e-mails it was offered, not counting probes. */
   attempts = 0
 
   handle(mail: OutgoingMail): SmtpResponse {
-    this.attempts += 1
+    if (!mail.isProbe) this.attempts += 1
     if (this.isDown) return { failedAt: 'connection', status: null, text: 'connection refused' }
+    if (mail.isProbe) {
+      // A probe ends before the content, so the server can't refuse the message.
+      const refusal = this.refuse(mail)
+      return refusal !== null && refusal.failedAt !== 'message'
+        ? refusal
+        : { failedAt: null, status: null, text: '' }
+    }
     const isFailing = this.failsEvery > 0 && this.attempts % this.failsEvery === 0
     if (isFailing && this.attempts % (2 * this.failsEvery) !== 0)
       return { failedAt: 'message', status: 451, text: '451 4.3.0 try again later' }

@@ -25,7 +25,7 @@ export const remedies: { readonly [problem in MailProblem]: string } = {
   ),
   login: msg('The SMTP server refused the login. Check the user and password in the SMTP URL.'),
   sender: msg(
-    'The SMTP server refused the sender address. Use an address that your SMTP account may send from.',
+    'The SMTP server refuses to send for the shop. Check that it relays for every host, and that your account may send from the sender address and is within its sending limit.',
   ),
   policy: msg(
     'The SMTP server refused to send. Check that your account may send from the sender address, and is within its sending limit.',

@@ -55,11 +55,6 @@ export type Attempt<Result> = {
   readonly reader: string
   readonly event: FeedEvent
   readonly recipient: string | null
-  /**
-   * False if a failure may be caused by the sending node's host (a firewall, for example), so another member
-   * might still succeed.
-   */
-  readonly isConclusive: boolean
   readonly delivery: Delivery & Result
 }
 
@@ -412,8 +407,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
     }
     const source = { event: number, type: row.type, subject: row.subject, node }
     const delivery = { ...source, ...timeAttempt(this.#context, startedAtMs), ...ending }
-    const isConclusive = sender === selfId || choice.hasSucceeded(sender)
-    this.#conclude(subscription, sender, { reader, event, recipient, isConclusive, delivery })
+    this.#conclude(subscription, sender, { reader, event, recipient, delivery })
   }
 
   #conclude(subscription: Subscription, sender: MemberId, attempt: Attempt<Result>): void {

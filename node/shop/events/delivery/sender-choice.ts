@@ -27,7 +27,7 @@ export type Candidates = {
 
 /** Chooses the member that makes one reader's next attempt, and learns from the outcomes. */
 export class SenderChoice {
-  /** The failures of each member. A member that has made no attempt has no entry. */
+  /** The failures of each member. A member whose latest attempt has succeeded has no entry. */
   readonly #failures = new Map<MemberId, Failures>()
 
   /**
@@ -53,13 +53,8 @@ export class SenderChoice {
     return ranked[0]!.id
   }
 
-  /** Returns whether the receiver accepted the member's last attempt. */
-  hasSucceeded(sender: MemberId): boolean {
-    return this.#failures.get(sender) === noFailures
-  }
-
   recordSuccess(sender: MemberId): void {
-    this.#failures.set(sender, noFailures)
+    this.#failures.delete(sender)
   }
 
   recordFailure(sender: MemberId, nowMs: number): void {

@@ -5,6 +5,7 @@ import { expect, test, vi } from 'vitest'
 import { computeBudgets } from '#http/core/server/rate-limits/budgets.ts'
 import { drawSheet } from '#http/shop/invoices/pdf/layout.ts'
 import { PdfThread } from '#http/shop/invoices/pdf/thread.ts'
+import { controlAddress } from '#node/shop/mail/classify.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import { buyerContact, buyLamps, configure, returnLamp, setBrand } from '#test/fixtures/invoices.ts'
 import { toSvg, toSvgLogo } from '#test/fixtures/logos.ts'
@@ -146,8 +147,10 @@ test('an undeliverable invoice is listed, and can be sent again', async () => {
   const { app, cluster } = await stockedShop()
   const { mailServer } = cluster.network
   stubPdfs()
-  mailServer.refuse = ({ attachments }) =>
-    attachments.length > 0 ? { failedAt: 'recipient', status: 550, text: '550 5.1.1 unknown' } : null
+  mailServer.refuse = ({ to, attachments }) =>
+    attachments.length > 0 && to !== controlAddress
+      ? { failedAt: 'recipient', status: 550, text: '550 5.1.1 unknown' }
+      : null
   await switchMailOn(app, cluster, 100)
   await configure(app)
   await buyLamps(app)

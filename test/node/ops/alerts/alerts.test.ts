@@ -140,8 +140,8 @@ test('an owner’s full mailbox does not delay the alert to other owners, and is
   const { smtp, settle, n3 } = await begin(3, ['full@example.test', 'gone@example.test', 'ada@example.test'])
   const attempts: { to: string; messageId: string }[] = []
   let isFull = true
-  smtp.refuse = ({ to, messageId }) => {
-    attempts.push({ to, messageId })
+  smtp.refuse = ({ to, messageId, isProbe }) => {
+    if (!isProbe) attempts.push({ to, messageId })
     if (to.startsWith('gone')) return { failedAt: 'recipient', status: 550, text: '550 5.1.1 unknown' }
     return to.startsWith('full') && isFull ? { failedAt: 'recipient', status: 450, text: '450 full' } : null
   }
@@ -153,6 +153,15 @@ test('an owner’s full mailbox does not delay the alert to other owners, and is
   expect(attempts.filter(({ to }) => to.startsWith('gone'))).toHaveLength(1)
   expect(attempts.length).toBeGreaterThan(4)
   expect(new Set(attempts.map(({ messageId }) => messageId)).size).toBe(3)
+})
+
+test('if the SMTP server refuses to relay, the alert still reaches an owner at the server’s own domain', async () => {
+  const { smtp, settle, n3 } = await begin(3, ['ada@far.test', 'bo@local.test'])
+  smtp.refuse = ({ to }) =>
+    to.endsWith('@local.test') ? null : { failedAt: 'recipient', status: 550, text: '550 Invalid recipient' }
+  n3.kill()
+  await settle()
+  expect(smtp.mails.map(({ to }) => to)).toEqual(['bo@local.test'])
 })
 
 test('if no node can send e-mail, a lasting problem is logged, and heartbeats to the monitor stop until it ends', async () => {

@@ -89,7 +89,7 @@ test.each([
     const cluster = await stockedCluster(1, { alertAfterMs })
     const host = cluster.host('n1')
     cluster.network.hasSmtp = () => true
-    cluster.network.mailServer.refuse = ({ to }) => (to.startsWith('merchant') ? null : response)
+    cluster.network.mailServer.refuse = ({ to }) => (/^(merchant|postmaster)@/.test(to) ? null : response)
     await cluster.run(
       host.api.settings.update(mailSetting, (old) => ({ ...old, senderAddress: 'a@shop.test' })),
     )

@@ -188,9 +188,8 @@ function payByReturn(
   const offsets = planOffsets(withVersions(read, [order, withReturn(0)]), order)
   const amount = offsets.find((change) => change.exchange === order.id)?.amount ?? 0
   const isRepriced = repriced.some(({ id }) => id === first.id)
-  const before = read(first.id)
   const after = withReturn(amount)
-  storeChange(tables, before, isRepriced ? reissueInvoice(tables, after, position) : after, position)
+  storeChange(tables, first, isRepriced ? reissueInvoice(tables, after, position) : after, position)
   if (amount <= 0) return order
   return withHistory(order, [
     ...order.history,

@@ -118,39 +118,39 @@ function withMarks(order: OrderRecord): OrderRecord {
   return isOvershipped || isBack ? withHold(decided, 'overshipped', isOvershipped) : decided
 }
 
-const isEdited = ({ history }: OrderRecord): boolean => history.at(-1)!.status === 'edited'
+/** Stores an order with a new history entry, publishes the entry's events, and updates the stock. */
+function recordEntry(tables: OrderRows, before: OrderRecord, after: OrderRecord, index: LogIndex): void {
+  tables.orders.rewrite(after, index)
+  publishEntry(tables, before.status, after)
+  release(tables, before, after, index)
+}
 
 /**
- * Stores a changed order, publishes its events, updates the stock, and issues the documents that are due.
- * Returns the stored order. Unlike `storeChange`, it never appends a further history entry.
- * @param awaitsEdit True if the order's items are about to change, so that becoming paid must not issue an
- * invoice yet.
+ * Stores a changed order like `recordEntry`, and issues the documents that are due. Returns the stored order.
+ * Unlike `storeChange`, it never appends a further history entry.
+ * @param before The order before the whole change, including any offsets that `settleAhead` has recorded.
  */
 function recordChange(
   tables: OrderRows,
   before: OrderRecord,
   given: OrderRecord,
   { index, atMs }: EntryPosition,
-  awaitsEdit = false,
 ): OrderRecord {
   const changed = withInvoicedRevision(tables, withMarks(given))
   const { status, withheldDocuments: withheld = [] } = changed
   const { seller } = tables.pricing.settings().value
   const isRevived = isSale(status) && !isSale(before.status)
-  const followsOffset = isEdited(changed) && changed.history.at(-2)!.exchange !== undefined
   const isSettled = status === 'paid' || (status === 'shipped' && isPaidOrShipped(changed))
   const isBillable =
     ((isShipment(changed.history.at(-1)!) || isRevived) && hasShipment(changed)) ||
-    (isSettled && !awaitsEdit && (status !== before.status || followsOffset))
+    (isSettled && status !== before.status)
   const due = listDueDocuments(tables, changed, isBillable && seller !== null)
   // After a restore, the lost data may already have had this order's documents. So issue none while the order
   // is in review. If its invoice is already withheld (listed as 0), withhold its credit notes too, because
   // they must print the invoice's number.
   const isWithheld = due.length > 0 && (isInReview(changed) || withheld.includes(0))
   const after = isWithheld ? { ...changed, withheldDocuments: [...withheld, ...due] } : changed
-  tables.orders.rewrite(after, index)
-  publishEntry(tables, before.status, after)
-  release(tables, before, after, index)
+  recordEntry(tables, before, after, index)
   if (!isWithheld) issueDocuments(tables, after, due, seller, formatInstant(atMs))
   return after
 }
@@ -175,7 +175,9 @@ export function storeChange(
  * order to an exchange: returning a paid $30 shirt for a $40 shirt moves $30. Each correction adds one
  * history entry to both orders.
  * @param expected New versions of orders that the caller is about to store. They are used instead of the
- * stored versions.
+ * stored versions. An offset of one of these orders is only the first entry of that order's change. The
+ * order gets its documents when the caller stores the last entry, so that an invoice shows the result of the
+ * whole change.
  */
 export function settleExchanges(
   tables: OrderRows,
@@ -195,8 +197,7 @@ export function settleExchanges(
       exchange: { order: other, number: read(other).number! },
     }
     const after = withHistory(before, [...before.history, entry])
-    const awaitsEdit = expected.some((one) => one.id === id && isEdited(one))
-    if (awaitsEdit) recordChange(tables, before, after, position, true)
+    if (expected.some((one) => one.id === id)) recordEntry(tables, before, after, position.index)
     else storeChange(tables, before, after, position)
   }
   const readExpected = withVersions(read, expected)
@@ -239,11 +240,11 @@ export function settleAhead(
   position: EntryPosition,
 ): void {
   const { read } = tables.orders
-  const others = repriced.filter(({ id }) => expected.every((order) => order.id !== id))
+  const others = repriced.flatMap(({ id }) => (expected.some((order) => order.id === id) ? [] : read(id)))
   const reprice = ({ id }: OrderRecord): OrderRecord => withRepricing(read(id), repriced, position.atMs)
   settleExchanges(tables, expected[0]!, position, [...expected, ...others.map(reprice)])
   for (const order of others)
-    storeChange(tables, read(order.id), reissueInvoice(tables, reprice(order), position), position)
+    storeChange(tables, order, reissueInvoice(tables, reprice(order), position), position)
 }
 
 /**
@@ -415,8 +416,9 @@ function prepareEntry(
     const order = withRepricing(tables.orders.read(id), repriced, position.atMs)
     return withHistory(order, [...order.history, entry])
   }
+  const before = tables.orders.read(id)
   settleAhead(tables, [append()], repriced, position)
-  return { before: tables.orders.read(id), after: append() }
+  return { before, after: append() }
 }
 
 /**

@@ -12,6 +12,7 @@ import {
 } from '#node/shop/orders/ledger/exchanges.ts'
 import {
   countReturnable,
+  getAmountDue,
   getExpectedLedger,
   getRemainder,
   isSale,
@@ -24,6 +25,9 @@ import { planTransition, type Rejection, withItems } from '#node/shop/orders/led
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { isErased, toCustomer } from '#node/shop/orders/placing/apply.ts'
+import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
+import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
+import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
 import type { OrderId, VariantId } from '#util/ids.ts'
 import { sum, sumBy } from '#util/lists.ts'
@@ -246,6 +250,16 @@ function settleAlone(priced: PricedDraft, rejection: Rejection | null = null): S
   return { ...priced, current: quote, credited: 0, balance: total, repriced: [], rejection }
 }
 
+/**
+ * Returns whether an edit of a partially shipped order on delivery would leave nothing to ship, and more to
+ * pay than the shipped parcels collect. The order would then be completed without its money.
+ */
+function leavesUncollected(order: OrderRecord, edited: OrderRecord): boolean {
+  if (order.paymentMethod !== 'on-delivery' || !hasShipment(order)) return false
+  const inTransit = getAmountDue(order) - getAmountToCollect(order)
+  return listUnshippedLines(edited).length === 0 && getAmountDue(edited) > inTransit
+}
+
 function settleEdit(tables: OrderRows, order: OrderRecord, priced: PricedDraft): Settlement {
   const edited = withCredit(withItems(order, priced.items), priced.credit)
   const settled = { ...settle(tables, order, priced, [edited]), credited: sumCredits(edited) }
@@ -254,7 +268,9 @@ function settleEdit(tables: OrderRows, order: OrderRecord, priced: PricedDraft):
   // treats an order as ended once nothing is owed and all is refunded, so the free items would never ship.
   if (settled.current.total === 0 && (settled.credited > 0 || paid > refunded))
     return { ...settled, rejection: { problem: 'an order with a payment or a credit can’t become free' } }
-  const problem = findEditLimit(order, getCurrent(edited))
+  const problem = leavesUncollected(order, edited)
+    ? 'no parcel would be left to collect the amount due; change the payment method, or create another order'
+    : findEditLimit(order, getCurrent(edited))
   return problem === null ? settled : { ...settled, rejection: { problem } }
 }
 

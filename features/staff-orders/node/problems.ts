@@ -14,8 +14,7 @@ import {
 import { changesMax, getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
-import { hasParcel, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
-import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
+import { listUnshippedLines, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import { sum } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 
@@ -89,8 +88,7 @@ export function findMethodProblem(order: OrderRecord, method: PaymentMethod): Me
   if (order.isPaymentProcessing === true) return 'a payment of the order is being processed'
   if (order.history.length >= changesMax)
     return withValues('an order has at most {count} changes', { count: changesMax })
-  const canCollect = hasParcel(order) && listShipments(order).length === 0
-  return method === 'on-delivery' && !canCollect
-    ? 'only an order’s first parcel can be paid on delivery'
+  return method === 'on-delivery' && listUnshippedLines(order).length === 0
+    ? 'no parcel is left to collect the amount due'
     : null
 }

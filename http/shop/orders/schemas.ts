@@ -276,6 +276,7 @@ export const orderResponse = responseObject('Order', {
         lines: unitsResponse,
         overshipped: overshippedField,
         isCancelled: z.boolean(),
+        amountToCollect: moneyResponse.optional().describe('Its cash on delivery, until that is recorded'),
         ...trackingResponse.shape,
       }),
     )
@@ -325,6 +326,9 @@ export const orderResponse = responseObject('Order', {
     .enum(paymentMethodSchema.options)
     .optional()
     .describe('Absent if the order is free, or the shop offered none'),
+  amountToCollect: moneyResponse
+    .optional()
+    .describe('What is due on delivery, and in no shipment yet. The next parcel must collect it'),
   payBy: timeField.optional().describe('The order is canceled if no payment has arrived by then'),
   confirmBy: timeField
     .optional()

@@ -22,6 +22,7 @@ import type {
   OrderPage,
   Tracking,
 } from '#node/shop/orders/order.ts'
+import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { countUnshipped, isBackordered } from '#node/shop/orders/shipments/fulfillment.ts'
 import { countShipped, listAllShipments, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
@@ -132,7 +133,14 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     requiresShipping: line.requiresShipping,
     backordered: line.backordered,
   }))
-  const shipments = listAllShipments(order).map(withUrl)
+  const toCollect = (shipment?: number) => {
+    const amount = getAmountToCollect(order, shipment)
+    return amount === 0 ? undefined : serializeMoney(amount, currency)
+  }
+  const shipments = listAllShipments(order).map((one) => ({
+    ...withUrl(one),
+    amountToCollect: toCollect(one.number),
+  }))
   const shipment = listShipments(order)
     .flatMap(({ number }) => order.tracking?.[number] ?? [])
     .at(-1)
@@ -143,6 +151,7 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     lines,
     shipment: shipment && withUrl(shipment),
     shipments: shipments.length === 0 ? undefined : shipments,
+    amountToCollect: toCollect(),
     // Use the order's own `total`. A pending or refused order has no stored quote, and its total is the one
     // that the shopper saw at checkout.
     ...serializeTotals({ ...withDelivery(order, quote), total: order.total }, currency),

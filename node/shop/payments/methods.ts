@@ -8,6 +8,7 @@ import {
   type Purchase,
   type WayToPay,
 } from '#node/shop/orders/payment-methods.ts'
+import { getUncollectable } from '#node/shop/orders/shipments/collection.ts'
 import type { SettingValue } from '#node/shop/settings/setting.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { invalidRequest } from '#util/field-errors.ts'
@@ -95,11 +96,15 @@ export class PaymentMethodService {
    * Returns the ways to pay for an order, its own method first. An order by bank transfer can also be paid
    * online. An online order normally can't be paid by transfer, because the money would arrive after its
    * short deadline. Transfer is offered instead only if no gateway accepts the amount due.
+   *
+   * If an order on delivery has no parcel left to collect some of its money, that part is paid by transfer.
+   * If the shop takes no transfers, there is no way to pay until staff change the order's method.
    */
   listWays(order: OrderRecord): WayToPay[] {
     const { isPaymentProcessing, isShopperActionNeeded } = order
+    const uncollectable = getUncollectable(order)
     const own = isShopperActionNeeded ? 'online' : this.getMethod(order)
-    const amount = getAmountDue(order)
+    const amount = uncollectable || getAmountDue(order)
     if (own === null || amount === 0 || (isPaymentProcessing && !isShopperActionNeeded)) return []
     const offered = this.listMethods({ total: amount })
     const isOnline = offered.includes('online')
@@ -108,7 +113,8 @@ export class PaymentMethodService {
         ? 'bank-transfer'
         : own
     const methods: PaymentMethod[] = first === 'bank-transfer' && isOnline ? [first, 'online'] : [first]
-    return methods
+    const possible = uncollectable > 0 ? offered.filter((method) => method === 'bank-transfer') : methods
+    return possible
       .filter((method) => method !== 'online' || this.hasProvider)
       .map((method) => ({
         method,

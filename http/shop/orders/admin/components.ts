@@ -33,6 +33,7 @@ import {
   isSale,
 } from '#node/shop/orders/ledger/ledger.ts'
 import type { Hold, OrderRecord, OrderStatus, Tracking } from '#node/shop/orders/order.ts'
+import { getUncollectable } from '#node/shop/orders/shipments/collection.ts'
 import {
   hasParcel,
   isBackordered,
@@ -142,7 +143,8 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
     : isOnlyOffset(order)
       ? t('Exchanged')
       : payment && t(paymentLabels[payment])
-  const isDueOnDelivery = order.paymentMethod === 'on-delivery' && getAmountDue(order) > 0
+  const isDueOnDelivery =
+    order.paymentMethod === 'on-delivery' && getAmountDue(order) > getUncollectable(order)
   const partialLabel = isPickup(order) ? t('Partially ready for pickup') : t('Partially shipped')
   const isBeingPacked = isOpenStatus(status) && order.packedAt !== undefined
   return html`${badge(nameStatus(shop, order), status)}

@@ -23,6 +23,7 @@ import {
 } from '#node/shop/orders/ledger/ledger.ts'
 import { planTransition } from '#node/shop/orders/ledger/state-machine.ts'
 import { releasableHoldSchema, type OrderRecord } from '#node/shop/orders/order.ts'
+import { getUncollectable } from '#node/shop/orders/shipments/collection.ts'
 import { orderHref, stepForm } from './components.ts'
 
 /**
@@ -172,9 +173,17 @@ export function holdCards({ shop, staff }: AdminVisit, order: OrderRecord, isLim
   const holds = releasableHoldSchema.options.filter(
     (hold) => hasHold(order, hold) && (hold !== 'withdrawn' || order.exchangeFor !== undefined),
   )
+  const uncollectable = getUncollectable(order)
+  const uncollected = t(
+    'No parcel collects {amount} of this order. Ask the customer to pay it in another way.',
+    {
+      amount: shop.i18n.money(uncollectable, order.currency),
+    },
+  )
   const isReopenable =
     order.contact !== undefined && !('problem' in planTransition({ to: 'reopened' }, order))
   return html`${hasHold(order, 'credited') ? warningNotice(credited) : ''}
+  ${uncollectable > 0 ? warningNotice(uncollected) : ''}
   ${isInReview(order) ? reviewCard(order, isWriter) : ''}
   ${holds.map((hold) => holdCard(order, hold, isWriter))} ${confirmationCard(shop, order, isWriter)}
   ${isReopenable && isWriter ? reopenCard(shop, order, isLimited) : ''}`

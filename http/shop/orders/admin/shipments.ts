@@ -22,9 +22,9 @@ import { isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { canReopen, getDeadline, isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { trackingLengthMax, type OrderRecord } from '#node/shop/orders/order.ts'
+import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import {
   countUnshipped,
-  getAmountToCollect,
   hasParcel,
   isBackordered,
   isPickup,

@@ -25,6 +25,7 @@ import { listTotals } from '#http/shop/quotes/totals.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getDeadline } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 
 /**
  * Returns a button or link with the signed URL that opens the order without a login. Returns nothing if the
@@ -90,14 +91,18 @@ export function orderDetails(shop: AppContext, order: OrderRecord): Block[] {
 /**
  * Returns the email blocks that say how and by when to pay the amount that is due. Returns none if nothing is
  * due.
+ * @param shipment The number of the shipment that the email is about. With payment on delivery, the email
+ * then asks only for the cash that this shipment collects.
  */
-export function howToPay(shop: AppContext, order: OrderRecord): Block[] {
+export function howToPay(shop: AppContext, order: OrderRecord, shipment?: number): Block[] {
   const { i18n } = shop
   const payBy = getDeadline(order)
   const deadline = paragraph(payBy ? i18n.t('order.payByText', { time: formatZonedTime(i18n, payBy) }) : '')
   const way = findWayToPay(shop, order)
   if (way === null) return deadline
-  const { method, amount, instructions, url } = way
+  const { method, instructions, url } = way
+  const amount = method === 'on-delivery' && shipment ? getAmountToCollect(order, shipment) : way.amount
+  if (amount === 0) return []
   const qr = createTransferQr(way, order.currency)
   const blocks: Block[] = [
     ...paragraph(i18n.t(`mail.pay.${method}`, { amount: i18n.money(amount, order.currency) })),

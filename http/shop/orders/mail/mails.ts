@@ -44,7 +44,6 @@ import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
-  getAmountToCollect,
   hasParcel,
   isBackordered,
   isPickup,
@@ -240,8 +239,6 @@ function parcel(shop: AppContext, order: OrderRecord, shipment: Shipment): Block
   const { i18n } = shop
   const url = trackingUrl(shipment)
   const address = paragraph(recipientLines(i18n, order.contact ?? {}).join('\n'))
-  const isCollected =
-    order.paymentMethod === 'on-delivery' && getAmountToCollect(order, shipment.number) === 0
   return [
     ...table('facts', [
       { label: i18n.t('mail.shipped.carrier'), value: shipment.carrier ?? '' },
@@ -249,7 +246,7 @@ function parcel(shop: AppContext, order: OrderRecord, shipment: Shipment): Block
     ]),
     ...(url === null ? [] : [{ kind: 'button', label: i18n.t('mail.shipped.track'), url } as const]),
     ...orderLink(shop, order, url === null ? 'button' : 'link'),
-    ...(isCollected ? [] : howToPay(shop, order)),
+    ...howToPay(shop, order, shipment.number),
     ...shipmentItems(shop, order, shipment),
     ...section(i18n.t('order.for'), address),
   ]
@@ -271,7 +268,7 @@ const shipped: Compose = (shop, order, number) => {
     blocks: [
       ...paragraph(pickup.instructions),
       ...orderLink(shop, order, 'button'),
-      ...howToPay(shop, order),
+      ...howToPay(shop, order, shipment.number),
       ...shipmentItems(shop, order, shipment),
     ],
   }

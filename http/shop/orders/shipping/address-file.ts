@@ -5,11 +5,8 @@ import { formatHeader, formatRows, type Cell, type Columns, type DecimalMark } f
 import { formatPages } from '#http/core/routes/responses.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import type { OrderPage, OrderRecord } from '#node/shop/orders/order.ts'
-import {
-  getAmountToCollect,
-  listUnshippedLines,
-  needsDelivery,
-} from '#node/shop/orders/shipments/fulfillment.ts'
+import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
+import { listUnshippedLines, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import { SoukError } from '#util/errors.ts'
 import { sumBy } from '#util/lists.ts'
 import { splitStreet } from './house-number.ts'

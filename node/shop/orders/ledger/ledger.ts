@@ -191,7 +191,8 @@ function deriveStatus(order: LedgerOrder, step: Omit<Step, 'status'>, creditedUn
   return balance <= 0 && items.total + zeroPayments + paid > 0 ? 'paid' : 'placed'
 }
 
-function replay(order: LedgerOrder): Step[] {
+/** Returns the state of an order after each entry of its history. */
+export function replay(order: LedgerOrder): Step[] {
   const history = omitVoided(order.history)
   const versions = [...history.flatMap(({ previous }) => previous ?? []), order]
   const reopened = history.findLastIndex(({ status }) => status === 'reopened')

@@ -3,7 +3,6 @@
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import {
   countFulfillable,
-  getAmountDue,
   isOpenStatus,
   isUnpaid,
   listShippedLines,
@@ -114,16 +113,6 @@ export function isReadyToComplete(order: OrderRecord): boolean {
 export function isBackordered(order: OrderRecord): boolean {
   const isWaiting = (line: Line): boolean => line.backordered !== undefined
   return order.lines.some(isWaiting) && listUnshippedLines(order).some(isWaiting)
-}
-
-/**
- * Returns the cash that the carrier must collect with a shipment, by default the next shipment, in minor
- * units. For an order that is paid on delivery, the first shipment collects the whole amount due, and later
- * shipments collect nothing.
- */
-export function getAmountToCollect(order: OrderRecord, shipment?: number): number {
-  const isFirst = listShipments(order)[0]?.number === shipment
-  return order.paymentMethod === 'on-delivery' && isFirst ? getAmountDue(order) : 0
 }
 
 /**

@@ -444,7 +444,7 @@ test('changing an unpaid order’s payment method updates its deadline and its i
   shop.change(order, 'shipped')
   expect(payBy('bank-transfer')).toEqual([])
   expect(shop.listDocuments(order).at(-1)).toMatchObject({ payment: { method: 'bank-transfer' } })
-  expect(() => payBy('on-delivery')).toThrow('first parcel')
+  expect(() => payBy('on-delivery')).toThrow('no parcel is left')
   shop.change(order, 'paid')
   expect(() => payBy('on-delivery')).toThrow('nothing is due')
 })

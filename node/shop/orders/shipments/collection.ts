@@ -1,0 +1,88 @@
+/**
+ * Computes the cash that carriers collect for an order that is paid on delivery. Each parcel collects what is
+ * due when it ships, except what earlier parcels are still collecting. For example, a first parcel is on its
+ * way to collect $50, and an edit adds a $100 lamp. The lamp's parcel collects $100, whether or not staff
+ * have recorded the $50 by then. All amounts are in minor units.
+ */
+
+import { getAmountDue, replay } from '#node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { sum, sumBy } from '#util/lists.ts'
+import { listUnshippedLines } from './fulfillment.ts'
+import { isShipment, listAllShipments } from './shipments.ts'
+
+/**
+ * Returns the sum of the credits that counted at the history entry `index`, and were voided later. The ledger
+ * leaves voided credits out of every balance, but a parcel's label had them deducted.
+ */
+function sumVoidedLater({ history }: OrderRecord, index: number): number {
+  return sumBy(history.slice(index + 1), ({ voids = index }) =>
+    voids < index ? (history[voids]!.credit?.total ?? 0) : 0,
+  )
+}
+
+/**
+ * Returns, for each shipment of an order, the cash that the shipment collects and that staff have not
+ * recorded as a payment yet.
+ */
+function listOutstanding(order: OrderRecord): number[] {
+  const shipments = listAllShipments(order)
+  // A parcel that shipped before the order got its current payment method collects nothing.
+  const methodIndex = order.history.findLastIndex(({ paymentMethod }) => paymentMethod)
+  const outstanding: number[] = []
+  /** The part of each payment that came from each parcel, by the payment's reference. */
+  const remitted = new Map<string | undefined, number[]>()
+  for (const { entry, index, ...step } of replay(order)) {
+    const balance = step.balance - sumVoidedLater(order, index)
+    const { status, by, amount = 0, reference, shipment = 0 } = entry
+    if (isShipment(entry)) outstanding.push(index > methodIndex ? Math.max(0, balance - sum(outstanding)) : 0)
+    if (status === 'shipment-cancelled' && shipments[shipment - 1]!.isCancelled) outstanding[shipment - 1] = 0
+    if (status === 'payment-voided')
+      for (const [parcel, part] of (remitted.get(reference) ?? []).entries())
+        if (!shipments[parcel]!.isCancelled) outstanding[parcel]! += part
+    if (status !== 'paid' || by !== 'admin' || entry.exchange) continue
+    const parts = dividePayment(amount, outstanding, balance)
+    remitted.set(reference, parts)
+    for (const [parcel, part] of parts.entries()) outstanding[parcel]! -= part
+  }
+  return outstanding
+}
+
+/**
+ * Returns how much of a payment came from each parcel. Staff don't say where a payment came from, so its
+ * amount decides. A payment of exactly one parcel's amount came from that parcel. A payment of exactly what
+ * no parcel collects came from the customer directly. Any other payment counts toward the oldest parcels.
+ * @param balance The order's balance after the payment.
+ */
+function dividePayment(amount: number, outstanding: readonly number[], balance: number): number[] {
+  const match = outstanding.indexOf(amount)
+  if (match < 0 && balance === sum(outstanding)) return []
+  let rest = amount
+  return outstanding.map((cash, parcel) => {
+    const part = parcel < match ? 0 : Math.min(cash, rest)
+    rest -= part
+    return part
+  })
+}
+
+/**
+ * Returns the cash that the carrier must collect with a shipment. Without the number of a `shipment`, returns
+ * what is due and no shipment collects yet, which the next parcel must collect.
+ */
+export function getAmountToCollect(order: OrderRecord, shipment?: number): number {
+  if (order.paymentMethod !== 'on-delivery') return 0
+  const outstanding = listOutstanding(order)
+  const due = getAmountDue(order)
+  return shipment === undefined
+    ? Math.max(0, due - sum(outstanding))
+    : Math.min(due, outstanding[shipment - 1]!)
+}
+
+/**
+ * Returns the amount that is due on delivery although no parcel is left to collect it. That happens, for
+ * example, if staff void a credit after the last parcel. The customer must pay this amount in another way.
+ */
+export function getUncollectable(order: OrderRecord): number {
+  const amount = getAmountToCollect(order)
+  return amount > 0 && listUnshippedLines(order).length === 0 ? amount : 0
+}

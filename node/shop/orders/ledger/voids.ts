@@ -99,30 +99,17 @@ export function sumChargedBack({ history }: OrderRecord): number {
   return sumBy(chargebacks, ({ status, amount = 0 }) => (status === 'refunded' ? amount : -amount))
 }
 
-/**
- * Returns the index of the history entry whose credit is voided together with the refund at `index`. That is
- * normally the refund's own entry.
- *
- * The exception is a refund that was recorded twice: first by staff, and then from the payment provider's
- * report. The second entry may have a smaller credit, because little of the order was left to credit. That
- * smaller credit is then voided instead.
- */
-function findSurplusCredit(order: OrderRecord, index: number, amount: number): number {
-  const { balance, writtenOff } = getExpectedLedger(order)
-  const surplus = amount - (balance + writtenOff - sumChargedBack(order))
-  const reported = omitVoided(order.history).findLastIndex(
-    (one) => one.by === 'system' && one.amount === amount && one.credit?.total === surplus,
-  )
-  return surplus < amount ? Math.max(index, reported) : index
-}
-
 function planRefundVoid(entry: HistoryEntry, order: OrderRecord, keepsCredit: boolean): Plan | Rejection {
   const { amount = 0, isChargeback } = entry
   const index = order.history.indexOf(entry)
   const plan = { status: 'refund-failed', amount, ...omitUndefined({ isChargeback }) } as const
-  const hasCredit = omitVoided(order.history)[index]!.credit !== undefined
-  if (keepsCredit || !hasCredit || isCreditNeeded(order, amount)) return plan
-  const undone = planEntryVoid(findSurplusCredit(order, index, amount), order)
+  // Void the credit of the refund's latest record. A payment provider's report of the same amount is another
+  // record of the refund. The first record keeps its credit, because only that credit names the returned items.
+  const latest = omitVoided(order.history).findLastIndex(
+    (one, at) => one.credit && (at === index || (one.by === 'system' && one.amount === amount)),
+  )
+  if (keepsCredit || isChargeback || latest < index || isCreditNeeded(order, amount)) return plan
+  const undone = planEntryVoid(latest, order)
   return 'problem' in undone ? { ...undone, path: 'keepsCredit' } : { ...plan, ...undone }
 }
 

@@ -1,7 +1,7 @@
 /** What only one provider does in a dispute, and what Souk does with money that it can't explain. */
 
 import { expect, test } from 'vitest'
-import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { getLedger, listStoredCredits } from '#node/shop/orders/ledger/ledger.ts'
 import { isClosed } from '#node/shop/orders/order.ts'
 import { recordDisputes, recordRefunds } from '#node/shop/payments/commands.ts'
 import { problem, signEvent } from '#test/fixtures/paypal/account.ts'
@@ -363,5 +363,21 @@ test.for([
     ).toHaveLength(1)
     await shop.change({ to: 'refund-voided', reference: 'statement' })
     expect(getLedger(shop.order)).toMatchObject({ refunded, credited: given.credited })
+  },
+)
+
+test.for(['refunded', 'credited'] as const)(
+  'voiding the staff’s record of a refund that PayPal reports too keeps the credit that names the items (first %s)',
+  async (to) => {
+    const { shop, account, url } = await startAtPayPal()
+    const lines = [{ line: 0, quantity: 0, amount: 600 }]
+    await shop.change({ to: 'shipped' })
+    await shop.change({ to, lines, reference: 'statement' })
+    if (to === 'credited') await shop.change({ to: 'refunded', amount: 600, reference: 'statement' })
+    account.dispute(url, 'OFFER', 600)
+    await shop.deliverAll('paypal')
+    await shop.change({ to: 'refund-voided', reference: 'statement' })
+    expect(getLedger(shop.order)).toMatchObject({ refunded: 600, credited: 600, balance: 0 })
+    expect(listStoredCredits(shop.order)).toMatchObject([{ lines }])
   },
 )

@@ -60,7 +60,7 @@ const lineFields = {
     .optional()
     .describe(
       'It includes tax only if prices do. Default: that of the line that it continues, ' +
-        'or the catalog’s if the variant has another price there',
+        'plus the difference for another variant of its product. Otherwise the catalog’s',
     ),
 }
 const draftFields = {

@@ -23,8 +23,10 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { computeCredit } from '#node/shop/quotes/credits.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
+import type { VariantId } from '#util/ids.ts'
 import type { Subject } from './draft.ts'
-import { countReplaced, keepsPrice, type Part } from './parts.ts'
+import { countReplaced, type Part } from './parts.ts'
+import { isSameProduct } from './variants.ts'
 
 /**
  * Returns the discount code that applies to an order. An exchange without a code of its own uses the code of
@@ -53,8 +55,9 @@ export function findInheritedCode(tables: OrderRows, subject: Subject): AppliedD
 
 /**
  * Returns `code` with `excluded` set to the draft's variants that the code does not cover. If the order
- * already has the code, the decision made at checkout still holds for each line that keeps its price. The
- * other lines are checked against the current catalog.
+ * already has the code, the decision made at checkout still holds for the order's variants. It also holds for
+ * another size of the same product, unless the code tells the two sizes apart in the current catalog, as it
+ * may if only one size is reduced. All other lines are checked against the current catalog.
  */
 export function limitCode(
   tables: OrderRows,
@@ -65,22 +68,33 @@ export function limitCode(
   const held = findAgreedCode(tables, base)?.id === code.id ? getCurrent(base!) : null
   const covered = new Set(held && listHeld(base!).map(({ line }) => line))
   const agreed = new Map(held?.lines.map(({ variant, line }) => [variant, covered.has(line)]))
-  for (const { variant, origin, taken } of held === null ? [] : parts)
-    if (taken > 0 && keepsPrice(tables, variant, base!.lines[origin]!))
-      agreed.getOrInsert(variant, covered.has(origin))
+  // Prefer the collections of the stored discount to the order's copy of them. Renaming a collection updates
+  // only the stored discount.
+  const stored = tables.discounts.get(code.code)
+  const collections = (code.collections && stored?.id === code.id && stored.collections) || code.collections
+  const scope = { ...code, collections }
+  const isCoveredNow = (variant: VariantId): boolean =>
+    listExcluded(tables, scope, [{ variant }]).length === 0
+  for (const { variant, origin, taken } of held === null ? [] : parts) {
+    if (taken === 0 || agreed.has(variant)) continue
+    const old = base!.lines[origin]!
+    if (isSameProduct(tables, variant, old) && isCoveredNow(variant) === isCoveredNow(old.variant))
+      agreed.set(variant, covered.has(origin))
+  }
   // An export order may have had the shop's home tax deducted from its prices. Don't pass such prices to
   // `listExcluded`. They are below the catalog's prices, so it would mistake the items for sale items.
   const isComparable = base?.quote?.isHomeTaxDeducted !== true
   const added = parts.flatMap(({ variant, unitPrice }) =>
     agreed.has(variant) ? [] : { variant, unitPrice: isComparable ? unitPrice : undefined },
   )
-  // Prefer the collections of the stored discount to the order's copy of them. Renaming a collection updates
-  // only the stored discount.
-  const stored = tables.discounts.get(code.code)
-  const collections = (code.collections && stored?.id === code.id && stored.collections) || code.collections
+  // Variants that were returned for an exchange stay excluded, because voiding the return brings them back.
+  const returned = (held && code.excluded)?.filter(
+    (id) => ![...parts, ...held!.lines].some(({ variant }) => variant === id),
+  )
   const excluded = [
     ...agreed.keys().filter((variant) => !agreed.get(variant)),
-    ...listExcluded(tables, { ...code, collections }, added),
+    ...listExcluded(tables, scope, added),
+    ...(returned ?? []),
   ]
   return { ...code, excluded: excluded.length === 0 ? undefined : excluded }
 }

@@ -32,8 +32,8 @@ export const draftSchema = z.object({
         variant: variantIdSchema,
         quantity: z.int().min(1).max(lineQuantityMax),
         /**
-         * Defaults to the price of the continued `line`. A different variant with a different catalog price
-         * gets that catalog price instead.
+         * Defaults to the price of the continued `line`. Another variant of the same product adds the
+         * difference between the two variants (see `variants.ts`). Another product has its catalog price.
          */
         unitPrice: priceAmountSchema.optional(),
         /** Defaults to the metadata of the continued `line`. Null removes the metadata. */

@@ -5,6 +5,7 @@
  */
 
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
 import { countReturnable, getQuote, getRemainder, isStaffEdit } from '#node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -15,9 +16,9 @@ import { allocate, scale } from '#node/shop/quotes/rounding.ts'
 import type { VariantId } from '#util/ids.ts'
 import { sum, sumBy } from '#util/lists.ts'
 import type { Draft } from './draft.ts'
+import { isSameProduct, priceOtherVariant } from './variants.ts'
 
 type Line = OrderRecord['lines'][number]
-type Catalog = { readonly variants: Pick<OrderRows['variants'], 'get'> }
 
 /**
  * Units of one draft line that have the same price and metadata, and so become one line of the order. Most
@@ -50,26 +51,6 @@ type Claim = { readonly origin: number; readonly units: number }
 const sumUnits = (claims: readonly Claim[]): number => sumBy(claims, ({ units }) => units)
 
 const unclaimed = { origin: -1, taken: 0, staying: 0, given: 0, reduction: 0 }
-
-/** Returns whether `variant` belongs to the same product as an order line. */
-function isSameProduct({ variants }: Catalog, variant: VariantId, line: Line): boolean {
-  const wanted = variants.get(variant)
-  const old = variants.get(line.variant)
-  // If the line's variant was deleted, its product is unknown. Then treat any variant with the line's unit
-  // price as the same product.
-  return old === null ? wanted?.price === line.unitPrice : wanted?.handle === old.handle
-}
-
-/**
- * Returns whether an order line keeps its agreed price when it changes to `variant`. It does if `variant`
- * belongs to the same product, and its catalog price equals either the agreed price or the old variant's
- * current price.
- */
-export function keepsPrice(tables: OrderRows, variant: VariantId, line: Line): boolean {
-  if (variant === line.variant) return true
-  const prices = [line.unitPrice, tables.variants.get(line.variant)?.price]
-  return isSameProduct(tables, variant, line) && prices.includes(tables.variants.get(variant)!.price)
-}
 
 /**
  * Returns how many units of each order line a draft replaces: all remaining units in an edit, or the returned
@@ -211,6 +192,38 @@ function listRemoved(order: OrderRecord): Line[] {
 }
 
 /**
+ * Returns the lines that the customer returned for an exchange, followed by those that they returned for each
+ * earlier exchange in its chain. The list is empty for any other order.
+ */
+function listReturned(tables: OrderRows, { id, exchangeFor }: OrderRecord): Line[] {
+  if (exchangeFor === undefined) return []
+  const first = tables.orders.read(exchangeFor.order)
+  const { entry } = listExchanges(first).find(({ order }) => order === id)!
+  const { lines } = getOrderAtRevision(first, entry + 1)
+  return [
+    ...first.history[entry]!.credit!.lines.map(({ line }) => lines[line]!),
+    ...listReturned(tables, first),
+  ]
+}
+
+/**
+ * Returns the unit price of `variant` if it continues the order's line `old`, or undefined if the catalog's
+ * price applies. A variant that the customer had before, in one of the `earlier` lines, gets the price that
+ * it had then. So changing back to the first size restores the first price, whatever the catalog says now.
+ */
+function findAgreedPrice(
+  tables: OrderRows,
+  variant: VariantId,
+  old: Line | undefined,
+  earlier: readonly Line[],
+) {
+  return (
+    [old, ...earlier].find((line) => line?.variant === variant)?.unitPrice ??
+    (old && priceOtherVariant(tables, variant, old))
+  )
+}
+
+/**
  * Returns how many units of each line an edit with `keepsLines` removed from the order. Units that only moved
  * to another line, as in a change of size, don't count.
  */
@@ -282,18 +295,14 @@ export function listParts(
 ): Part[] {
   if (order === null) return draft.lines.map((wanted, row) => ({ ...wanted, ...unclaimed, row }))
   const shipped = countReturnable(order)
-  const removed = draft.edit === undefined ? [] : listRemoved(order)
+  const earlier = [...listRemoved(order), ...listReturned(tables, order)]
   const continued = new Set<number>()
   const claimsByRow = claimUnits(tables, draft, order, countReplaced(draft, order))
   const dropped = claimDropped(tables, draft, order, claimsByRow)
   const parts = claimsByRow.flatMap((claims, row) => {
     const wanted = draft.lines[row]!
     const toPart = (origin: number, quantity: number): Part => {
-      const old = order.lines[origin]
-      const agreed =
-        old && keepsPrice(tables, wanted.variant, old)
-          ? old.unitPrice
-          : removed.find(({ variant }) => variant === wanted.variant)?.unitPrice
+      const agreed = findAgreedPrice(tables, wanted.variant, order.lines[origin], earlier)
       const { variant, unitPrice = agreed, metadata = order.lineMetadata?.[origin] ?? undefined } = wanted
       return { ...unclaimed, row, origin, variant, quantity, unitPrice, metadata }
     }

@@ -11,6 +11,7 @@ import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { personalKeysSchema } from '#node/shop/orders/metadata.ts'
 import { itemsSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { orderExemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shippingMethodLengthMax, shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
 import { messageSchema, orderIdSchema, text, variantIdSchema } from '#util/id-schemas.ts'
@@ -32,8 +33,8 @@ export const draftSchema = z.object({
         variant: variantIdSchema,
         quantity: z.int().min(1).max(lineQuantityMax),
         /**
-         * Defaults to the price of the continued `line`. A different variant with a different catalog price
-         * gets that catalog price instead.
+         * Defaults to the price of the continued `line`. Another variant of the same product adds the
+         * difference between the two variants (see `variants.ts`). Another product has its catalog price.
          */
         unitPrice: priceAmountSchema.optional(),
         /** Defaults to the metadata of the continued `line`. Null removes the metadata. */
@@ -61,6 +62,8 @@ export const draftSchema = z.object({
   /** If omitted, an edit keeps the order's discount code. Null removes the code. */
   discountCode: discountCodeSchema.nullable().optional(),
   paymentMethod: paymentMethodSchema.optional(),
+  /** Exempts the buyer of a new order from tax. An edit or an exchange keeps the order's exemption. */
+  exemption: orderExemptionSchema.optional(),
   ...orderDetailsSchema.shape,
   /** Set for an edit: the order whose items the draft's `lines` replace. */
   edit: baseSchema.optional(),

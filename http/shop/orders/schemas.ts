@@ -276,6 +276,7 @@ export const orderResponse = responseObject('Order', {
         lines: unitsResponse,
         overshipped: overshippedField,
         isCancelled: z.boolean(),
+        amountToCollect: moneyResponse.optional().describe('Its cash on delivery, until that is recorded'),
         ...trackingResponse.shape,
       }),
     )
@@ -317,6 +318,7 @@ export const orderResponse = responseObject('Order', {
     .optional()
     .describe('Refunds that are pending at a gateway. They are still in `balance`; do not send them again'),
   credited: moneyResponse.describe('What cancellation, returns and goodwill have taken off the total'),
+  exemptionProof: z.string().optional().describe('How the buyer of a tax-free order was checked. For staff'),
   writtenOff: moneyResponse.optional().describe('What the shop has given up. Absent if nothing'),
   balance: moneyResponse.describe(
     'total − credited − paid + refunded − writtenOff. Below 0, a refund is due',
@@ -325,6 +327,9 @@ export const orderResponse = responseObject('Order', {
     .enum(paymentMethodSchema.options)
     .optional()
     .describe('Absent if the order is free, or the shop offered none'),
+  amountToCollect: moneyResponse
+    .optional()
+    .describe('What is due on delivery, and in no shipment yet. The next parcel must collect it'),
   payBy: timeField.optional().describe('The order is canceled if no payment has arrived by then'),
   confirmBy: timeField
     .optional()

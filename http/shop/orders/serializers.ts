@@ -22,6 +22,7 @@ import type {
   OrderPage,
   Tracking,
 } from '#node/shop/orders/order.ts'
+import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { countUnshipped, isBackordered } from '#node/shop/orders/shipments/fulfillment.ts'
 import { countShipped, listAllShipments, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
@@ -132,7 +133,14 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     requiresShipping: line.requiresShipping,
     backordered: line.backordered,
   }))
-  const shipments = listAllShipments(order).map(withUrl)
+  const toCollect = (shipment?: number) => {
+    const amount = getAmountToCollect(order, shipment)
+    return amount === 0 ? undefined : serializeMoney(amount, currency)
+  }
+  const shipments = listAllShipments(order).map((one) => ({
+    ...withUrl(one),
+    amountToCollect: toCollect(one.number),
+  }))
   const shipment = listShipments(order)
     .flatMap(({ number }) => order.tracking?.[number] ?? [])
     .at(-1)
@@ -143,9 +151,11 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     lines,
     shipment: shipment && withUrl(shipment),
     shipments: shipments.length === 0 ? undefined : shipments,
+    amountToCollect: toCollect(),
     // Use the order's own `total`. A pending or refused order has no stored quote, and its total is the one
     // that the shopper saw at checkout.
     ...serializeTotals({ ...withDelivery(order, quote), total: order.total }, currency),
+    exemptionProof: quote.exemption?.proof,
     current: serializeCurrent(order, currency),
     paid: serializeMoney(paid, currency),
     refunded: serializeMoney(refunded, currency),
@@ -161,7 +171,7 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
 
 /**
  * Serializes an order for its shopper. It omits what only staff may see: staff names, staff metadata, payment
- * references, holds and the erasure flag.
+ * references, holds, the proof of a tax exemption, and the erasure flag.
  */
 export function serializeOrderForShopper(
   { erasure: _erasure, staffMetadata: _added, editedMetadata: _edited, ...order }: OrderRecord,
@@ -170,7 +180,11 @@ export function serializeOrderForShopper(
   const history = order.history.map(
     ({ name: _name, reference: _reference, restock: _restock, ...entry }) => entry,
   )
-  const { holds: _holds, ...serialized } = serializeOrder({ ...order, history }, currency)
+  const {
+    holds: _holds,
+    exemptionProof: _proof,
+    ...serialized
+  } = serializeOrder({ ...order, history }, currency)
   return serialized
 }
 

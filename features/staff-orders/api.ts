@@ -107,7 +107,13 @@ const exchangeBody = requestObject('NewExchange', {
     .array(z.strictObject({ line: lineIndex, quantity: z.int().min(1) }))
     .max(orderLinesMax)
     .describe('The units that come back'),
-  restock: z.boolean().optional().describe('Whether they go back into stock. Default: false'),
+  restock: z
+    .boolean()
+    .optional()
+    .describe(
+      '`true` if they have arrived, and go into stock now. `false` if they never go into stock. ' +
+        'By default, the order awaits their return',
+    ),
   ...draftFields,
   lines: continuingLines.describe('The new items. Each continues the returned `line`, as in an edit'),
   paymentMethod: orderBody.shape.paymentMethod,

@@ -11,6 +11,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import { addressToFormValues, validateAddress } from '#http/shop/addresses/address.ts'
 import { billingToFormValues, validateBilling } from '#http/shop/addresses/billing.ts'
 import { readRevision } from '#http/shop/orders/admin/components.ts'
+import { readRestock } from '#http/shop/orders/admin/returns.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { discountCodeLengthMax, normalizeCode } from '#node/shop/discounts/discount.ts'
@@ -98,7 +99,7 @@ export function createValues(shop: AppContext, { kind, order }: Task, contact: C
   const base = { key, revision: formatRevision(shop, order) }
   if (kind === 'exchange') {
     const [only, other] = countExchangeable(order).flatMap((units, line) => (units > 0 ? line : []))
-    return { ...base, restock: 'true', ...(other === undefined && { [`returned-${only ?? 0}`]: '1' }) }
+    return { ...base, ...(other === undefined && { [`returned-${only ?? 0}`]: '1' }) }
   }
   const kept = getCurrent(order).lines.map(({ variant, quantity, line }) => ({
     [`variant-${line}`]: variant,
@@ -224,7 +225,7 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
       quantity: read(inputs.returned('', lineQuantityMax), `returned-${line}`) ?? 0,
     }))
     .filter(({ quantity }) => quantity > 0)
-  const exchange = { ...base, lines: returned, restock: typed['restock'] === 'true' }
+  const exchange = { ...base, lines: returned, restock: readRestock(typed) }
   const target =
     kind === 'edit' ? { edit: base, ignorePacking: typed['ignorePacking'] === 'true' } : { exchange }
   return { draft: { ...draft, ...target }, rows, errors, customerErrors: {}, addressErrors: {} }

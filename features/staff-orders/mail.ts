@@ -32,7 +32,9 @@ const describeCredit: MailRule['draft'] = (shop, event) => {
  */
 const describeVoid: MailRule['draft'] = (shop, event) => {
   const history = event.order?.history ?? []
-  return (history[history.at(-1)?.voids ?? -1]?.credit ? describeChange : askToPay)(shop, event)
+  const voided = history[history.at(-1)?.voids ?? -1]
+  // Voiding the arrival of a return changes nothing for the customer.
+  return voided?.returned ? null : (voided?.credit ? describeChange : askToPay)(shop, event)
 }
 
 /** The e-mails about an edit or a credit, and the request for a payment. */

@@ -8,14 +8,15 @@ import { buttonLink, hidden, notice, quietNotice } from '#http/core/ui/component
 import { formatEmail } from '#http/core/ui/email.ts'
 import { field, type Choice } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
-import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { actionMenu, orderHref } from '#http/shop/orders/admin/components.ts'
 import { getOrderLinks, isLinkable } from '#http/shop/orders/order-links.ts'
 import { listWaysToPay } from '#http/shop/orders/payment/provider.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
 import type { AdminOrder } from '#http/shop/orders/slots.ts'
-import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
+import { isCancelledExchange, listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
+import { isUndoneExchange } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { listOfferedMethods } from './actions.ts'
 import {
@@ -89,6 +90,15 @@ export function staffOrderActions(visit: AdminVisit, { order }: AdminOrder): (Ht
   ]
 }
 
+/** Returns the text that says how an exchange relates to its original order. */
+function describeExchange(order: OrderRecord): string {
+  if (isUndoneExchange(order))
+    return msg('This exchange was undone. The customer keeps the items of <a>{number}</a>.')
+  return isCancelledExchange(order)
+    ? msg('This exchange was canceled. <a>{number}</a> shows the returned items and any refund.')
+    : msg('This order replaces items of <a>{number}</a>. If money is left over, you refund it there.')
+}
+
 /** Renders the links between the orders of an exchange, and the confirmation of a request to pay. */
 export function staffOrderNotices({ context }: AdminVisit, { order: shown }: AdminOrder): (Html | '')[] {
   const { exchangeFor } = shown
@@ -99,16 +109,9 @@ export function staffOrderNotices({ context }: AdminVisit, { order: shown }: Adm
   const exchanges = listExchanges(shown).flatMap((exchange) => (exchange.isVoided ? [] : toValues(exchange)))
   return [
     context.req.query('done') === 'payment-requested' ? notice(t('The email is on its way.')) : '',
-    exchangeFor
-      ? quietNotice(
-          tHtml(
-            'This order replaces items of <a>{number}</a>. If money is left over, you refund it there.',
-            toValues(exchangeFor),
-          ),
-        )
-      : '',
+    exchangeFor ? quietNotice(tHtml(describeExchange(shown), toValues(exchangeFor))) : '',
     ...exchanges.map((values) =>
-      quietNotice(tHtml('Items of this order were exchanged for <a>{number}</a>.', values)),
+      quietNotice(tHtml('Items of this order were credited for the exchange <a>{number}</a>.', values)),
     ),
   ]
 }

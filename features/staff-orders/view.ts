@@ -23,8 +23,9 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { addressFields } from '#http/shop/addresses/address.ts'
 import { billingInput } from '#http/shop/addresses/billing.ts'
 import { describeField } from '#http/shop/carts/fields.ts'
-import { formatOrderNumber, orderHref, restockCheckbox } from '#http/shop/orders/admin/components.ts'
+import { formatOrderNumber, orderHref } from '#http/shop/orders/admin/components.ts'
 import { packingNotice } from '#http/shop/orders/admin/holds.ts'
+import { restockChoice } from '#http/shop/orders/admin/returns.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import { getExpectedLedger } from '#node/shop/orders/ledger/ledger.ts'
@@ -82,7 +83,7 @@ function returnsHtml({ shop, form }: DraftPage, order: OrderRecord): Html {
   })
   return section(
     t('Items that come back'),
-    html`${itemList(rows, 'draft-lines')} ${restockCheckbox(form.typed)}`,
+    html`${itemList(rows, 'draft-lines')} ${restockChoice(form.typed)}`,
   )
 }
 

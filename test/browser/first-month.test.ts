@@ -194,6 +194,10 @@ async function exchangeSize(owner: Page, packer: Page): Promise<void> {
   await openOrder(packer, 'To ship', 'S-000027')
   await follow(packer, 'Ship')
   await see(packer, 'Shipped by Pat')
+  await openOrder(packer, 'Awaiting return', 'S-000002')
+  await see(packer, 'Awaiting return for S-000027')
+  await follow(packer, 'Mark as arrived')
+  await see(packer, 'Return arrived by Pat')
 }
 
 async function dismissPacker(owner: Page, packer: Page): Promise<void> {

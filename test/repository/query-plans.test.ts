@@ -81,6 +81,7 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
     { open: 'any' },
     { open: 'to-ship' },
     { open: 'shipped-unpaid' },
+    { open: 'awaiting-return' },
     { number: 'S-1' },
     { q: '1' },
     { oldest: true },

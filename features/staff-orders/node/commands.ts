@@ -35,6 +35,7 @@ import { omitPersonalData, type OrderItems, type OrderRecord } from '#node/shop/
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { insert, reportChange, toCustomer } from '#node/shop/orders/placing/apply.ts'
+import { withAwaited } from '#node/shop/orders/shipments/returns.ts'
 import { omitUndefined, orderIdSchema, text } from '#util/id-schemas.ts'
 import { createGuestId, type LogIndex, type OrderId } from '#util/ids.ts'
 import { draftSchema, type Draft, type Subject } from './draft.ts'
@@ -172,12 +173,10 @@ function payByReturn(
   const { status: _status, ...entry } = order.history.at(-1)!
   const isReturn = isOpenStatus(first.status) || undefined
   const exchange = { order: order.id, number: order.number! }
-  const goods = {
-    ...entry,
-    credit,
-    ...omitUndefined({ restock: draft.exchange!.restock, isReturn }),
-    exchange,
-  }
+  const { restock } = draft.exchange!
+  const returned = omitUndefined({ credit, restock, isReturn })
+  // Unless staff say what has become of the returned items, the customer still has them.
+  const goods = { ...entry, ...(restock === undefined ? withAwaited(first, returned) : returned), exchange }
   const { read } = tables.orders
   const withReturn = (amount: number): OrderRecord => {
     const before = withRepricing(read(first.id), repriced, position.atMs)

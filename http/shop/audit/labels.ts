@@ -69,6 +69,8 @@ export const verbs: Labels = {
   'refund-failed': msg('refund voided'),
   'written-off': msg('written off'),
   voided: msg('credit or write-off voided'),
+  'return-received': msg('return arrived'),
+  'return-waived': msg('return no longer awaited'),
   'hold-overridden': msg('hold overridden'),
   'limit-overridden': msg('limit of stock or code overridden'),
   'note-added': msg('note added'),

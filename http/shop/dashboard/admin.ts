@@ -172,11 +172,19 @@ function listUnresolved({ sales }: Dashboard): Html[] {
   return count > 0 ? [html`<li>${text}</li>`] : []
 }
 
+function listAwaitedReturns({ sales }: Dashboard): Html[] {
+  const count = sales?.summary.awaitingReturn ?? 0
+  const link = html`<a href="/admin/orders?status=&open=awaiting-return">${formatOrders(count)}</a>`
+  const text = tHtml('{orders} {count, plural, one {awaits} other {await}} a return', { orders: link, count })
+  return count > 0 ? [html`<li>${text}</li>`] : []
+}
+
 function problemsHtml(shop: AppContext, dashboard: Dashboard, others: readonly Content[]): Html | '' {
   const problems = [
     ...listTroubles(shop),
     ...listDueRefunds(dashboard),
     ...listUnresolved(dashboard),
+    ...listAwaitedReturns(dashboard),
     ...others.flatMap((part) => part).filter((item) => item !== ''),
     ...listRefusals(shop, dashboard),
   ]

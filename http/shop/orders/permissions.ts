@@ -20,6 +20,8 @@ const permissions = {
   voided: 'payments:write',
   shipped: 'shipments:write',
   'shipment-cancelled': 'shipments:write',
+  'return-received': 'shipments:write',
+  'return-waived': 'shipments:write',
   cancelled: 'orders:write',
   reopened: 'orders:write',
 } as const satisfies { [to in OrderChange['to']]: Permission }

@@ -64,7 +64,7 @@ export const orderFilterQuery = z.object({
         'An order with `holds` is only in `on-hold` and `any`. ' +
         '`shipped-unpaid` has shipped orders with an amount due, and `unresolved` the shipped, ' +
         'canceled and refunded ones that are disputed or overshipped, or have a repayment due or a ' +
-        'possible duplicate',
+        'possible duplicate. `awaiting-return` has the orders with `awaitedReturns`',
     ),
   review: z.literal('true').optional().describe('Only the orders that await review after a restore'),
   user: idSchema(parseUserId).optional().openapi({ type: 'string' }),
@@ -360,6 +360,16 @@ export const orderResponse = responseObject('Order', {
     .optional()
     .describe('Why the order must not ship. Absent if there is no reason. Staff only'),
   exchangeFor: orderReferenceField.describe('The order whose returned items this one replaces'),
+  awaitedReturns: z
+    .array(
+      z.object({
+        entry: z.int().describe('The index of its credit in `history`'),
+        lines: unitsResponse,
+        exchange: orderReferenceField,
+      }),
+    )
+    .optional()
+    .describe('Credited units that the customer has yet to send back. Absent if there are none'),
   isMatchedByEmail: z
     .literal(true)
     .optional()
@@ -431,6 +441,9 @@ export const orderResponse = responseObject('Order', {
         .literal(true)
         .optional()
         .describe('The credited units came back while others had yet to ship'),
+      awaited: unitsResponse.optional().describe('The credited units that had yet to come back'),
+      returned: unitsResponse.optional().describe('For `return-received` and `return-waived`: the units'),
+      returnOf: z.int().optional().describe('The index of the entry that awaited those units'),
       lines: unitsResponse.optional().describe('The units in a shipment'),
       overshipped: overshippedField,
       shipment: z

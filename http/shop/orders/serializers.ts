@@ -24,6 +24,7 @@ import type {
 } from '#node/shop/orders/order.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { countUnshipped, isBackordered } from '#node/shop/orders/shipments/fulfillment.ts'
+import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { countShipped, listAllShipments, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { allocateTaxes, getAdjustment } from '#node/shop/quotes/totals.ts'
@@ -152,6 +153,7 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     shipment: shipment && withUrl(shipment),
     shipments: shipments.length === 0 ? undefined : shipments,
     amountToCollect: toCollect(),
+    awaitedReturns: order.awaitsReturn && listAwaitedReturns(order),
     // Use the order's own `total`. A pending or refused order has no stored quote, and its total is the one
     // that the shopper saw at checkout.
     ...serializeTotals({ ...withDelivery(order, quote), total: order.total }, currency),

@@ -125,6 +125,11 @@ export const ordersModule = defineModule({
           OR instr(json_extract(json, '$.holds'), 'overshipped')
           OR instr(json_extract(json, '$.holds'), 'possible-duplicate'));`,
       ),
+      {
+        level: 2,
+        additive: `CREATE INDEX orders_awaiting_return ON orders (json_type(json, '$.awaitsReturn'))
+          WHERE json_type(json, '$.awaitsReturn') IS NOT NULL`,
+      },
     ],
     local: [
       `CREATE TABLE outbox (

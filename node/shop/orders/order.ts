@@ -108,6 +108,7 @@ export type UnpaidLimit = z.infer<typeof unpaidLimitSchema>
  * - `shipped-unpaid`: orders that have shipped, but are not fully paid.
  * - `unresolved`: orders that are no longer open, but are disputed or overshipped, or have a repayment due or
  *   a possible duplicate.
+ * - `awaiting-return`: orders with credited items that the customer has yet to send back.
  */
 export const openOrdersSchema = z.enum([
   'any',
@@ -118,6 +119,7 @@ export const openOrdersSchema = z.enum([
   'on-hold',
   'shipped-unpaid',
   'unresolved',
+  'awaiting-return',
 ])
 /** A filter for orders that need attention. */
 export type OpenOrders = z.infer<typeof openOrdersSchema>
@@ -196,6 +198,7 @@ const historyEntrySchema = z.object({
    * - `reopened` undoes a cancellation.
    * - A shipment is `shipped` if it leaves nothing to ship, `overshipped` if none of its units should have
    *   shipped, and otherwise `partially-shipped`.
+   * - `return-received` records that awaited units have arrived, and `return-waived` that they never will.
    */
   status: z.enum([
     ...orderStatusSchema.options,
@@ -211,6 +214,8 @@ const historyEntrySchema = z.object({
     'payment-voided',
     'written-off',
     'voided',
+    'return-received',
+    'return-waived',
   ]),
   at: text(),
   by: z.enum(['system', 'user', 'admin']),
@@ -224,13 +229,22 @@ const historyEntrySchema = z.object({
    * always credits everything that remains.
    */
   credit: creditSchema.optional(),
-  /** Whether the units that the entry credits went back into stock. If absent, only unshipped units did. */
+  /**
+   * Whether the units that the entry credits or receives went back into stock. If absent, only unshipped
+   * units did.
+   */
   restock: z.boolean().optional(),
   /**
    * Set if the credited units come back from a shipment. Otherwise those that have yet to ship are credited
    * first.
    */
   isReturn: z.literal(true).optional(),
+  /** The credited units that the customer has yet to send back. They are not in stock until they arrive. */
+  awaited: unitsSchema.optional(),
+  /** For `return-received` and `return-waived`: the units that are no longer awaited. */
+  returned: unitsSchema.optional(),
+  /** With `returned`: the index of the entry that has those units as `awaited`. */
+  returnOf: z.int().optional(),
   /** The units in a shipment. No other entry has them. */
   lines: unitsSchema.optional(),
   /**
@@ -240,7 +254,10 @@ const historyEntrySchema = z.object({
   overshipped: unitsSchema.optional(),
   /** The number of the shipment that the entry cancels, or whose tracking it has `changed`. */
   shipment: z.int().optional(),
-  /** For `voided`, and a refund's void: the index of the entry whose credit or write-off no longer counts. */
+  /**
+   * For `voided`, and a refund's void: the index of the entry whose credit, write-off or `returned` units no
+   * longer count.
+   */
   voids: z.int().optional(),
   /**
    * Set on the cancellation of an exchange if the customer keeps the items that they were going to return.
@@ -374,6 +391,8 @@ export const orderRecordSchema = z.object({
   isMatchedByEmail: z.literal(true).optional(),
   /** Set on an exchange: the original order, whose returned items this order replaces. */
   exchangeFor: orderReferenceSchema.optional(),
+  /** Set while the order has an awaited return. It is derived from the history, and stored for an index. */
+  awaitsReturn: z.literal(true).optional(),
   /** Absent until a payment is recorded. */
   payment: orderPaymentSchema.optional(),
   /** All changes of the order, oldest first. Their number is the order's revision. */

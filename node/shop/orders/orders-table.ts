@@ -62,6 +62,8 @@ export const orderEventTypes = [
   'order.payment-voided',
   'order.written-off',
   'order.voided',
+  'order.return-received',
+  'order.return-waived',
 ] as const
 
 /** The name of an order's event, without the prefix `order.`. */

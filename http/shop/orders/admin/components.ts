@@ -40,7 +40,9 @@ import {
   isPartiallyShipped,
   isPickup,
   listUnshippedLines,
+  pickLines,
 } from '#node/shop/orders/shipments/fulfillment.ts'
+import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { isSoukError } from '#util/errors.ts'
 import { type FieldError, invalidRequest } from '#util/field-errors.ts'
@@ -153,6 +155,7 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   ${isPlain ? '' : badge(paymentLabel ?? '', payment)} ${isBeingPacked ? badge(t('Being packed')) : ''}
   ${getConfirmationDeadline(order) === null ? '' : badge(t('Unconfirmed'))}
   ${isBackordered(order) ? badge(t('Backorder')) : ''} ${isDueOnDelivery ? badge(t('Due on delivery')) : ''}
+  ${order.awaitsReturn ? badge(t('Awaiting return')) : ''}
   ${order.erasure === undefined ? '' : badge(t('Erasure pending'))}`
 }
 
@@ -186,11 +189,12 @@ const itemsShownMax = 3
 
 /**
  * Renders the first three lines that are left to ship, and a count of the rest. If nothing is left to ship,
- * it lists the order's current items instead.
+ * it lists the items whose return is awaited, or else the order's current items.
  */
 export function itemsHtml(order: OrderRecord): Html {
-  const unshipped = listUnshippedLines(order)
-  const lines = unshipped.length > 0 ? unshipped : getCurrent(order).lines
+  const awaited = listAwaitedReturns(order).flatMap((one) => pickLines(order, one.lines))
+  const lines =
+    [listUnshippedLines(order), awaited].find(({ length }) => length > 0) ?? getCurrent(order).lines
   const rest = lines.length - itemsShownMax
   const items = lines
     .slice(0, itemsShownMax)

@@ -123,6 +123,16 @@ function readShipment({ order, typed, revision = Infinity }: Submission): Readin
   return { fields: omitUndefined({ ...flags, shipment, lines, shipmentNumber: number ?? null }) }
 }
 
+/** Reads the form of an awaited return. `restock` counts only for units that have arrived. */
+function readReturn({ order, typed }: Submission): Reading {
+  const { entry, restock } = check(z.object({ entry: integer(0), restock: flag }), typed, 'form')
+  const lines = order.lines.map((_, line) => ({
+    line,
+    quantity: check(integer(0), typed[`returned-${line}`], 'form') ?? 0,
+  }))
+  return { fields: { entry, lines, ...(typed['status'] === 'return-received' && { restock }) } }
+}
+
 /**
  * The forms of the order page, keyed by their hidden field `status`, which names the change that each form
  * makes.
@@ -142,6 +152,8 @@ const forms = {
       .transform(({ shipment, onlyOvershipped }) => ({ shipmentNumber: shipment, onlyOvershipped })),
   ),
   cancelled: buttonForm(z.object({ restock: flag, voidsReturn: flag, ignoreLimits: flag })),
+  'return-received': { read: readReturn },
+  'return-waived': { read: readReturn },
   reopened: buttonForm(z.object({ ignoreLimits: flag })),
 } satisfies Record<Exclude<OrderChange['to'], 'credited'>, OrderForm>
 

@@ -27,6 +27,8 @@ const historyLabels = {
   'payment-voided': msg('Payment voided'),
   'written-off': msg('Written off'),
   voided: msg('Credit voided'),
+  'return-received': msg('Return arrived'),
+  'return-waived': msg('Return no longer awaited'),
 } as const
 
 function nameEvent({ history }: OrderRecord, entry: HistoryEntry): string {
@@ -35,6 +37,7 @@ function nameEvent({ history }: OrderRecord, entry: HistoryEntry): string {
   if (voids !== undefined && history[voids]!.status === 'written-off') return t('Write-off voided')
   if (voids !== undefined && status === 'refund-failed') return t('Refund and its credit voided')
   if (voids !== undefined && history[voids]!.exchange) return t('Return voided')
+  if (voids !== undefined && history[voids]!.returned) return t('Return awaited again')
   if (isRepricing(entry)) return t('Recalculated after an exchange')
   if (entry.paymentMethod !== undefined) return t('Payment method changed')
   if (status === 'changed' && shipment !== undefined) return t('Tracking updated')
@@ -63,7 +66,7 @@ function describeEvent(order: OrderRecord, entry: HistoryEntry): string {
 function describeGoods(
   { i18n }: AppContext,
   { lines, currency }: OrderRecord,
-  { credit, restock, isReturn }: HistoryEntry,
+  { credit, restock, isReturn, returned = [] }: HistoryEntry,
 ): string {
   const money = (amount: number): string => i18n.money(amount, currency)
   const units = (credit?.lines ?? []).map(({ line, quantity, amount }) =>
@@ -80,6 +83,7 @@ function describeGoods(
   return capitalize(
     [
       ...units,
+      ...returned.map(({ line, quantity }) => `${quantity} × ${lines[line]?.title}`),
       ...shipping,
       ...fee,
       ...earlier,

@@ -16,8 +16,8 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { HoldBody } from '#node/shop/orders/changes/order-change.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import {
+  getCashLedger,
   getConfirmationDeadline,
-  getLedger,
   isExpired,
   isOpenStatus,
 } from '#node/shop/orders/ledger/ledger.ts'
@@ -65,7 +65,7 @@ function reviewCard({ id }: OrderRecord, isWriter: boolean): Html {
 }
 
 function reopenCard(shop: AppContext, order: OrderRecord, isLimited: boolean): Html {
-  const { paid, refunded } = getLedger(order)
+  const { paid, refunded } = getCashLedger(order)
   const money =
     refunded > 0
       ? t('What was refunded is then due again.')
@@ -181,7 +181,9 @@ export function holdCards({ shop, staff }: AdminVisit, order: OrderRecord, isLim
     },
   )
   const isReopenable =
-    order.contact !== undefined && !('problem' in planTransition({ to: 'reopened' }, order))
+    order.contact !== undefined &&
+    order.erasure === undefined &&
+    !('problem' in planTransition({ to: 'reopened' }, order))
   return html`${hasHold(order, 'credited') ? warningNotice(credited) : ''}
   ${uncollectable > 0 ? warningNotice(uncollected) : ''}
   ${isInReview(order) ? reviewCard(order, isWriter) : ''}

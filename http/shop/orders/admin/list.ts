@@ -30,6 +30,7 @@ import { orderSheets } from '#http/shop/orders/slots.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getConfirmationDeadline, getDeadline } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderPage, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
 import { carrierPath } from './carrier-files.ts'
 import {
   actionMenu,
@@ -53,7 +54,7 @@ const filterCookie = 'souk_admin_orders'
 const filterNames = ['status', 'payment', 'open', 'q', 'user', 'from', 'to', 'sort']
 const pageLength = 50
 
-type Count = 'toShip' | 'awaitingPayment' | 'onHold' | 'refundDue' | 'unresolved'
+type Count = 'toShip' | 'awaitingPayment' | 'onHold' | 'refundDue' | 'unresolved' | 'awaitingReturn'
 type StatusTab = {
   readonly label: string
   readonly list: FormValues
@@ -76,6 +77,7 @@ const statusTabs: readonly StatusTab[] = [
   { label: msg('On hold'), list: { open: 'on-hold' }, count: 'onHold' },
   { label: msg('Refund due'), list: { payment: 'refund-due' }, count: 'refundDue' },
   { label: msg('Unresolved'), list: { open: 'unresolved' }, count: 'unresolved' },
+  { label: msg('Awaiting return'), list: { open: 'awaiting-return' }, count: 'awaitingReturn' },
   { label: msg('Shipped'), list: { status: 'shipped' }, isPermanent: true },
   { label: msg('All'), list: {}, isPermanent: true },
   { label: msg('Shipped, unpaid'), list: { open: 'shipped-unpaid' } },
@@ -102,7 +104,7 @@ function listHref(filter: FormValues, change: FormValues = {}): string {
  * Renders the tabs of the order list. The tabs' counts are hidden during a search or a filter by customer or
  * date, because they always count all orders.
  */
-function tabsHtml(filter: FormValues, counts: Record<Count, number> | null): Html {
+function tabsHtml(filter: FormValues, counts: Pick<OrderSummary, Count> | null): Html {
   // When finding the current tab, ignore the payment filter unless it is `refund-due`, which has its own tab.
   // Any other payment filter only narrows down the current tab.
   const tabFilter: Partial<FormValues> =
@@ -195,6 +197,7 @@ function listActions({ status = '', payment, open }: FormValues): (keyof typeof 
     return ['paid', 'cancel', 'invoices', 'slips', 'delete']
   if (open === 'shipped-unpaid') return ['paid', 'invoices', 'slips']
   if (open === 'on-hold') return ['cancel', 'invoices']
+  if (open === 'awaiting-return') return ['invoices']
   if (status === 'cancelled' || status === 'refused') return ['delete']
   if (status === 'shipped') return ['invoices', 'slips']
   if (status === 'refunded' || open === 'unresolved' || payment === 'refund-due' || payment === 'refunded')

@@ -70,6 +70,7 @@ import { historyHtml } from './history.ts'
 import { holdCards, packingNotice } from './holds.ts'
 import { disputedAdvice, paymentCard } from './payment.ts'
 import { refundLinks } from './refund.ts'
+import { returnCards } from './returns.ts'
 import { parcelLeftCard, selectInStock, shipCard, shipmentCards } from './shipments.ts'
 
 /** Renders the price changes that caused an order to be refused, if any. */
@@ -160,7 +161,7 @@ function customerCard(visit: AdminVisit, order: OrderRecord): Html {
 }
 
 /**
- * Renders the question, when staff cancel an exchange order, whether the customer has sent back the original
+ * Renders the question, when staff cancel an exchange order, whether the customer keeps the original
  * order's items. Neither answer is preselected, because the answer decides whether a refund is due.
  */
 function returnQuestion(first: { readonly number: string }, isLimited: boolean): Html {
@@ -170,9 +171,9 @@ function returnQuestion(first: { readonly number: string }, isLimited: boolean):
     >`
   const anyway = ['true', t('Void it although its stock is sold or its code is used up')] as const
   return html`<fieldset>
-    <legend>${t('Have the items of order {number} come back?', first)}</legend>
-    ${answer('true', t('No. The customer keeps them, and the exchange is undone.'))}
-    ${answer('false', t('Yes. They stay credited, and you refund them there.'))}
+    <legend>${t('Does the customer keep the items of order {number}?', first)}</legend>
+    ${answer('true', t('Yes. The exchange is undone.'))}
+    ${answer('false', t('No. They stay credited, and you refund them there.'))}
     ${isLimited ? checkable('checkbox', 'ignoreLimits', anyway, false) : ''}
   </fieldset>`
 }
@@ -278,6 +279,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
   }
   const mainCards = [
     itemsTable(shop, toVisibleOrder(staff, order)),
+    ...returnCards(visit, order),
     shipmentCards(visit, order, state),
     ...Object.entries(steps).flatMap(([name, card]) => (name === next ? [] : [card])),
     parcelLeftCard(visit, order, state),

@@ -221,13 +221,15 @@ function voidForm(shop: AppContext, order: OrderRecord, entry: HistoryEntry, any
 }
 
 /**
- * Renders a form for each credit and write-off that can be voided. A credit that was made together with a
- * refund is offered only while the order has a refund due.
+ * Renders a form for each credit, write-off and settled return that can be voided. A credit that was made
+ * together with a refund is offered only while the order has a refund due.
  */
 function entryVoidForms(shop: AppContext, order: OrderRecord, anyway: Html | ''): Html[] {
-  return order.history.flatMap(({ status, at, amount = 0, credit, exchange }, entry) => {
+  return order.history.flatMap(({ status, at, amount = 0, credit, exchange, returned }, entry) => {
     const isOffered =
-      exchange !== undefined || ['credited', 'written-off'].includes(status) || order.payment === 'refund-due'
+      (exchange ?? returned) !== undefined ||
+      ['credited', 'written-off'].includes(status) ||
+      order.payment === 'refund-due'
     if (!isOffered || 'problem' in planEntryVoid(entry, order)) return []
     const values = {
       amount: shop.i18n.money(credit?.total ?? amount, order.currency),
@@ -237,7 +239,9 @@ function entryVoidForms(shop: AppContext, order: OrderRecord, anyway: Html | '')
       ? t('Void the return for {number}: the customer keeps those items', exchange)
       : credit
         ? t('Void credit of {amount} ({time})', values)
-        : t('Void write-off of {amount} ({time})', values)
+        : returned
+          ? t('Await the return again ({time})', values)
+          : t('Void write-off of {amount} ({time})', values)
     const button = html`<p><button class="secondary breakable">${label}</button></p>`
     return [stepForm(shop, order, 'voided', hidden({ entry: String(entry) }), anyway, button)]
   })

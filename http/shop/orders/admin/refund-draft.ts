@@ -22,6 +22,7 @@ import { sumGross } from '#node/shop/quotes/totals.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { sum } from '#util/lists.ts'
 import { readMoney } from './payment.ts'
+import { readRestock } from './returns.ts'
 
 /** What the refund form asks for. Amounts are in minor units. */
 export type RefundDraft = {
@@ -65,7 +66,6 @@ export function createRefundValues(order: OrderRecord, { all, unshipped, assign 
   return {
     ...Object.fromEntries(lines),
     shipping: String(isAll),
-    restock: 'true',
     alreadyCredited: String(isAssigning),
   }
 }
@@ -137,6 +137,7 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
   // for an exchange order that was paid with the value of items returned from an earlier order: that value
   // moves back to the earlier order, and is refunded there.
   const refund = due < 0 || sumOffset(order) > 0 ? 0 : due + extra
+  const restock = readRestock(typed)
   const change: OrderChange = {
     to: refund > 0 ? 'refunded' : 'credited',
     lines: goods.lines.map(toChangeLine),
@@ -147,10 +148,10 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
       alreadyCredited: alreadyCredited || undefined,
       isReturn: isReturn || undefined,
       fee: goods.fee,
-      // Pass `restock` if units are selected, or if the box is unchecked. An unchecked box matters even
-      // without units: refunding the full amount cancels an open order, which would restock all of its items
-      // by default.
-      restock: sum(quantities) > 0 || typed['restock'] !== 'true' ? typed['restock'] === 'true' : undefined,
+      // Pass `restock: false` even if no units are selected. Refunding the full amount cancels an open order,
+      // which would restock all of its items by default.
+      restock: sum(quantities) > 0 || !restock ? restock : undefined,
+      awaitsReturn: (restock === undefined && sum(quantities) > 0) || undefined,
     }),
   }
   return { errors, goods, extra, refund, change: namesGoods || extra > 0 ? change : null }

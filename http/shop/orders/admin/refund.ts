@@ -55,6 +55,7 @@ import {
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { referenceLengthMax, type OrderRecord } from '#node/shop/orders/order.ts'
 import { isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
+import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
 import type { Credit } from '#node/shop/quotes/credits.ts'
 import { sum, sumBy } from '#util/lists.ts'
@@ -77,6 +78,7 @@ import {
   sumUnassigned,
   type RefundDraft,
 } from './refund-draft.ts'
+import { restockChoice } from './returns.ts'
 
 /**
  * The revision of an order that has just been placed. A revision is the number of entries in the order's
@@ -187,7 +189,8 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
   ]
   return html`<section class="box">
       <h2>${t('Items')} <small>${textLink(`${refundHref(order)}?all=true`, t('Select all'))}</small></h2>
-      ${table('list amounts returns', heads, rows)} ${restockCheckbox(state.typed)}
+      ${table('list amounts returns', heads, rows)}
+      ${(hasShipment(order) ? restockChoice : restockCheckbox)(state.typed)}
       ${isPartiallyShipped(order) ? flagBox(state.typed, 'isReturn', returnLabel) : ''}
       ${unassigned > 0 ? flagBox(state.typed, 'alreadyCredited', assignment) : ''}
     </section>
@@ -234,7 +237,7 @@ function listRows(order: OrderRecord, { goods, extra, refund }: RefundDraft): [s
  */
 function describeDraft({ change }: RefundDraft, isAtGateway: boolean): string {
   if (change === null) return ''
-  const { restock: _restock, ...money } = change
+  const { restock: _restock, awaitsReturn: _awaitsReturn, ...money } = change
   return computeCommandId('draft', [money, isAtGateway])
 }
 

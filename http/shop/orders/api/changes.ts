@@ -69,6 +69,10 @@ const goodsFields = {
         'were for `lines` and the shipping. Only the rest of their value is credited',
     ),
   restock: restockField,
+  awaitsReturn: z
+    .boolean()
+    .optional()
+    .describe('The shipped units among `lines` have yet to come back. See `awaitedReturns`'),
   isReturn: z
     .boolean()
     .optional()
@@ -220,7 +224,8 @@ export const orderChangeRoutes = [
   }),
   administrator('payments:write').post('/api/admin/orders/{id}/history/void', {
     ...orderChangeSpec,
-    summary: 'Void a credit or a write-off. An invoice is issued anew without the credit',
+    summary:
+      'Void a credit, a write-off, or a received or waived return. An invoice is issued anew without the credit',
     body: entryVoidBody,
     handler: (request) => commit(request, { to: 'voided', ...omitUndefined(request.body) }),
   }),

@@ -32,19 +32,26 @@ import { omitUndefined } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { commit } from './changes.ts'
 
+const unitsField = z
+  .array(
+    z.strictObject({
+      line: z.int().min(0).describe('An index into the order’s `lines`, from 0'),
+      quantity: z.int().min(1),
+    }),
+  )
+  .min(1)
+  .max(orderLinesMax)
+  .optional()
+
+const returnFields = {
+  reference: referenceBody.describe('Your id for this change. It makes retries idempotent'),
+  entry: z.int().min(0).optional().describe('The `entry` of one of `awaitedReturns`. Default: the oldest'),
+  lines: unitsField.describe('Default: all that is awaited of that return'),
+}
+
 const shipmentBody = requestObject('NewShipment', {
   reference: referenceBody.describe('Your id for this shipment. It makes retries idempotent'),
-  lines: z
-    .array(
-      z.strictObject({
-        line: z.int().min(0).describe('An index into the order’s `lines`, from 0'),
-        quantity: z.int().min(1),
-      }),
-    )
-    .min(1)
-    .max(orderLinesMax)
-    .optional()
-    .describe('Default: all that is left to ship'),
+  lines: unitsField.describe('Default: all that is left to ship'),
   ...shipmentFields.shape,
   ignoreHolds: z.boolean().optional().describe('Record it although the order has `holds`'),
   hasLeft: hasLeftField,
@@ -150,6 +157,21 @@ export const shipmentRoutes = [
       const shipmentNumber = pathShipment(request.context)
       return commit(request, { to: 'shipment-cancelled', shipmentNumber, onlyOvershipped: true })
     },
+  }),
+  packer.post('/api/admin/orders/{id}/returns/receive', {
+    ...orderChangeSpec,
+    summary: 'Record that units of an awaited return have arrived',
+    body: requestObject('ReturnReceipt', {
+      ...returnFields,
+      restock: z.boolean().describe('Whether they are fit for sale'),
+    }),
+    handler: (request) => commit(request, { to: 'return-received', ...request.body }),
+  }),
+  packer.post('/api/admin/orders/{id}/returns/waive', {
+    ...orderChangeSpec,
+    summary: 'Stop waiting for units of a return. They stay credited, and out of stock',
+    body: requestObject('ReturnWaiver', returnFields),
+    handler: (request) => commit(request, { to: 'return-waived', ...request.body }),
   }),
   packer.get('/api/admin/shipments/pick-list', {
     summary: 'Sum the units that are left to ship, by variant, and mark their orders as being packed',

@@ -1,7 +1,7 @@
 /** Applies the commands that change a placed order. */
 
 import { getTrustedMs } from '#node/core/log/calendar.ts'
-import type { EntryPosition } from '#node/core/log/commands.ts'
+import { unsupported, type EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { failed, succeeded } from '#node/core/module.ts'
 import {
@@ -490,6 +490,8 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
     : null
   const plan = planTransition(change, reopened ?? before)
   if ('problem' in plan) return reject(plan, before)
+  if (plan.returned && !tables.supports({ level: 2 }))
+    return reject({ problem: unsupported({ kind: to }).message }, before)
   if (user !== undefined && needsConsentToCancel(before))
     return requestCancellation(tables, before, position.index)
   const restoring = checkHeld(tables, before, change, plan) ?? planRestoring(tables, before, change, plan)

@@ -27,16 +27,17 @@ function toVoided({ order, plan }: CreditVoid): OrderRecord {
 }
 
 /**
- * Returns why a credit can't be voided, or null. The invoice must be reissuable. If the order is open
- * afterward, it also needs a customer, enough stock, and its discount code.
+ * Returns why a credit can't be voided, or null. The invoice must be reissuable, and the units that the
+ * credit has restocked must still be in stock. If the order becomes open again, it also needs a customer and
+ * its discount code.
  */
 function checkCreditVoid(tables: OrderRows, planned: CreditVoid, ignoreLimits = false): Rejection | null {
   const before = planned.order
   const after = toVoided(planned)
   const problem = findReissueProblem(tables, after)
   if (problem !== null) return { problem }
-  if (!isOpenStatus(after.status)) return null
-  const rejection = isOpenStatus(before.status) ? null : checkCustomer(tables, before)
+  const isReopened = isOpenStatus(after.status) && !isOpenStatus(before.status)
+  const rejection = isReopened ? checkCustomer(tables, before) : null
   return rejection ?? (ignoreLimits ? null : checkLimits(tables, before, after))
 }
 
@@ -77,7 +78,11 @@ export function planRestoring(
       ? { order, plan }
       : null
   if (voiding !== null && 'problem' in voiding) return voiding
-  if (voiding === null && to !== 'reopened') return { repriced: [] }
+  if (voiding === null && to !== 'reopened') {
+    // Voiding the arrival of a return takes its units from stock again, but changes no price.
+    const isLimited = to === 'voided' && !ignoreLimits
+    return (isLimited ? checkLimits(tables, order, toVoided({ order, plan })) : null) ?? { repriced: [] }
+  }
   const versions = voiding === null ? [] : [toVoided(voiding)]
   if (to === 'reopened' || to === 'cancelled')
     versions.push(withHistory(order, [...order.history, { status: to, at: '', by: 'admin' }]))

@@ -31,6 +31,8 @@ export const transitionBody = z.object({
     'refund-voided',
     'written-off',
     'voided',
+    'return-received',
+    'return-waived',
   ]),
   /**
    * Set if a shopper makes the request. Shoppers can only cancel, even an order that is not in the log yet.
@@ -68,7 +70,8 @@ export const transitionBody = z.object({
   /**
    * For `refunded` and `credited`: the units to credit, and an `amount` off the units that the customer
    * keeps. `line` is an index into the order's lines. Like `shippingAmount` and `fee`, the amount includes
-   * tax only if prices do. For `shipped`: the units in the shipment, by default all that are left.
+   * tax only if prices do. For `shipped`: the units in the shipment, by default all that are left. For
+   * `return-received` and `return-waived`: the units of the return, by default all that are still awaited.
    */
   lines: z
     .array(z.object({ line: z.int().min(0), quantity: z.int().min(0), amount: z.int().min(1).optional() }))
@@ -91,8 +94,13 @@ export const transitionBody = z.object({
    * includes tax only if prices do.
    */
   fee: z.int().min(1).optional(),
-  /** Whether credited or canceled units go back into stock. By default, only unshipped units do. */
+  /** Whether credited, canceled or received units go back into stock. By default, only unshipped units do. */
   restock: z.boolean().optional(),
+  /**
+   * For `refunded` and `credited`: the shipped units among `lines` have yet to come back. The order then
+   * awaits their return. It can't be combined with `restock: true`.
+   */
+  awaitsReturn: z.boolean().optional(),
   /**
    * Whether `lines` come back from a shipment. Otherwise the units that have yet to ship are credited first.
    */
@@ -124,7 +132,10 @@ export const transitionBody = z.object({
    * owes the money.
    */
   keepsCredit: z.boolean().optional(),
-  /** For `voided`: the index of the history entry with the credit or the write-off. */
+  /**
+   * The index of a history entry. For `voided`, it is the entry to void. For `return-received` and
+   * `return-waived`, it is the entry that has credited the awaited units.
+   */
   entry: z.int().min(0).optional(),
 })
 /** The body of `order.transition`. */
@@ -149,6 +160,9 @@ export type Plan = Partial<
     | 'voids'
     | 'voidsReturn'
     | 'isUnshipping'
+    | 'awaited'
+    | 'returned'
+    | 'returnOf'
   >
 >
 /**

@@ -9,7 +9,6 @@ import { countDocuments, listDueDocuments } from '#node/shop/orders/ledger/invoi
 import {
   canExpire,
   countRestocked,
-  getLedger,
   isByStaff,
   isOpenStatus,
   isSale,
@@ -52,17 +51,7 @@ export function checkReopening(
   after: OrderRecord,
   ignoreLimits = false,
 ): Rejection | null {
-  const rejection = checkCustomer(tables, before)
-  if (rejection !== null) return rejection
-  // Don't reopen an exchange that was canceled with `voidsReturn`, which means that the customer kept the
-  // original items. No returned items would pay for the exchange, so the customer would be asked for its full
-  // price.
-  if (before.history.findLast(({ status }) => status === 'cancelled')?.voidsReturn)
-    return { problem: 'the exchange was undone; exchange the items of the first order again' }
-  // Don't reopen while a refund is in progress. The order would count as paid and could ship, although its
-  // money is on the way back to the customer.
-  if (getLedger(before).refunding > 0) return { problem: 'a refund of the order is still in progress' }
-  return ignoreLimits ? null : checkLimits(tables, before, after)
+  return checkCustomer(tables, before) ?? (ignoreLimits ? null : checkLimits(tables, before, after))
 }
 
 /**
@@ -85,7 +74,8 @@ export function checkLimits(tables: OrderRows, before: OrderRecord, after: Order
       }
   }
   const discount = findDiscount(tables, before)
-  if (discount === null || isSale(before.status) || hasShipment(before)) return null
+  if (discount === null || isSale(before.status) || !isOpenStatus(after.status) || hasShipment(before))
+    return null
   const { discounts } = tables
   const customer = toCustomer(tables, before)
   const isUsedUp =

@@ -89,13 +89,16 @@ export function isByStaff({ history }: Pick<OrderRecord, 'history'>): boolean {
   return history[0]?.by === 'admin'
 }
 
-/** Returns a history without the credits and the write-offs that were voided. Every entry keeps its index. */
+/**
+ * Returns a history without the credits, write-offs and `returned` units that were voided. Voiding a credit
+ * also voids the arrival of its units, because the customer has them again. Every entry keeps its index.
+ */
 export function omitVoided(history: HistoryEntry[]): HistoryEntry[] {
   const voided = history.flatMap(({ voids }) => voids ?? [])
   if (voided.length === 0) return history
   return history.map((entry, index) => {
-    if (!voided.includes(index)) return entry
-    const { credit: _credit, ...rest } = entry
+    if (!voided.includes(index) && !voided.includes(entry.returnOf ?? -1)) return entry
+    const { credit: _credit, awaited: _awaited, returned: _returned, ...rest } = entry
     return entry.status === 'written-off' ? { status: 'voided', at: entry.at, by: entry.by } : rest
   })
 }
@@ -358,6 +361,13 @@ export function canReopen({ number, history }: OrderRecord): boolean {
   return number !== null && last?.status === 'cancelled'
 }
 
+/** Returns whether an order is an exchange that was canceled, and whose customer keeps the original items. */
+export function isUndoneExchange(order: OrderRecord): boolean {
+  return (
+    canReopen(order) && order.history.findLast(({ status }) => status === 'cancelled')!.voidsReturn === true
+  )
+}
+
 /**
  * Returns whether an open order should no longer ship: either all its items are credited, or its whole total
  * is credited and a refund is due.
@@ -462,7 +472,14 @@ export function countReturned(order: LedgerOrder): number[] {
  */
 export function countRestocked(order: LedgerOrder): number[] {
   const overshipped = countOvershipped(order)
-  return countCredited(order).map(({ restocked }, line) => restocked - overshipped[line]!)
+  const arrivals = listCurrentEntries(order).filter(
+    ({ status, restock }) => status === 'return-received' && restock,
+  )
+  const arrived = sumByLine(
+    order,
+    arrivals.flatMap(({ returned = [] }) => returned),
+  )
+  return countCredited(order).map(({ restocked }, line) => restocked + arrived[line]! - overshipped[line]!)
 }
 
 /** Returns how many units of each line have shipped, and were not returned. */

@@ -42,8 +42,8 @@ export function findByReference(
   const index = targets.lastIndexOf(to)
   const undoes = (later: Target | null): boolean =>
     later !== null && (later === voids[to] || voids[later] === to)
-  const isCreditVoided = to === 'credited' && history.some((entry) => entry.voids === index)
-  const isUndone = isCreditVoided || targets.slice(index + 1).some(undoes)
+  const isEntryVoided = voids[to] === undefined && history.some((entry) => entry.voids === index)
+  const isUndone = isEntryVoided || targets.slice(index + 1).some(undoes)
   return { index, isUndone: index >= 0 && isUndone }
 }
 

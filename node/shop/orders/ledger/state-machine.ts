@@ -12,6 +12,7 @@ import {
   type OrderRecord,
   type OrderStatus,
 } from '#node/shop/orders/order.ts'
+import { listAwaitedReturns, planReturn, withAwaited } from '#node/shop/orders/shipments/returns.ts'
 import { checkReturn, planShipment } from '#node/shop/orders/shipments/shipment-rules.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import {
@@ -40,6 +41,7 @@ import {
   isFullyCredited,
   isOpenStatus,
   isSale,
+  isUndoneExchange,
   toPaymentState,
   type Ledger,
   type LedgerOrder,
@@ -76,8 +78,9 @@ export function computeStatus(order: LedgerOrder): Derived {
 
 /** Returns the order with another history, and the fields that derive from it. */
 export function withHistory(order: OrderRecord, history: History): OrderRecord {
-  const { payment: _payment, ...rest } = order
-  const changed = { ...rest, ...computeStatus({ ...order, history }), history }
+  const { payment: _payment, awaitsReturn: _awaitsReturn, ...rest } = order
+  const changed: OrderRecord = { ...rest, ...computeStatus({ ...order, history }), history }
+  if (listAwaitedReturns(changed).length > 0) changed.awaitsReturn = true
   return withHold(changed, 'credited', isFullyCredited(changed))
 }
 
@@ -337,7 +340,16 @@ function planCancellation({ voidsReturn }: OrderChange, { exchangeFor }: OrderRe
   return exchangeFor ? { voidsReturn } : { problem: 'the order is not an exchange', path: 'voidsReturn' }
 }
 
-function planReopening(order: OrderRecord): Plan | Rejection {
+/** Plans to reopen a canceled order. If its parcel has left (`hasLeft`), fewer things prevent that. */
+function planReopening({ hasLeft }: OrderChange, order: OrderRecord): Plan | Rejection {
+  // Don't reopen an undone exchange. No returned items would pay for the exchange, so the customer would be
+  // asked for its full price.
+  if (!hasLeft && isUndoneExchange(order))
+    return { problem: 'the exchange was undone; exchange the items of the first order again' }
+  // Don't reopen while a refund is in progress. The order would count as paid and could ship, although its
+  // money is on the way back to the customer.
+  if (!hasLeft && getLedger(order).refunding > 0)
+    return { problem: 'a refund of the order is still in progress' }
   const entry = { status: 'reopened', at: '', by: 'admin' } as const
   const { status } = getLedger({ ...order, history: [...order.history, entry] })
   return isOpenStatus(status)
@@ -369,13 +381,30 @@ function isWholeRefund(change: OrderChange, order: OrderRecord): boolean {
 }
 
 function isWithinLimit(change: OrderChange, order: OrderRecord): boolean {
-  const isUnavoidable = ['paid', 'charged-back', 'payment-voided', 'cancelled', 'written-off'].includes(
-    change.to,
-  )
+  const isUnavoidable = [
+    'paid',
+    'charged-back',
+    'payment-voided',
+    'cancelled',
+    'written-off',
+    'return-received',
+    'return-waived',
+  ].includes(change.to)
   const isUndo = ['reopened', 'voided', 'refund-voided', 'shipment-cancelled'].includes(change.to)
   const max =
     isUnavoidable || change.hasLeft === true ? unavoidableChangesMax : isUndo ? undoneChangesMax : changesMax
   return order.history.length < max || isWholeRefund(change, order)
+}
+
+/** Plans a change to `credited` or `refunded`, and what it means for the units that have shipped. */
+function planCrediting(change: OrderChange, order: OrderRecord): Plan | Rejection {
+  const { to, awaitsReturn, restock } = change
+  if (awaitsReturn && restock)
+    return { problem: 'items that are still awaited can’t be restocked', path: 'restock' }
+  const money = to === 'credited' ? planCredit(change, order) : planRefund(change, order)
+  if ('problem' in money) return money
+  const plan: Plan = isReturn(change, order) ? { ...money, isReturn: true } : money
+  return awaitsReturn ? withAwaited(order, plan) : plan
 }
 
 /** Returns the amount and credit of a transition, or why it is not allowed. */
@@ -391,6 +420,8 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
     'refund-voided': isMoney,
     'written-off': number !== null && !isOpenStatus(status),
     voided: number !== null,
+    'return-received': true,
+    'return-waived': true,
     shipped: number !== null,
     'shipment-cancelled': number !== null,
     cancelled: isOpenStatus(status),
@@ -408,15 +439,15 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
   if (!isWithinLimit(change, order))
     return { problem: withValues('an order has at most {count} changes', { count: changesMax }) }
   if (to === 'cancelled') return planCancellation(change, order)
-  if (to === 'reopened') return planReopening(order)
+  if (to === 'reopened') return planReopening(change, order)
   if (to === 'shipped' || to === 'shipment-cancelled') return planShipment(change, order)
   if (to === 'paid') return planPayment(change, order)
   if (to === 'charged-back') return planChargeback(change, order)
   if (to === 'payment-voided' || to === 'refund-voided') return planMoneyVoid(change, order)
   if (to === 'voided') return planEntryVoid(change.entry ?? 0, order)
   if (to === 'written-off') return planWriteOff(order)
-  const plan = to === 'credited' ? planCredit(change, order) : planRefund(change, order)
-  return 'problem' in plan || !isReturn(change, order) ? plan : { ...plan, isReturn: true }
+  if (to === 'return-received' || to === 'return-waived') return planReturn(change, order)
+  return planCrediting(change, order)
 }
 
 /** Returns the data of the `conflict` error that reports a rejection. */
@@ -435,6 +466,6 @@ export function isRetryOf(change: OrderChange, order: OrderRecord, index: number
     return change.amount === undefined || change.amount === entry.amount
   const plan = planTransition({ ...change, ignoreHolds: true }, getOrderAtRevision(order, index))
   const describe = (one: Plan): string =>
-    JSON.stringify([one.amount, one.credit, one.lines, one.overshipped, one.isReturn])
+    JSON.stringify([one.amount, one.credit, one.lines, one.overshipped, one.isReturn, one.returned])
   return !('problem' in plan) && describe(plan) === describe(entry)
 }

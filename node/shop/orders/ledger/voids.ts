@@ -44,13 +44,14 @@ function dependsOn(entry: HistoryEntry, { lines, shipping }: Credit): boolean {
 }
 
 /**
- * Plans to void the credit or the write-off in the history entry at `index`, or returns why that is not
- * allowed.
+ * Plans to void the credit, the write-off or the `returned` units in the history entry at `index`, or returns
+ * why that is not allowed.
  */
 export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejection {
   const [entry, ...later] = omitVoided(order.history).slice(index)
   const { writtenOff, refunding } = getLedger(order)
   if (entry?.status === 'written-off' && writtenOff > 0) return { voids: index }
+  if (entry?.returned) return { voids: index }
   const { credit, status, exchange } = entry ?? {}
   if (credit === undefined || status === 'edited')
     return { problem: 'this history entry has no credit or write-off that can be voided' }

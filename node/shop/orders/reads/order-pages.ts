@@ -123,7 +123,7 @@ export function toOrder(row: OrderRow): OrderRecord {
 }
 
 function toOpenFilter(
-  open: Exclude<OpenOrders, 'shipped-unpaid' | 'unresolved'>,
+  open: Exclude<OpenOrders, 'shipped-unpaid' | 'unresolved' | 'awaiting-return'>,
   hasProvider: boolean,
 ): Filter {
   const unpaid = [...paymentMethodSchema.options, 'none', 'no-parcel']
@@ -226,6 +226,8 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   if (email !== undefined) filters.push(toEmailFilter(email))
   if (open === 'shipped-unpaid') filters.push(shippedUnpaidFilter)
   else if (open === 'unresolved') filters.push(unresolvedFilter)
+  else if (open === 'awaiting-return')
+    add('orders_awaiting_return', `json_type(json, '$.awaitsReturn')`, 'true')
   else if (open !== undefined) filters.push(toOpenFilter(open, hasProvider))
   if (query.review === true) add('orders_in_review', `json_type(json, '$.publishedRevision')`, 'integer')
   if (payment !== undefined) add('orders_by_payment', `json_extract(json, '$.payment')`, payment)

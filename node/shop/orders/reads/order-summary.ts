@@ -80,6 +80,7 @@ export const summaryReport: Report<SummaryQuery, OrderSummary> = {
       onHold: countOrders(reader, { open: 'on-hold' }),
       unresolved: countOrders(reader, { open: 'unresolved' }),
       awaitingPayment: countOrders(reader, { open: 'awaiting-payment', hasProvider }),
+      awaitingReturn: countOrders(reader, { open: 'awaiting-return' }),
       refundDue: countOrders(reader, { payment: 'refund-due' }),
       hours: reader.all<OrderSummary['hours'][number]>(sql, from, hoursMax),
       ...(yield* findBestSellers(reader, from)),

@@ -26,6 +26,8 @@ export const orderSummarySchema = z.object({
   unresolved: z.int(),
   awaitingPayment: z.int(),
   refundDue: z.int(),
+  /** The number of orders in the list `awaiting-return`. A node with 1.0.0-rc.3 does not send it. */
+  awaitingReturn: z.int().optional(),
   hours: z.array(orderHourSchema),
   /** Best sellers among the latest orders; `lookedAt` is the number of those orders. */
   best: z.array(z.object({ ...variantReferenceShape, title: text(), quantity: z.int(), total: z.int() })),

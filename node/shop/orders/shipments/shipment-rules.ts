@@ -23,7 +23,7 @@ import {
   listShipments,
   listTrackingNumbers,
   sumByLine,
-  type LineUnits,
+  toLineUnits,
   type Shipment,
 } from './shipments.ts'
 
@@ -64,10 +64,6 @@ export function countShippedByDefault(order: OrderRecord, hasLeft: boolean): num
 export function countShippable(order: OrderRecord, hasLeft: boolean): number[] {
   if (!hasLeft) return countUnshipped(order)
   return order.lines.map(({ quantity, requiresShipping }) => (requiresShipping === false ? 0 : quantity))
-}
-
-function toLineUnits(counts: readonly number[]): LineUnits[] {
-  return counts.flatMap((quantity, line) => (quantity > 0 ? { line, quantity } : []))
 }
 
 function planNew(change: OrderChange, order: OrderRecord): Plan | Rejection {

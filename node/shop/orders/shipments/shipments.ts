@@ -67,6 +67,11 @@ export function sumByLine({ lines }: Pick<OrderRecord, 'lines'>, units: readonly
   return sums
 }
 
+/** Converts a count for each line to a list of units, without the lines whose count is not above 0. */
+export function toLineUnits(counts: readonly number[]): LineUnits[] {
+  return counts.flatMap((quantity, line) => (quantity > 0 ? { line, quantity } : []))
+}
+
 /** Returns how many units of each line are in shipments that are not canceled. A return does not lower it. */
 export function countShipped(order: Pick<OrderRecord, 'lines' | 'history'>): number[] {
   return sumByLine(

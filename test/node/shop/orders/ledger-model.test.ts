@@ -8,6 +8,7 @@ import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { monthReport } from '#node/shop/invoices/month-report.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import {
+  getAmountDue,
   getCashLedger,
   getLedger,
   isOpenStatus,
@@ -15,9 +16,11 @@ import {
   omitVoided,
 } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderPageQuery, OrderRecord } from '#node/shop/orders/order.ts'
+import { getUncollectable } from '#node/shop/orders/shipments/collection.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { runReport } from '#test/fixtures/reports.ts'
 import { cases, seed } from '#test/harness/settings.ts'
+import type { OrderId } from '#util/ids.ts'
 import { sum } from '#util/lists.ts'
 import { Story, goodsEvents, moneyEvents, otherEvents, supplied } from './ledger-story.ts'
 
@@ -25,6 +28,7 @@ const workLists: Partial<OrderPageQuery>[] = [
   { open: 'any' },
   { open: 'shipped-unpaid' },
   { open: 'unresolved' },
+  { open: 'awaiting-return' },
   { payment: 'refund-due' },
 ]
 
@@ -70,12 +74,39 @@ function expectLikeModel(story: Story): void {
   }
   // An order that needs attention must be on one of the lists for staff.
   const listed = workLists.flatMap((query) => shop.voter.shop.orders.page({ ...query, limit: 100 }).items)
-  for (const { order } of all) {
-    const isAmiss = isOpenStatus(order.status) || getLedger(order).balance !== 0 || order.holds !== undefined
+  for (const { order, model } of all) {
+    const isAmiss =
+      model.awaited.length > 0 ||
+      isOpenStatus(order.status) ||
+      getLedger(order).balance !== 0 ||
+      order.holds !== undefined
     expect(
       listed.some(({ id }) => id === order.id),
       'on a list',
     ).toBe(isAmiss)
+  }
+}
+
+/**
+ * No order on delivery is fully shipped with money due that no parcel collects. A chargeback or a void can
+ * make money due after the last parcel. That money must be marked as uncollectable, so that the customer is
+ * asked to pay it in another way.
+ * @param open The orders that were open before a shipment or an edit, which must leave nothing uncollectable.
+ */
+function expectCollected({ shop, models }: Story, open: readonly OrderId[]): void {
+  for (const [id, { labels }] of models) {
+    const order = shop.get(id)
+    if (order.paymentMethod !== 'on-delivery' || order.status !== 'shipped') continue
+    const excused = open.includes(id) ? 0 : getUncollectable(order)
+    expect(getAmountDue(order) - sum(labels), 'money that no parcel collects').toBeLessThanOrEqual(excused)
+  }
+}
+
+/** No unit is for sale while a customer has it. */
+function expectNoneSoldTwice({ shop, models, names }: Story): void {
+  for (const name of names) {
+    const atCustomer = sum([...models.values()].map((model) => model.countAtCustomer(name)))
+    expect(shop.stock(name), `the units of ${name} for sale`).toBeLessThanOrEqual(supplied - atCustomer)
   }
 }
 
@@ -101,12 +132,15 @@ test('in random order histories, money, goods and documents match a reference mo
       const event = story.draw([...moneyEvents, ...goodsEvents, ...goodsEvents, ...otherEvents])
       try {
         const issued = listDocuments(story)
+        const open = [...story.models.keys()].filter((id) => isOpenStatus(story.shop.get(id).status))
         if (story.apply(event)) missed.delete(event.name)
         const documents = listDocuments(story)
         expect(documents).toEqual(expect.arrayContaining(issued))
         const edited = event.commands.find((command) => command.kind === 'order.edit')?.draft.edit?.order
         const countOwn = (all: Invoice[]): number => all.filter(({ order }) => order === edited).length
         expect(countOwn(documents) - countOwn(issued), 'the documents of an edit').toBeLessThanOrEqual(2)
+        expectCollected(story, ['ship', 'recordParcel', 'edit'].includes(event.name) ? open : [])
+        expectNoneSoldTwice(story)
         expectLikeModel(story)
       } catch (error) {
         throw new Error(`seed ${run}: ${JSON.stringify(story.applied.slice(-8))}`, { cause: error })

@@ -27,6 +27,14 @@ export class ModelOrder {
   chargedBack = 0
   /** The units of each variant that left although they were not to ship. */
   readonly overshipped = new Map<string, number>()
+  /** The variant of each credited unit that the customer has yet to send back. */
+  readonly awaited: string[] = []
+  /** The variant of each credited unit that the customer keeps after all. */
+  readonly waived: string[] = []
+  /** The variant of each unit that came back, but is not fit for sale. */
+  readonly damaged: string[] = []
+  /** The cash on the label of each parcel whose carrier has not paid the shop yet. */
+  readonly labels: number[] = []
   /** The units that the last edit has removed. The next one can put them back. */
   #removed: Unit[] = []
   readonly #isNet: boolean
@@ -141,6 +149,13 @@ export class ModelOrder {
   /** Returns the units of a variant that are out of stock for this order. */
   countTaken(name: string, isOpen: boolean): number {
     const { units = 0, shipped = 0 } = this.lines.get(name) ?? {}
-    return (isOpen ? units : shipped) + (this.overshipped.get(name) ?? 0)
+    const damaged = this.damaged.filter((one) => one === name).length
+    return (isOpen ? units - shipped : 0) + damaged + this.countAtCustomer(name)
+  }
+
+  /** Returns the units of a variant that the customer has, whether or not they were credited. */
+  countAtCustomer(name: string): number {
+    const credited = [...this.awaited, ...this.waived].filter((one) => one === name).length
+    return (this.lines.get(name)?.shipped ?? 0) + (this.overshipped.get(name) ?? 0) + credited
   }
 }

@@ -7,7 +7,9 @@ import type { Draft } from '#features/staff-orders/node/draft.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getExpectedLedger, getRemainder, isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { countOvershipped } from '#node/shop/orders/shipments/shipments.ts'
+import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
+import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
+import { countOvershipped, listAllShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { exportingSettings } from '#test/fixtures/invoices.ts'
 import { LedgerShop, toLines, type Items } from '#test/fixtures/ledger-shop.ts'
 import { orderId, variantId, type CommandBody } from '#test/fixtures/stores.ts'
@@ -34,6 +36,8 @@ export const otherEvents = [
   'writeOff',
   'slip',
   'undoExchange',
+  'settleReturn',
+  'remitCash',
 ] as const
 type Name = (typeof moneyEvents | typeof goodsEvents | typeof otherEvents)[number]
 
@@ -75,12 +79,14 @@ export class Story {
   readonly applied: CommandBody[] = []
   readonly #random: SeededRandom
   readonly #isNet: boolean
+  readonly #paymentMethod: Draft['paymentMethod']
   readonly #payments = { manual: [] as Payment[], stripe: [] as Payment[], lost: [] as Payment[] }
   #count = 0
 
   constructor(seed: number) {
     const random = (this.#random = seededRandom(seed))
     this.#isNet = random.chance(0.5)
+    this.#paymentMethod = seed % 2 === 0 ? 'on-delivery' : undefined
     const taxRates = exportingSettings.taxRates.map((rate) => ({ ...rate, shipping: 'taxed' as const }))
     this.shop = new LedgerShop({ pricesIncludeTax: !this.#isNet, taxRates })
     const changes = this.names.map((name) => ({ variant: variantId(name), quantity: supplied }))
@@ -94,7 +100,8 @@ export class Story {
     if (isLimited) this.#limitCode(['vase', 'mug', 'shirt'])
     model.add(items)
     model.shipping = model.toGross(490)
-    this.models.set(this.shop.create(items, { discountCode: hasCode ? 'QUARTER' : undefined }), model)
+    const draft = { discountCode: hasCode ? 'QUARTER' : undefined, paymentMethod: this.#paymentMethod }
+    this.models.set(this.shop.create(items, draft), model)
   }
 
   #limitCode(products: string[]): void {
@@ -176,6 +183,16 @@ export class Story {
         isFact: true,
         record,
       }
+    }
+    if (name === 'remitCash') {
+      const [cash] = model.labels
+      if (cash === undefined) return impossible
+      const record = (): void => {
+        model.labels.shift()
+        model.held += cash
+        model.addChargeback(-cash)
+      }
+      return { commands: transition(scene, { to: 'paid', amount: cash }), isFact: true, record }
     }
     if (name === 'slip') return this.#planSlip(scene)
     if (name === 'writeOff') return { commands: transition(scene, { to: 'written-off' }) }
@@ -294,18 +311,27 @@ export class Story {
     if (name === 'cancel') return change({ to: 'cancelled' }, () => void (model.isCancelled = true))
     if (name === 'reopen') return change({ to: 'reopened' }, () => void (model.isCancelled = false))
     if (name === 'recordParcel') return this.#planParcel(scene)
+    if (name === 'settleReturn') return this.#planReturn(scene)
     if (name === 'giveGoodwill') return change({ to: 'credited', amount }, () => model.addGoodwill(amount))
     if (model.lines.size === 0) return impossible
     const [variant, kept] = random.pick([...model.lines])
     const line = findLine(order, variant)
     const lines = [{ line, quantity: 1 }]
     if (name === 'ship')
-      return change({ to: 'shipped', lines, ignoreHolds: true }, () => void (kept.shipped += 1))
-    if (name === 'credit')
-      return change({ to: 'credited', lines, restock: true }, () => {
-        model.remove(variant, 1)
-        model.addGoodwill(0)
+      return change({ to: 'shipped', lines, ignoreHolds: true }, () => {
+        kept.shipped += 1
+        this.#readLabel(scene)
       })
+    const isBack = random.chance(0.3)
+    if (name === 'credit')
+      return change(
+        { to: 'credited', lines, ...(isBack ? { restock: true } : { awaitsReturn: true }) },
+        () => {
+          if (!isBack && kept.shipped === kept.units) model.awaited.push(variant)
+          model.remove(variant, 1)
+          model.addGoodwill(0)
+        },
+      )
     if (name === 'reduce') {
       const off = 1 + random.below(700)
       return change({ to: 'credited', lines: [{ line, quantity: 0, amount: off }] }, () =>
@@ -324,19 +350,55 @@ export class Story {
       const draft = { lines: toLines(items), edit: { order: order.id } }
       return { commands: [{ kind: 'order.edit', hash: key, draft }], record: () => model.edit(items) }
     }
+    return this.#planExchange(name, scene, variant, isBack)
+  }
+
+  /** Plans the exchange of a unit, which the customer still has unless it `isBack`. */
+  #planExchange(name: Name, { order, model, key }: Scene, variant: string, isBack: boolean): Plan {
+    const lines = [{ line: findLine(order, variant), quantity: 1 }]
     const id = orderId(1_000 + this.#count)
-    const item = random.pick(['S', 'M', variant, 'mug'])
+    const item = this.#random.pick(['S', 'M', variant, 'mug'])
     const draft: Draft = {
       lines: toLines({ [item]: 1 }),
-      exchange: { order: order.id, lines, restock: true },
+      exchange: { order: order.id, lines, ...(isBack && { restock: true }) },
+      paymentMethod: this.#paymentMethod,
     }
     const create = { kind: 'order.create', id, hash: key, draft } as const
-    if (name === 'exchange')
-      return { commands: [create], record: () => void this.models.set(id, model.exchange(variant, item)) }
+    const record = (): void => {
+      this.models.set(id, model.exchange(variant, item))
+      if (!isBack) model.awaited.push(variant)
+    }
+    if (name === 'exchange') return { commands: [create], record }
     return {
       commands: [create, { kind: 'order.transition', order: id, to: 'cancelled', voidsReturn: true }],
       record: () => void this.models.set(id, model.exchangeAndUndo(variant, item)),
     }
+  }
+
+  /** Plans that an awaited unit arrives, arrives damaged, or never arrives. */
+  #planReturn(scene: Scene): Plan {
+    const { order, model } = scene
+    const awaited = listAwaitedReturns(order).at(-1)
+    if (awaited === undefined) return impossible
+    const { line } = awaited.lines[0]!
+    const { variant } = order.lines[line]!
+    const [change, list] = this.#random.pick<[OrderChange, string[]]>([
+      [{ to: 'return-received', restock: true }, []],
+      [{ to: 'return-received', restock: false }, model.damaged],
+      [{ to: 'return-waived' }, model.waived],
+    ])
+    return {
+      commands: transition(scene, { ...change, entry: awaited.entry, lines: [{ line, quantity: 1 }] }),
+      isFact: true,
+      record: () => void list.push(...model.awaited.splice(model.awaited.indexOf(variant), 1)),
+    }
+  }
+
+  /** Notes the cash that the carrier is told to collect with the parcel that has just left. */
+  #readLabel({ order, model }: Scene): void {
+    const after = this.shop.get(order.id)
+    const cash = getAmountToCollect(after, listAllShipments(after).length)
+    if (cash > 0) model.labels.push(cash)
   }
 
   /** Plans a parcel with one unit of any line, whatever has become of it. */
@@ -353,6 +415,7 @@ export class Story {
       const isOpen = isOpenStatus(order.status) || isReopened
       const isOwed =
         isOpen && kept !== undefined && kept.shipped < kept.units && findLine(after, variant) === line
+      this.#readLabel(scene)
       if (isOwed) kept.shipped += 1
       else model.overshipped.set(variant, (model.overshipped.get(variant) ?? 0) + 1)
     }

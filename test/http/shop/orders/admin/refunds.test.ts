@@ -78,7 +78,7 @@ test('staff can refund an amount on a line or the shipping, and can later assign
   await clerk.post(`${path}/refund`, { ...fields, reference: 'scratch' })
   await send('/refunds', { reference: 'dashboard', amount: usd(12_869) })
   expect(await show(path)).toContain('$128.69 of the credits names no item.')
-  const assignment = await review({ 'quantity-0': '1' }, '?assign=true')
+  const assignment = await review({ 'quantity-0': '1', restock: 'true' }, '?assign=true')
   expect(assignment.summary).toContain(
     'Items $116.99 Tax $11.70 Credited earlier −$128.69 Credit total $0.00',
   )

@@ -1,0 +1,56 @@
+/** The parts of the admin's pages that are about items that come back from a customer. */
+
+import { html } from 'hono/html'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { hidden, table } from '#http/core/ui/components.ts'
+import { field, section, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { canChange } from '#http/shop/orders/permissions.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
+import { restockCheckbox, stepForm, unitsInput } from './components.ts'
+
+/**
+ * Renders the question of what has become of the shipped items in a refund or an exchange. The default is
+ * that the customer still has them, so that no unit is for sale before staff have seen it.
+ */
+export function restockChoice(typed: FormValues): Html {
+  const choices = [
+    ['', t('Wait for them to come back')],
+    ['true', t('They are here. Restock them now')],
+    ['false', t('Don’t wait, and don’t restock')],
+  ] as const
+  return field(
+    { typed, optional: '' },
+    { name: 'restock', label: t('Shipped items'), choices, isOptional: true },
+  )
+}
+
+/** Reads the answer to `restockChoice`. Returns undefined if the items are still to come back. */
+export function readRestock({ restock }: FormValues): boolean | undefined {
+  return restock ? restock === 'true' : undefined
+}
+
+/** Renders a card for each return that an order awaits, with the form that records what has arrived. */
+export function returnCards({ shop, staff }: AdminVisit, order: OrderRecord): Html[] {
+  return listAwaitedReturns(order).map(({ entry, lines, exchange }) => {
+    const rows = lines.map(({ line, quantity }) => {
+      const { title, sku } = order.lines[line]!
+      const name = `returned-${line}`
+      const state = { typed: { [name]: String(quantity) }, optional: '' }
+      return [html`${title}<small>${sku}</small>`, unitsInput(state, name, title, quantity)]
+    })
+    const items = table('list amounts lines returns', [], rows)
+    // The second button overrides the form's hidden `status`, because the last value of a field counts.
+    const buttons = html`<p class="toolbar">
+      <button>${t('Mark as arrived')}</button>
+      <button class="secondary outline" name="status" value="return-waived">${t('Stop waiting')}</button>
+    </p>`
+    const fields = [hidden({ entry: String(entry) }), items, restockCheckbox({}), buttons]
+    return section(
+      exchange ? t('Awaiting return for {number}', exchange) : t('Awaiting return'),
+      canChange(staff, 'return-received') ? stepForm(shop, order, 'return-received', ...fields) : items,
+    )
+  })
+}

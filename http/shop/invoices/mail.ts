@@ -5,8 +5,8 @@ import { formatPdfName, renderInvoicePdf } from './pdf/file.ts'
 import { formatInvoiceTitle } from './sheet.ts'
 
 /**
- * Drafts the email for a newly issued invoice or credit note. Each document gets a separate email, whichever
- * action issued it. The email goes to the order's current address.
+ * Drafts the email for a newly issued invoice or credit note. The email goes to the order's current address.
+ * If the action that issued the document has another email, the two are merged (`http/shop/mail/merge.ts`).
  */
 const describeDocument: MailRule['draft'] = async (shop, { invoice }) => {
   if (invoice === undefined) return null

@@ -9,6 +9,7 @@ import { flattenLogo } from '#http/shop/images/resize.ts'
 import { mailSetting, type Attachment, type ComposeMail } from '#node/shop/mail/mail.ts'
 import type { ResolvedBrand } from '#node/shop/theme/schema/brand.ts'
 import { isSoukError } from '#util/errors.ts'
+import { draftMail } from './merge.ts'
 import { attachPhotos } from './photos.ts'
 
 type AttachedLogo = Logo & { readonly attachment: Attachment }
@@ -42,7 +43,7 @@ export function createMailComposer(shop: AppContext, rules: readonly MailRule[])
   return async (event, audience) => {
     const { brand } = shop.branding
     const isForCustomer = audience === 'customer'
-    const draft = await rules.find(({ on, to }) => on === event.type && to === audience)?.draft(shop, event)
+    const draft = await draftMail(shop, rules, event, audience)
     if (!draft) return null
     const customer = toAddress(draft.customer)
     const { merchantAddress: merchant } = shop.node.settings.read(mailSetting).value

@@ -12,6 +12,11 @@ export const feedEventSchema = z.object({
   at: text(),
   /** The id of what the event is about, such as an order id or a product handle. */
   subject: text(),
+  /**
+   * Set on an event about an order or an invoice, if its command has appended several of those. It lists them
+   * all, oldest first. They concern one order and its exchanges, and the customer gets one e-mail about them.
+   */
+  batch: z.array(z.object({ number: z.int(), type: text() })).optional(),
 })
 /** An event of the feed. `ShopEvent` in `node/api.ts` also names the fields that the modules add. */
 export type FeedEvent = z.infer<typeof feedEventSchema>

@@ -28,8 +28,10 @@ const select =
 /** The `shop_events` table. */
 export class EventTable {
   readonly #connection: Connection
-  readonly #rows: Pick<CoreRows, 'calendarMs' | 'timelines'>
+  readonly #rows: Pick<CoreRows, 'calendarMs' | 'timelines' | 'supports'>
   readonly #declared: ReadonlySet<string>
+  /** How many events the running command has appended. Null until this process runs its first command. */
+  #commandEventCount: number | null = null
 
   constructor(connection: Connection, rows: CoreRows, declarations: readonly Events[]) {
     this.#connection = connection
@@ -59,11 +61,18 @@ export class EventTable {
     this.#insert(number, 'shop.restored', 'shop')
   }
 
+  /** Marks the start of a command, so that `listBatch` can tell its events from those of other commands. */
+  beginCommand(): void {
+    this.#commandEventCount = 0
+  }
+
   /** Inserts an event, and deletes the oldest one if the feed is full. */
   #insert(number: number, type: string, subject: string, subjectVersion = 0): void {
-    const sql =
-      'INSERT INTO shop_events (number, at_ms, type, subject, subject_version) VALUES (?, ?, ?, ?, ?)'
-    this.#connection.run(sql, number, this.#rows.calendarMs(), type, subject, subjectVersion)
+    const isLater = this.#commandEventCount !== null && this.#commandEventCount++ > 0
+    const isContinuation = isLater && this.#rows.supports({ level: 2 }) ? 1 : null
+    const sql = `INSERT INTO shop_events (number, at_ms, type, subject, subject_version, is_continuation)
+      VALUES (?, ?, ?, ?, ?, ?)`
+    this.#connection.run(sql, number, this.#rows.calendarMs(), type, subject, subjectVersion, isContinuation)
     const oldest = this.oldest()
     if (number - oldest - countSkipped(this.#rows.timelines.all(), oldest) >= eventsMax)
       this.#connection.run('DELETE FROM shop_events WHERE number = ?', oldest)
@@ -85,6 +94,21 @@ export class EventTable {
   /** Returns the number of the oldest event, or 0 if there is none. */
   oldest(): number {
     return this.#connection.numbers('SELECT min(number) FROM shop_events')[0] ?? 0
+  }
+
+  /**
+   * Returns the events about orders and invoices that were appended by the same command as the event
+   * `number`, oldest first. Every event of a command but the first has `is_continuation` set. Events from
+   * before feature level 2 never have it, so each of those stands alone.
+   */
+  listBatch(number: number): Pick<EventRow, 'number' | 'type'>[] {
+    const sql = `SELECT number, type FROM shop_events
+      WHERE number >= (SELECT max(number) FROM shop_events WHERE number <= ? AND is_continuation IS NULL)
+        AND number < (SELECT ifnull(min(number), 1e18) FROM shop_events
+          WHERE number > ? AND is_continuation IS NULL)
+        AND (type GLOB 'order.*' OR type GLOB 'invoice.*')
+      ORDER BY number`
+    return this.#connection.all(sql, number, number)
   }
 
   /** Returns the events before a number, newest first. */

@@ -156,6 +156,8 @@ export class EventFeed {
       .filter(({ types }) => types.includes(type))
       .flatMap(({ load }) => Object.entries(load(shop, row)))
       .filter(([, value]) => value !== null && value !== undefined)
+    const batch = matchesTypeFilter(['order', 'invoice'], type) ? shop.events.listBatch(number) : []
+    if (batch.length > 1) fields.push(['batch', batch])
     return { number, at: formatInstant(atMs), type, subject, ...Object.fromEntries(fields) }
   }
 }

@@ -30,9 +30,14 @@ export const eventsModule = defineModule({
       CREATE INDEX deferred_by_subject ON deferred_events (queue, subject, number);
       CREATE INDEX scheduled_by_number ON deferred_events (queue, number) WHERE due_ms IS NOT NULL;
       CREATE INDEX scheduled_by_due ON deferred_events (queue, due_ms) WHERE due_ms IS NOT NULL;`,
+      { level: 2, additive: 'ALTER TABLE shop_events ADD COLUMN is_continuation INTEGER' },
     ],
   },
   rows: ({ connection }, rows) => ({ events: new EventTable(connection, rows, rows.application.events) }),
+  observe({ events }) {
+    events.beginCommand()
+    return null
+  },
   events: {
     types: ['shop.opened', 'shop.restored'],
     payload: {

@@ -44,7 +44,9 @@ export const mailPolicy: QueuePolicy = {
 
 /** The dependencies of the mail services. */
 export type MailContext = Core<
-  FeedRows & RecordRows & Pick<OrderRows, 'orders' | 'unpaid' | 'accounts'> & { readonly mail: ProgressTable }
+  FeedRows &
+    RecordRows &
+    Pick<OrderRows, 'orders' | 'unpaid' | 'accounts' | 'invoices'> & { readonly mail: ProgressTable }
 > &
   MailPorts & {
     readonly feed: EventFeed
@@ -140,8 +142,8 @@ export class MailChannel implements Channel<MailResult> {
    * Applies the rate limits to e-mails that an anonymous visitor can trigger for free. Returns null to allow
    * the e-mail, or a `limit` result to hold it back.
    *
-   * E-mails about paid, shipped or staff-created orders are exempt. So are invoices, which require a payment
-   * or staff, and the receipts of withdrawals, which have limits of their own.
+   * E-mails about paid, shipped or staff-created orders are exempt. So are e-mails with an invoice, which
+   * requires a payment or staff, and the receipts of withdrawals, which have limits of their own.
    */
   admit(reader: string, event: FeedEvent, to: string): MailResult | null {
     const { settings, clock } = this.#context
@@ -150,8 +152,12 @@ export class MailChannel implements Channel<MailResult> {
     const isCopy = toAudience(reader) === 'merchant'
     const isExempt =
       order === null
-        ? !isCopy && matchesTypeFilter(['withdrawal', 'invoice'], event.type)
-        : isPaidOrShipped(order) || isByStaff(order) || event.type === 'order.payment-requested'
+        ? !isCopy && event.type.startsWith('withdrawal.')
+        : isPaidOrShipped(order) ||
+          isByStaff(order) ||
+          (event.batch ?? [event]).some(({ type }) =>
+            matchesTypeFilter(['invoice', 'order.payment-requested'], type),
+          )
     if (isExempt) {
       // The order is paid, shipped or otherwise known to be genuine, so stop counting its earlier e-mails
       // toward the rate limits. Otherwise real orders during a sale would use up the limits.
@@ -214,8 +220,11 @@ export class MailChannel implements Channel<MailResult> {
     logger.warn({ audience, event, type, reason: answer }, 'an e-mail is undeliverable; see /admin/mail')
   }
 
+  /** Returns the order that an event is about. An invoice's event counts, because it may report the payment. */
   #findOrder({ type, subject }: FeedEvent): OrderRecord | null {
-    return type.startsWith('order.') ? this.#context.stores.shop.orders.get(subject as OrderId) : null
+    const { orders, invoices } = this.#context.stores.shop
+    if (type === 'invoice.issued') return orders.get(invoices.get(subject)!.order)
+    return type.startsWith('order.') ? orders.get(subject as OrderId) : null
   }
 
   #findQueued({ type, subject }: Pick<FeedEvent, 'type' | 'subject'>): QueuedMail | null {

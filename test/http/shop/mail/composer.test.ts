@@ -52,7 +52,7 @@ test('text typed by shoppers or staff cannot inject HTML or a header into an e-m
   await app.node.orders.change(id, { to: 'shipped', shipment: { carrier: 'UPS', tracking: markup } })
 
   const mails = [...(await readMails(app)), ...(await readMails(app, 'merchant'))]
-  expect(mails).toHaveLength(4)
+  expect(mails).toHaveLength(3)
   for (const { html, subject, senderName } of mails) {
     expect(html).toContain('&lt;script&gt;')
     expect(html).not.toContain('<script')

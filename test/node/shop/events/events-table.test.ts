@@ -5,6 +5,7 @@ import { defineApplication } from '#node/core/application.ts'
 import { defineModule } from '#node/core/module.ts'
 import { openStores } from '#node/core/state/databases.ts'
 import { eventsModule } from '#node/shop/events/module.ts'
+import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
 import {
   createStateMachine,
   options,
@@ -15,6 +16,7 @@ import {
   variant,
   type TestStateMachine,
 } from '#test/fixtures/stores.ts'
+import { featureLevel } from '#util/feature-level.ts'
 
 const listEvents = ({ shop }: TestStateMachine): unknown[] =>
   shop.events
@@ -62,8 +64,28 @@ test('a node refuses to start if a module can append an event type that no modul
     rows: (_database, { events }) => ({ appendReview: events.createAppender(['review.created']) }),
     create: () => ({}),
   })
-  const application = defineApplication({ featureLevel: 1, modules: [eventsModule, reviews] })
+  const application = defineApplication({ featureLevel, modules: [eventsModule, reviews] })
   expect(() => openStores({ memory: {} }, { ...options(), application })).toThrow(
     'no module declares the event type review.created',
   )
+})
+
+/** Returns the types in the batch of the newest event. */
+function listNewestBatch({ voter }: LedgerShop): string[] {
+  const { events } = voter.shop
+  return events.listBatch(events.newest()).map(({ type }) => type)
+}
+
+test('a batch has the events about orders and invoices of one command, and none of the command before', () => {
+  const shop = new LedgerShop()
+  shop.change(shop.create({ vase: 1 }), 'paid')
+  expect(listNewestBatch(shop)).toEqual(['order.paid', 'invoice.issued'])
+})
+
+test('each event stands alone while the cluster may still have nodes that don’t merge e-mails', () => {
+  const shop = new LedgerShop()
+  const rows = shop.voter.shop
+  rows.setClusterLevel({ ...rows.clusterLevel()!, level: 1 })
+  shop.change(shop.create({ vase: 1 }), 'paid')
+  expect(listNewestBatch(shop)).toEqual(['invoice.issued'])
 })

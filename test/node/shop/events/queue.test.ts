@@ -43,7 +43,7 @@ class Feed {
     this.#policy = policy
     this.#events = [...subjects].map((subject, index) => ({ number: index + 1, subject, type }))
     for (const { number, subject } of this.#events)
-      connections.shop.run("INSERT INTO shop_events VALUES (?, 0, '', ?, 0)", number, subject)
+      connections.shop.run("INSERT INTO shop_events VALUES (?, 0, '', ?, 0, NULL)", number, subject)
   }
 
   /** Returns a queue that resumes from the last checkpoint. */

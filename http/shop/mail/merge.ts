@@ -1,0 +1,83 @@
+/**
+ * Merges the customer's e-mails about one action, such as an edit, into one e-mail with all its documents.
+ * See "One e-mail for each action" in README.md.
+ */
+
+import type { AppContext } from '#http/core/context.ts'
+import { paragraph, section, type Block, type MailDraft, type MailRule } from '#http/core/ui/mail/content.ts'
+import type { Audience, ShopEvent } from '#node/api.ts'
+import { descending } from '#util/lists.ts'
+
+/**
+ * The types of events, from the least to the most important. The most important event of an action sends the
+ * e-mail, from that event's queue. A payment ranks below its invoice, so that the invoices of a sale stay in
+ * their own queue, and don't delay order confirmations. A type that is not listed, such as `order.paid`,
+ * ranks lowest.
+ */
+const ranking = [
+  'invoice.issued',
+  'order.refunded',
+  'order.credited',
+  'order.edited',
+  'order.voided',
+  'order.payment-voided',
+  'order.payment-requested',
+  'order.reopened',
+  'order.partially-shipped',
+  'order.shipped',
+  'order.cancelled',
+  'order.placed',
+]
+
+/**
+ * Adapts a block to a later section of an e-mail. Only the first section keeps its button and its QR code, so
+ * that the customer can't scan the code for the wrong order.
+ */
+function demote(block: Block): Block | [] {
+  if (block.kind === 'panel') return { ...block, blocks: block.blocks.flatMap(demote) }
+  if (block.kind === 'button') return { ...block, kind: 'link' }
+  return block.kind === 'image' ? [] : block
+}
+
+/**
+ * Joins drafts into one, or returns null if there are none. The first draft without documents gives the
+ * subject. Each other draft becomes a section, or only a sentence if it announces a document.
+ */
+function join(drafts: readonly MailDraft[]): MailDraft | null {
+  const [first, ...others] = drafts.toSorted(descending(({ documents }) => Number(!documents)))
+  if (first === undefined) return null
+  const added = others.flatMap(({ subject, intro, blocks, documents }) =>
+    documents ? paragraph(intro) : section(subject, [...paragraph(intro), ...blocks.flatMap(demote)]),
+  )
+  const documents = drafts.flatMap((draft) => draft.documents ?? [])
+  return { ...first, blocks: [...first.blocks, ...added], ...(documents.length > 0 && { documents }) }
+}
+
+/**
+ * Drafts an audience's e-mail about an event. Returns null if the event has no e-mail, or if another event of
+ * the same action sends the e-mail.
+ * @throws SoukError `no-primary` if the action's events can't be read. The e-mail is then retried.
+ */
+export async function draftMail(
+  shop: AppContext,
+  rules: readonly MailRule[],
+  event: ShopEvent,
+  audience: Audience,
+) {
+  const findRule = ({ type }: Pick<ShopEvent, 'type'>) =>
+    rules.find(({ on, to }) => on === type && to === audience)
+  const draft = (one: ShopEvent) => findRule(one)?.draft(shop, one)
+  if (audience === 'merchant' || event.batch === undefined) return await draft(event)
+  // Choose the event that sends the e-mail by its type alone, which never changes. A choice that depended on
+  // the drafts could differ between two attempts, and each event could then leave the e-mail to the other.
+  const ranked = event.batch
+    .filter(findRule)
+    .toReversed()
+    .sort(descending(({ type }) => ranking.indexOf(type)))
+  if (ranked[0]?.number !== event.number) return null
+  const drafts = await Array.fromAsync(ranked, async ({ number }) => {
+    const { events } = await shop.node.feed.read({ after: number - 1, types: [], limit: 1 })
+    return await draft(events[0]!)
+  })
+  return join(drafts.flatMap((one) => (one?.customer ? one : [])))
+}

@@ -81,20 +81,18 @@ export function limitCode(
     if (isSameProduct(tables, variant, old) && isCoveredNow(variant) === isCoveredNow(old.variant))
       agreed.set(variant, covered.has(origin))
   }
+  // An excluded variant that has left the order stays excluded, because voiding its return brings it back.
+  for (const id of code.excluded ?? [])
+    if (parts.every(({ variant }) => variant !== id)) agreed.getOrInsert(id, false)
   // An export order may have had the shop's home tax deducted from its prices. Don't pass such prices to
   // `listExcluded`. They are below the catalog's prices, so it would mistake the items for sale items.
   const isComparable = base?.quote?.isHomeTaxDeducted !== true
   const added = parts.flatMap(({ variant, unitPrice }) =>
     agreed.has(variant) ? [] : { variant, unitPrice: isComparable ? unitPrice : undefined },
   )
-  // Variants that were returned for an exchange stay excluded, because voiding the return brings them back.
-  const returned = (held && code.excluded)?.filter(
-    (id) => ![...parts, ...held!.lines].some(({ variant }) => variant === id),
-  )
   const excluded = [
     ...agreed.keys().filter((variant) => !agreed.get(variant)),
     ...listExcluded(tables, scope, added),
-    ...(returned ?? []),
   ]
   return { ...code, excluded: excluded.length === 0 ? undefined : excluded }
 }

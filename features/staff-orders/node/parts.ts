@@ -207,23 +207,6 @@ function listReturned(tables: OrderRows, { id, exchangeFor }: OrderRecord): Line
 }
 
 /**
- * Returns the unit price of `variant` if it continues the order's line `old`, or undefined if the catalog's
- * price applies. A variant that the customer had before, in one of the `earlier` lines, gets the price that
- * it had then. So changing back to the first size restores the first price, whatever the catalog says now.
- */
-function findAgreedPrice(
-  tables: OrderRows,
-  variant: VariantId,
-  old: Line | undefined,
-  earlier: readonly Line[],
-) {
-  return (
-    [old, ...earlier].find((line) => line?.variant === variant)?.unitPrice ??
-    (old && priceOtherVariant(tables, variant, old))
-  )
-}
-
-/**
  * Returns how many units of each line an edit with `keepsLines` removed from the order. Units that only moved
  * to another line, as in a change of size, don't count.
  */
@@ -302,7 +285,12 @@ export function listParts(
   const parts = claimsByRow.flatMap((claims, row) => {
     const wanted = draft.lines[row]!
     const toPart = (origin: number, quantity: number): Part => {
-      const agreed = findAgreedPrice(tables, wanted.variant, order.lines[origin], earlier)
+      const old = order.lines[origin]
+      // A variant that the customer had before gets the price that it had then. So changing back to the first
+      // size restores the first price, whatever the catalog says now.
+      const agreed =
+        [old, ...earlier].find((line) => line?.variant === wanted.variant)?.unitPrice ??
+        (old && priceOtherVariant(tables, wanted.variant, old))
       const { variant, unitPrice = agreed, metadata = order.lineMetadata?.[origin] ?? undefined } = wanted
       return { ...unclaimed, row, origin, variant, quantity, unitPrice, metadata }
     }

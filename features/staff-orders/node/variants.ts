@@ -26,8 +26,6 @@ export function isSameProduct({ variants }: Catalog, variant: VariantId, line: L
   return old === null ? `${line.title} – `.startsWith(`${wanted.title} – `) : wanted.handle === old.handle
 }
 
-const getRegularPrice = (variant: Variant): number => (findFormerPrice(variant) ?? variant.price).amount
-
 /**
  * Returns the unit price of an order line that changes to `variant`, in minor units. Returns undefined if
  * `variant` belongs to another product.
@@ -48,7 +46,7 @@ export function priceOtherVariant(tables: OrderRows, variant: VariantId, line: L
   // current price, or for less during the current sale. Otherwise compare their regular prices, so that a
   // sale which began after the purchase changes nothing.
   const isCurrent = findFormerPrice(old) ? agreed <= old.price.amount : agreed === old.price.amount
-  const getPrice = (one: Variant): number => (isCurrent ? one.price.amount : getRegularPrice(one))
+  const getPrice = (one: Variant): number => ((isCurrent ? null : findFormerPrice(one)) ?? one.price).amount
   const [from, to] = [getPrice(old), getPrice(wanted)]
   // A customer who paid less than today's price gets the same percentage off the new variant.
   if (agreed < from) return scale(agreed, to, from)

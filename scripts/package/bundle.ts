@@ -172,5 +172,7 @@ export async function writeBundle(directory: string): Promise<string[]> {
     return paths
   })
   for (const path of copied) copyAsset(path, directory)
-  return [...chunks.flatMap(({ moduleIds }) => moduleIds), ...copied.map((path) => join(root, path))]
+  // Also list the package from which the fonts of the PDFs are made, so that their license is included.
+  const sources = [...copied, 'node_modules/dejavu-fonts-ttf/LICENSE']
+  return [...chunks.flatMap(({ moduleIds }) => moduleIds), ...sources.map((path) => join(root, path))]
 }

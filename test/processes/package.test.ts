@@ -12,7 +12,7 @@ import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFi
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { unzipSync } from 'fflate'
+import { unzipSync, zlibSync } from 'fflate'
 import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { ClusterClient } from '#cli/client.ts'
 import { addSampleCheckout } from '#scripts/cluster/sample-shop.ts'
@@ -209,7 +209,7 @@ test('every lazily loaded chunk of the bundle can be imported', async () => {
 })
 
 test('the bundle renders the same e-invoice as the unbundled sources', async () => {
-  const logo = { width: 1, height: 1, bytes: new Uint8Array([255, 0, 0]) }
+  const logo = { width: 1, height: 1, bytes: zlibSync(new Uint8Array([255, 0, 0])) }
   const render = async (path: string): Promise<Buffer> => {
     const thread = new Thread<object, Uint8Array>(pathToFileURL(path))
     return Buffer.from(await thread.call({ ...toPdfRequest(), logo }))
@@ -249,6 +249,6 @@ test('on a Node.js that is too old, the bundle exits with a message that names t
 
 test('THIRD-PARTY-LICENSES covers both the bundled packages and the copied assets', () => {
   const text = readFileSync(join(out, 'bundle/THIRD-PARTY-LICENSES'), 'utf8')
-  for (const name of ['yjs', 'libp2p', 'htmx.org', '@fontsource-variable/figtree'])
+  for (const name of ['yjs', 'libp2p', 'htmx.org', '@fontsource-variable/figtree', 'dejavu-fonts-ttf'])
     expect(text).toContain(`\n${name} `)
 })

@@ -14,10 +14,11 @@ import { PdfThread, type PdfCaller, type PdfLogo, type PdfTexts } from './thread
 
 /** Returns the node's PDF thread. */
 export const getPdfThread = defineService(() => new PdfThread())
-const getLogos = defineService(() => new LruMap<string, PdfLogo | null>(2))
+/** The logos by their hash. The cache holds promises, so that concurrent PDFs share the work on a new logo. */
+const getLogos = defineService(() => new LruMap<string, Promise<PdfLogo | null>>(2))
 
 /**
- * Loads an invoice's logo and converts it to pixels.
+ * Loads an invoice's logo and converts it to compressed pixels.
  *
  * Returns null if the logo can never be converted: it is damaged, or is an SVG file that an earlier release
  * stored. Every node then renders the same PDF without a logo. A temporary failure is thrown instead, because
@@ -25,21 +26,26 @@ const getLogos = defineService(() => new LruMap<string, PdfLogo | null>(2))
  */
 async function readLogo(shop: AppContext, hash: string): Promise<PdfLogo | null> {
   const logo = await shop.node.invoices.getLogo(hash)
-  try {
-    return await rasterizeLogo(Buffer.from(logo.base64, 'base64'))
-  } catch (error) {
+  const pixels = await rasterizeLogo(Buffer.from(logo.base64, 'base64')).catch((error: unknown) => {
     if (!isSoukError(error) || error.code === 'overloaded') throw error
     shop.logger.warn({ reason: error.message }, 'failed to read the logo; rendering invoices without it')
     return null
-  }
+  })
+  return pixels && { ...pixels, bytes: await getPdfThread(shop).compress(pixels.bytes) }
 }
 
+/** Returns an invoice's logo from the cache, or reads it. A failure is not cached. */
 async function loadLogo(shop: AppContext, { logoHash }: Invoice): Promise<PdfLogo | null> {
   if (logoHash === undefined) return null
-  const cached = getLogos(shop).get(logoHash)
-  const logo = cached === undefined ? await readLogo(shop, logoHash) : cached
-  getLogos(shop).set(logoHash, logo)
-  return logo
+  const logos = getLogos(shop)
+  const logo =
+    logos.get(logoHash) ??
+    readLogo(shop, logoHash).catch((error: unknown) => {
+      logos.delete(logoHash)
+      throw error
+    })
+  logos.set(logoHash, logo)
+  return await logo
 }
 
 function toTexts({ branding, node }: AppContext, invoice: Invoice, locale: string): PdfTexts {

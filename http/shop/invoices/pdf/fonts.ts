@@ -30,7 +30,7 @@ function copyRun(run: GlyphRun): GlyphRun {
  * Parses a font, and wraps its `layout` method with a cache of shaped words (words converted to positioned
  * glyphs).
  */
-function openFont(url: string): Face {
+function openFont(url: URL): Face {
   const font = openSync(fileURLToPath(url)) as Font
   let words: LruMap<string, GlyphRun> | null = null
   const layout = (text: string, features?: string[]): GlyphRun => {
@@ -44,8 +44,11 @@ function openFont(url: string): Face {
   return Object.assign(Object.create(font) as Face, { layout })
 }
 
-/** The fonts. They have Latin, Greek, Cyrillic, Armenian, Georgian, Hebrew and Arabic letters. */
+/**
+ * The fonts. They have Latin, Greek, Cyrillic, Armenian, Georgian, Hebrew and Arabic letters, and no hinting
+ * (dejavu/README.md).
+ */
 export const fonts = {
-  regular: openFont(import.meta.resolve('dejavu-fonts-ttf/ttf/DejaVuSans.ttf')),
-  bold: openFont(import.meta.resolve('dejavu-fonts-ttf/ttf/DejaVuSans-Bold.ttf')),
+  regular: openFont(new URL('./dejavu/DejaVuSans.ttf', import.meta.url)),
+  bold: openFont(new URL('./dejavu/DejaVuSans-Bold.ttf', import.meta.url)),
 }

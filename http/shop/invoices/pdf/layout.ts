@@ -1,6 +1,5 @@
 /** Places the texts of a document on pages. Lengths are in points. */
 
-import { zlibSync } from 'fflate'
 import { toQrPath, type Party, type Sheet, type SheetRow } from '#http/shop/invoices/sheet.ts'
 import { sum, sumBy } from '#util/lists.ts'
 import type { PdfLogo, PdfRequest } from './thread.ts'
@@ -112,7 +111,7 @@ class Flow {
 function drawLogo(pdf: PDFKit.PDFDocument, { width, height, bytes }: PdfLogo): void {
   const format = { Type: 'XObject', Subtype: 'Image', ColorSpace: 'DeviceRGB', BitsPerComponent: 8 }
   const obj = pdf.ref({ ...format, Width: width, Height: height, Filter: 'FlateDecode' })
-  obj.end(zlibSync(bytes))
+  obj.end(bytes)
   // Draw the logo. PDFKit has no API for raw pixels, so the lines above embed them as a PDF object. `image`
   // wraps that object so that PDFKit takes it for an image that it has already embedded.
   const image = { obj, label: 'Logo', width, height } as unknown as Buffer

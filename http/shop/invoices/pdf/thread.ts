@@ -4,7 +4,7 @@ import { Semaphore } from '#util/concurrency.ts'
 import { dayMs } from '#util/durations.ts'
 import { Thread } from '#util/thread.ts'
 
-/** A logo as RGB pixels of three bytes each. */
+/** A logo. `bytes` are its RGB pixels of three bytes each, compressed by `PdfThread.compress`. */
 export type PdfLogo = { width: number; height: number; bytes: Uint8Array }
 
 /** The texts of a PDF in one locale. */
@@ -56,7 +56,7 @@ export class PdfThread {
    */
   readonly #queues = { shopper: createQueue(8), staff: createQueue(64), mail: createQueue(64) }
   readonly #turns = new Semaphore(1)
-  readonly #thread: Thread<PdfRequest, Uint8Array>
+  readonly #thread: Thread<PdfRequest | Uint8Array, Uint8Array>
   readonly #renderMs: number
 
   constructor({ renderMs, idleMs } = defaultTimeouts) {
@@ -74,10 +74,19 @@ export class PdfThread {
    * @throws `overloaded` if the caller's queue is full, or the thread's error
    */
   render(request: PdfRequest, caller: PdfCaller): Promise<Uint8Array> {
-    return this.#queues[caller].run(() => this.#turns.run(() => this.#render(request)))
+    return this.#queues[caller].run(() => this.#turns.run(() => this.#call(request)))
   }
 
-  async #render(request: PdfRequest): Promise<Uint8Array> {
+  /**
+   * Compresses bytes with zlib, and returns the same result on every machine. For a logo, that takes several
+   * times as long as rendering a PDF, so keep the result.
+   * @throws The thread's error
+   */
+  compress(bytes: Uint8Array): Promise<Uint8Array> {
+    return this.#turns.run(() => this.#call(bytes))
+  }
+
+  async #call(request: PdfRequest | Uint8Array): Promise<Uint8Array> {
     try {
       return await this.#thread.call(request, AbortSignal.timeout(this.#renderMs))
     } catch (error) {

@@ -26,6 +26,8 @@ export class Typesetter {
   /** Whether a character was replaced with U+FFFD, because the font lacks it. */
   hasReplaced = false
   readonly #pdf: PDFKit.PDFDocument
+  /** The color of the last text, and its page. */
+  #last: { page: PDFKit.PDFPage; color: string } | undefined
 
   constructor(pdf: PDFKit.PDFDocument) {
     this.#pdf = pdf
@@ -41,7 +43,10 @@ export class Typesetter {
     if (text === '') return []
     const fits = (part: string): boolean => this.#pdf.widthOfString(part.trimEnd()) <= width
     return text.split('\n').flatMap((paragraph) => {
-      const words = this.#toPrintable(paragraph, this.#use(style)).split(/(?<=[ -])/)
+      const printable = this.#toPrintable(paragraph, this.#use(style))
+      // Return a text that fits as it is. Trying it word by word would shape fragments that are never drawn.
+      if (fits(printable)) return { text: printable.trimEnd(), style }
+      const words = printable.split(/(?<=[ -])/)
       const lines = ['']
       for (const part of words.flatMap((word) => (fits(word) ? [word] : Array.from(word))))
         if (fits(lines.at(-1) + part)) lines[lines.length - 1] += part
@@ -55,6 +60,10 @@ export class Typesetter {
    */
   draw({ text, style }: Line, x: number, y: number, anchor: 'start' | 'end'): void {
     const face = this.#use(style)
+    // Set the color only if it changes. Repeating the color for each line would add about 3 kB to a page.
+    const { page } = this.#pdf
+    if (this.#last?.page !== page || this.#last.color !== style.color) this.#pdf.fillColor(style.color)
+    this.#last = { page, color: style.color }
     const runs = rightToLeft.test(text) ? toVisualRuns(text, face) : [text]
     // Pass `features` for right-to-left text. That makes PDFKit shape the run as a whole, instead of word by
     // word.
@@ -62,7 +71,7 @@ export class Typesetter {
     const widths = runs.map((run) => this.#pdf.widthOfString(run, options))
     let left = anchor === 'start' ? x : widths.reduce((rest, width) => rest - width, x)
     for (const [index, run] of runs.entries()) {
-      this.#pdf.fillColor(style.color).text(run, left, y, options)
+      this.#pdf.text(run, left, y, options)
       left += widths[index]!
     }
   }

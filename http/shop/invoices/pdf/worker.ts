@@ -1,6 +1,6 @@
 /** The worker thread that renders PDFs. The PDF libraries are loaded only here, not in the main thread. */
 
-import { buffer } from 'node:stream/consumers'
+import { zlibSync } from 'fflate'
 import PDFDocument from 'pdfkit'
 import { lowerThreadPriority, serve } from '#util/thread.ts'
 import { attachEInvoice } from './factur-x.ts'
@@ -11,7 +11,7 @@ import { countUnprintable } from './typesetter.ts'
 
 lowerThreadPriority()
 
-async function render(request: PdfRequest): Promise<Uint8Array> {
+function render(request: PdfRequest): Uint8Array {
   const { sheet, eInvoice, locale, paper } = request
   // Use the document's date of issue as the PDF's creation date. PDFKit derives the file's ID from a hash of
   // `info`, so nothing in the file then depends on the clock.
@@ -33,7 +33,9 @@ async function render(request: PdfRequest): Promise<Uint8Array> {
   drawSheet(pdf, request)
   if (eInvoice !== null) attachEInvoice(pdf, eInvoice, issuedAt)
   pdf.end()
-  return await buffer(pdf)
+  // PDFKit has written the whole file by now. Copy the bytes, because a buffer may be part of a shared pool,
+  // all of which would be sent to the main thread.
+  return new Uint8Array(pdf.read(pdf.readableLength) as Buffer)
 }
 
 function chooseTexts({ english, ...own }: PdfRequest): PdfRequest {
@@ -41,4 +43,6 @@ function chooseTexts({ english, ...own }: PdfRequest): PdfRequest {
   return english !== undefined && count(english) < count(own) ? { ...own, ...english } : own
 }
 
-await serve((request: PdfRequest) => render(chooseTexts(request)))
+await serve((request: PdfRequest | Uint8Array) =>
+  request instanceof Uint8Array ? zlibSync(request) : render(chooseTexts(request)),
+)

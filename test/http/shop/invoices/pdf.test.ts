@@ -1,16 +1,19 @@
 import { hash } from 'node:crypto'
+import { inflateSync } from 'node:zlib'
 import PDFDocument from 'pdfkit'
 import sharp from 'sharp'
-import { expect, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { computeBudgets } from '#http/core/server/rate-limits/budgets.ts'
 import { drawSheet } from '#http/shop/invoices/pdf/layout.ts'
 import { PdfThread } from '#http/shop/invoices/pdf/thread.ts'
+import { Typesetter } from '#http/shop/invoices/pdf/typesetter.ts'
 import { controlAddress } from '#node/shop/mail/classify.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import { buyerContact, buyLamps, configure, returnLamp, setBrand } from '#test/fixtures/invoices.ts'
 import { toSvg, toSvgLogo } from '#test/fixtures/logos.ts'
 import { fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import type { SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { SoukError } from '#util/errors.ts'
 import { download, stubPdfs, toPdfRequest } from './documents.ts'
 
 const staffPath = '/api/admin/invoices/INV-000001/pdf'
@@ -37,6 +40,41 @@ test('an invoice whose SVG logo was stored by an earlier release is rendered wit
   const pdf = (await download(app, staffPath)).toString('latin1')
   expect(pdf).toMatch(/^%PDF/)
   expect(pdf).not.toContain('/Subtype /Image')
+})
+
+describe('the logo', () => {
+  async function startShopWithLogo() {
+    const { app } = await stockedShop()
+    await configure(app)
+    await setBrand(app, { logo: await createLogo('red') })
+    await buyLamps(app)
+    const compress = vi.spyOn(PdfThread.prototype, 'compress')
+    onTestFinished(() => compress.mockRestore())
+    return { app, compress }
+  }
+
+  /** Returns the pixels of the image in a PDF. */
+  function readPixels(pdf: Buffer): Buffer {
+    const [, stream] = /\/Subtype \/Image[^]*?stream\n([^]*?)\nendstream/.exec(pdf.toString('latin1'))!
+    return inflateSync(Buffer.from(stream!, 'latin1'))
+  }
+  const redPixels = Buffer.alloc(40 * 20 * 3, Buffer.from([255, 0, 0]))
+
+  test('is encoded once for all invoices, even if they are rendered at the same time', async () => {
+    const { app, compress } = await startShopWithLogo()
+    await buyLamps(app)
+    const pdfs = await Promise.all([1, 2, 3].map(() => download(app, staffPath)))
+    pdfs.push(await download(app, '/api/admin/invoices/INV-000002/pdf'))
+    expect(compress).toHaveBeenCalledTimes(1)
+    for (const pdf of pdfs) expect(readPixels(pdf)).toEqual(redPixels)
+  })
+
+  test('is encoded again after the thread has failed, and is not left out', async () => {
+    const { app, compress } = await startShopWithLogo()
+    compress.mockRejectedValueOnce(new SoukError('internal', 'a worker thread has stopped'))
+    await expect(download(app, staffPath)).rejects.toThrow('internal')
+    expect(readPixels(await download(app, staffPath))).toEqual(redPixels)
+  })
 })
 
 test('an invoice’s PDF has the same bytes on every node and for every reader, whatever changes later', async () => {
@@ -233,6 +271,18 @@ test('the bytes of a PDF do not depend on those that the thread rendered before'
     return files.map((bytes) => hash('sha256', bytes))
   }
   expect((await renderAll(requests.toReversed())).toReversed()).toEqual(await renderAll(requests))
+})
+
+test('a text keeps its color on a new page', () => {
+  const pdf = new PDFDocument()
+  const fillColor = vi.spyOn(pdf, 'fillColor')
+  const typesetter = new Typesetter(pdf)
+  const draw = (color: string) =>
+    typesetter.draw({ text: 'Lamp', style: { font: 'regular', size: 8, color } }, 0, 0, 'start')
+  for (const color of ['red', 'red', 'blue']) draw(color)
+  pdf.addPage()
+  draw('blue')
+  expect(fillColor.mock.calls.flat()).toEqual(['red', 'blue', 'blue'])
 })
 
 test('in a PDF with very wide amounts, the tax rate still fits into its column', () => {

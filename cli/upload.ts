@@ -38,8 +38,8 @@ export type Upload = {
   /** Leaves images at other hosts linked, instead of copying them. */
   readonly linksImages?: boolean
   /**
-   * Options for reading a CSV file, passed to the API as the query parameters `kind`, `columns`, `consent`
-   * and `wording`.
+   * Options for reading a CSV file, passed to the API as the query parameters `kind`, `columns`, `language`,
+   * `consent` and `wording`.
    */
   readonly choice?: { readonly [name: string]: string | null }
   /** The author shown in the catalog history. Null uses the node's default. */

@@ -3,7 +3,7 @@ import { ClusterClient, clusterFlags } from '#cli/client.ts'
 import { defineCommand } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
 import { importFile } from '#cli/upload.ts'
-import type { ImportResponse, ImportWarningResponse } from '#features/imports/schemas.ts'
+import type { ImportResponse, ImportWarningResponse, Subjects } from '#features/imports/schemas.ts'
 import type { CopyStatus } from '#features/remote-images/node/status.ts'
 import { formatCount } from '#util/format-count.ts'
 
@@ -34,15 +34,16 @@ function abbreviate(lines: readonly string[]): string[] {
   return [...lines.slice(0, linesShownMax), ...(rest > 0 ? [`… and ${formatCount(rest, 'more line')}`] : [])]
 }
 
-function formatWarning({ message, count, products }: ImportWarningResponse): string {
-  if (count === 0) return `warning: ${message}`
+/** Formats how many products or lines something concerns, and the first of them. */
+function formatSubjects({ count, products }: Subjects): string {
   const isOfLines = products[0]?.handle === ''
   const handles = products.slice(0, productsShownMax).map(({ handle, line }) => (isOfLines ? line : handle))
   const rest = count > handles.length ? ', …' : ''
-  return (
-    `warning: ${message}\n` +
-    `  ${formatCount(count, isOfLines ? 'line' : 'product')}: ${handles.join(', ')}${rest}`
-  )
+  return `${formatCount(count, isOfLines ? 'line' : 'product')}: ${handles.join(', ')}${rest}`
+}
+
+function formatWarning(warning: ImportWarningResponse): string {
+  return `warning: ${warning.message}${warning.count === 0 ? '' : `\n  ${formatSubjects(warning)}`}`
 }
 
 /**
@@ -57,6 +58,11 @@ function formatNotes(report: ImportResponse, isDryRun: boolean): string[] {
   })
   const notes = warnings.map(formatWarning)
   if (columns.length > 0) notes.push(`ignored columns: ${columns.join(', ')}`)
+  for (const { column, isUniform, values } of report.ignoredDetails ?? [])
+    for (const one of isUniform ? [] : values)
+      notes.push(
+        `  ${column} is ${one.value === null ? 'something else' : JSON.stringify(one.value)} for ${formatSubjects(one)}`,
+      )
   if (report.stockUpdated !== undefined)
     notes.push(`stock of ${formatCount(report.stockUpdated, 'variant')}: ${isDryRun ? 'to be ' : ''}set`)
   if (report.redirectsCreated !== undefined)
@@ -132,6 +138,11 @@ export const command = defineCommand({
       help: 'map fields to columns, by title or number, as in sku=Nr,price=3',
       optional: true,
     },
+    language: {
+      value: 'CODE',
+      help: 'the language to import from a multilingual WooCommerce export',
+      optional: true,
+    },
     consent: {
       value: 'agreed|left|by-column',
       help: 'whether the subscribers in the file have agreed to get mail, or have left',
@@ -151,7 +162,13 @@ export const command = defineCommand({
       isDryRun: flags.dryRun,
       deletesVariants: flags.deleteVariants,
       linksImages: flags.linkImages,
-      choice: { kind: flags.kind, columns: flags.columns, consent: flags.consent, wording: flags.wording },
+      choice: {
+        kind: flags.kind,
+        columns: flags.columns,
+        language: flags.language,
+        consent: flags.consent,
+        wording: flags.wording,
+      },
       by: flags.by,
     }
     const client = ClusterClient.fromFlags(flags)

@@ -11,7 +11,7 @@ import { SoukError, isSoukError } from '#util/errors.ts'
 import { parseCommandId } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
-import type { ImportReport } from './schemas.ts'
+import type { IgnoredColumn, ImportReport } from './schemas.ts'
 import { previewBatch, type BatchResult as Result } from './stock.ts'
 import { Warnings } from './warnings.ts'
 
@@ -31,6 +31,11 @@ export const importBatchesInFlightMax = 2
 const importDiffMax = 1_000
 /** The most ignored columns that an import reports by name. */
 const ignoredColumnsMax = 500
+/**
+ * The size limit of the values that an import lists for its ignored columns. The values of further columns
+ * are only counted.
+ */
+const ignoredDetailsSizeBytesMax = 512 * 1024
 /** The most rejected lines that an import reports individually. */
 const rejectedLinesMax = 10_000
 /**
@@ -70,9 +75,10 @@ type Difference = NonNullable<ImportReport['diff']>[number]
 class BoundedList<T> {
   readonly items: T[] = []
   readonly #max: number
-  #leftBytes = importDetailsSizeBytesMax
+  #leftBytes: number
 
-  constructor(max: number) {
+  constructor(max: number, sizeBytesMax = importDetailsSizeBytesMax) {
+    this.#leftBytes = sizeBytesMax
     this.#max = max
   }
 
@@ -99,6 +105,7 @@ export class ImportTally {
   readonly #variantCounts = { variantsKept: 0, variantsDeleted: 0, variantsUntaxed: 0, stockUpdated: 0 }
   readonly #rejected = new BoundedList<RejectedLine>(rejectedLinesMax)
   readonly #differences = new BoundedList<Difference>(importDiffMax)
+  readonly #ignoredDetails = new BoundedList<IgnoredColumn>(ignoredColumnsMax, ignoredDetailsSizeBytesMax)
   /** The highest catalog version among the results so far. */
   #newest = 0
   readonly #needsPriorPrice: boolean
@@ -122,8 +129,16 @@ export class ImportTally {
     this.#differences.push(difference)
   }
 
-  /** Records how many values of each column were not imported. */
-  addIgnored(header: Header, counts: ReadonlyMap<number, number>): void {
+  /**
+   * Records how many values of each column were not imported. Only a file of products has `details`, which
+   * quote those values: every staff role can read the report, and other files hold personal data.
+   */
+  addIgnored(
+    header: Header,
+    counts: ReadonlyMap<number, number>,
+    details: readonly IgnoredColumn[] = [],
+  ): void {
+    for (const column of details) this.#ignoredDetails.push(column)
     const columns = [...counts].sort(([one], [other]) => one - other)
     for (const [column, count] of columns.slice(0, ignoredColumnsMax)) {
       const title = header.describe(column)
@@ -192,6 +207,7 @@ export class ImportTally {
         ignoredColumns: [...ignoredValues.keys()],
         ignoredValues: Object.fromEntries(ignoredValues),
       }),
+      ...(this.#ignoredDetails.items.length > 0 && { ignoredDetails: this.#ignoredDetails.items }),
       ...(warnings.length > 0 && { warnings }),
       ...(isDryRun && { diff: this.#differences.items }),
     }

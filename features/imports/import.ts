@@ -58,7 +58,9 @@ export async function receiveImport(
   const createTask = ({ by, role }: Importer, choice: ColumnChoice, dryRun = false): ImportTask => {
     // Hash everything that identifies this import. The command ids of its batches are derived from the hash,
     // so a retry on any node skips the batches that were already committed.
-    const name = [requestKey, fileHash, deletesVariants, choice.kind, choice.columns].join('\0')
+    const name = [requestKey, fileHash, deletesVariants, choice.kind, choice.columns]
+      .concat(choice.language || [])
+      .join('\0')
     const keyHash = createHash('sha256').update(name).digest('hex')
     const sending = { by, role, dryRun, keyHash, copiesImages }
     const next: ImportTask['next'] = (importer, other) =>
@@ -112,9 +114,8 @@ async function importFile(
   await using redirects = await Spool.open()
   let read = 0
   const isChosen = (choice.kind ?? choice.columns) !== undefined
-  await spoolChanges(shop, { ...upload, csv, kind, isChosen }, { changes, redirects }, tally, (count) =>
-    report((read = count), false),
-  )
+  const source = { ...upload, csv, kind, isChosen, language: choice.language }
+  await spoolChanges(shop, source, { changes, redirects }, tally, (count) => report((read = count), false))
   await sendAll(shop, changes.lines(), options, tally, () => report(read, true))
   let redirectsCreated = 0
   const writer = createRedirectWriter(shop, options, null, true)
@@ -126,5 +127,13 @@ async function importFile(
         withValues('Old URLs got no redirect: {reason}', { reason: nested(outcome.reason) }),
       )
   })
+  // No export says whether its prices include tax, so a preview of new products says what the shop assumes.
+  if (options.dryRun && tally.counts.created > 0)
+    tally.warnings.add(
+      'assumption',
+      shop.node.quotes.settings().value.pricesIncludeTax
+        ? 'Prices are taken as including tax, as set under Settings → Checkout. Check that the prices in the file do.'
+        : 'Prices are taken as excluding tax, as set under Settings → Checkout. Check that the prices in the file do.',
+    )
   return { ...tally.toReport(options.dryRun), ...(redirectsCreated > 0 && { redirectsCreated }) }
 }

@@ -52,6 +52,7 @@ function withoutDetails({ columns: _map, ...job }: ImportJob): ImportJob {
     warnings: _warnings,
     ignoredColumns: _columns,
     ignoredValues: _values,
+    ignoredDetails: _details,
     ...answer
   } = job.answer
   return { ...job, answer: { ...answer, rejected: [] } }

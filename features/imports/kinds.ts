@@ -85,5 +85,8 @@ export function applyChoice(
   // If the first line contains an e-mail address, the file has no header row, and the "titles" are really a
   // person's data. Blank them, because titles are shown in the import job, which every staff role can read.
   if (beginsWithAddress(given)) map.titles.fill('')
-  return { header, columns: { ...map, kind, consent: choice.consent, wording: choice.wording } }
+  return {
+    header,
+    columns: { ...map, kind, language: choice.language, consent: choice.consent, wording: choice.wording },
+  }
 }

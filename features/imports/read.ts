@@ -35,7 +35,7 @@ import type { Warn } from './warnings.ts'
  * variants of a product, the product's other variants are deleted.
  */
 export type ImportSource = Readonly<{ file: Spool; csv: CsvFile | null; deletesVariants: boolean }> &
-  Pick<FormatContext, 'kind' | 'isChosen'>
+  Pick<FormatContext, 'kind' | 'isChosen' | 'language'>
 
 /** Yield to the event loop after this many products. */
 const productsPerTick = 100
@@ -106,7 +106,10 @@ function parseJsonChange(text: string, currency: Currency): Omit<LineChange, 'li
     const parsed = compiled(productLine).safeParse(parseJson(text, 'the line'))
     if (!parsed.success) return { reason: describeFirstIssue(parsed.error) }
     const { handle, previousHandle, variants, ...patch } = parsed.data
-    const withoutStock = variants?.map(({ stock: _stock, ...variant }) => variant)
+    // As in a CSV file, a weight of 0 means no weight.
+    const withoutStock = variants?.map(({ stock: _stock, ...variant }) =>
+      variant.weightGrams === 0 ? { ...variant, weightGrams: null } : variant,
+    )
     const fields = toProductPatch({ ...patch, variants: withoutStock }, currency)
     const stocks = variants?.map(({ stock }) => (stock === null ? 'untracked' : (stock ?? null)))
     return { change: { op: 'merge', handle, ...omitUndefined({ previousHandle }), fields }, stock: stocks }

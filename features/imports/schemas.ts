@@ -27,13 +27,22 @@ const consentFields = {
     .describe('How these people have agreed. Required if the file subscribes anybody'),
 }
 
+const languageField = z
+  .string()
+  .trim()
+  .toLowerCase()
+  .max(35)
+  .optional()
+  .describe('The language to import, such as `de`. Required if a WooCommerce export has several')
+
 /**
  * The options that staff choose for a CSV file: its kind and column mapping if Souk doesn't recognize the
- * header, and the consent answers for a subscriber file.
+ * header, the language of a multilingual export, and the consent answers for a subscriber file.
  */
 export const columnChoiceSchema = z.object({
   kind: fileKindField.optional().describe('How to read a CSV file. By default, its columns tell'),
   columns: createColumnsSchema('those of the `kind`, which docs/merchant/import.md lists'),
+  language: languageField,
   ...consentFields,
 })
 /** The kind and the columns that staff have chosen. */
@@ -55,6 +64,11 @@ const kindField = z
   .optional()
   .describe('What the file has. Absent for products and stock')
 
+const productsField = z.array(z.object({ handle: z.string(), line: z.int() }))
+
+/** How many products something concerns, and the first of them. For a line, `handle` is empty. */
+export type Subjects = Pick<ImportWarning, 'count' | 'products'>
+
 const importWarningSchema = responseObject('ImportWarning', {
   code: z.enum([
     'assumption',
@@ -68,14 +82,29 @@ const importWarningSchema = responseObject('ImportWarning', {
   ]),
   message: z.string(),
   count: z.int().describe('The products concerned; 0 if the warning is about the whole file'),
-  products: z
-    .array(z.object({ handle: z.string(), line: z.int() }))
-    .describe('The first of them. Other kinds of files have an empty `handle`'),
+  products: productsField.describe('The first of them. Other kinds of files have an empty `handle`'),
 })
 /**
  * A warning that something in a file was not imported in full, or that the import had to guess its meaning.
  */
 export type ImportWarning = Omit<z.output<typeof importWarningSchema>, 'message'> & { message: Message }
+
+const ignoredColumnSchema = responseObject('IgnoredColumn', {
+  column: z.string(),
+  isUniform: z.boolean().describe('All products have the same value, or the only value is 0 or FALSE'),
+  values: z.array(
+    z.object({
+      value: z
+        .string()
+        .nullable()
+        .describe('Its first 60 characters. Null stands for all values after the tenth'),
+      count: z.int().describe('The products with this value'),
+      products: productsField.describe('The first three of them'),
+    }),
+  ),
+})
+/** The distinct values of a column that were not imported, each with the products that lose it. */
+export type IgnoredColumn = z.output<typeof ignoredColumnSchema>
 
 /** The response schema of a finished import. */
 export const importResponse = responseObject('ImportAnswer', {
@@ -103,6 +132,10 @@ export const importResponse = responseObject('ImportAnswer', {
     .record(z.string(), z.int())
     .optional()
     .describe('For each of `ignoredColumns`, the number of those values'),
+  ignoredDetails: z
+    .array(ignoredColumnSchema)
+    .optional()
+    .describe('For a file of products: which products lose which values'),
   warnings: z.array(importWarningSchema).optional(),
   catalogVersion: z.int(),
   diff: z
@@ -171,6 +204,7 @@ export const importJobResponse = responseObject('Import', {
       kind: fileKindField,
       titles: z.array(z.string()).describe('Of the first 300 columns'),
       fields: z.record(z.string(), z.int()).describe('The column of each field that has one, from 1'),
+      language: languageField,
       ...consentFields,
     })
     .optional()

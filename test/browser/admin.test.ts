@@ -96,7 +96,7 @@ describe('in a browser', needs(chromium), () => {
       document.body.dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true }))
     }`)
     await done(page)
-    expect(await page.locator('.ignored tbody').textContent()).toMatch(/Purchase note\s*1/)
+    expect(await page.locator('.ignored tbody').textContent()).toMatch(/Purchase note\s*Thanks\s*1 product/)
     await page.getByRole('button', { name: 'Import 1 product' }).click()
     await page.locator('#import').getByText('View shop').click()
     await page.getByText('Cork Trivet').first().waitFor()

@@ -215,6 +215,14 @@ test('`souk import` warns about a misspelled column, which it ignores', async ()
   )
 })
 
+test('`souk import --language` previews one language, and names the products that lose a value', async () => {
+  const rows = ['V,Vase,5,en,', 'V,Glasvase,5,de,18', 'K,Krug,5,de,']
+  writeFileSync(file('languages.csv'), `SKU,Name,Regular price,Language,Minimum age\n${rows.join('\n')}\n`)
+  const { text } = await souk('import', file('languages.csv'), '--dry-run', '--language', 'de')
+  expect(text).toContain('Minimum age is "18" for 1 product: glasvase')
+  expect(text).toContain('2 created')
+})
+
 test('an import reports its warnings and the variants that it keeps or deletes', async () => {
   const head =
     'Handle,Title,Body (HTML),Option1 Name,Option1 Value,Variant Price\njar,Jar,<video></video>,Size,S,1\n'

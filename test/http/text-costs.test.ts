@@ -116,7 +116,7 @@ describe('linear time', () => {
   }
   test.each([
     ['Shopify', formatCsvHeader(1).trim(), []],
-    ['WooCommerce', wooHeader, ['\\n', '<p\n', '[a ']],
+    ['WooCommerce', wooHeader, ['\\n', '<p\n', '[a ', '[:en]', '[:en]a, [:', '<!--:']],
   ])('importing each column of a file from %s takes linear time', async (_format, head, morePieces) => {
     const titles = head.split(',')
     for (const column of titles.keys())

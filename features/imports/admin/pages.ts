@@ -214,6 +214,13 @@ function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
   </form>`
 }
 
+/** Renders the field in which staff enter the one language to import from a multilingual export. */
+function languageField({ language = '' }: ColumnChoice): Html {
+  const hint = t('If the file has several languages, enter the code of one, such as “en”.')
+  const spec = { name: 'language', label: t('Language to import'), hint, isOptional: true }
+  return html`${field({ typed: { language }, optional: '' }, spec)} ${secondaryButton(t('Update preview'))}`
+}
+
 /** Renders the forms that preview a file again, as another kind or with other columns. */
 function columnForms({ id, state, dryRun, endedAt, columns, importedAs, previewedAs }: ImportJob): Html | '' {
   if (!dryRun || endedAt === null || columns === undefined || (importedAs ?? previewedAs)) return ''
@@ -225,6 +232,7 @@ function columnForms({ id, state, dryRun, endedAt, columns, importedAs, previewe
     </form>
     <form method="post" action="${importHref(id)}" class="columns-form needs-write">
       ${hidden({ kind })} ${kind === 'subscribers' ? consentFields(columns) : ''}
+      ${kind === 'woocommerce' ? languageField(columns) : ''}
       ${columnSelects(fileKinds[kind].fields, columns)} ${secondaryButton(t('Update preview'))}
     </form>`
   return html`<div class="box">${disclosure(t('Choose columns'), forms, state === 'failed')}</div>`

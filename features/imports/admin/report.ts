@@ -1,7 +1,8 @@
 import { html } from 'hono/html'
-import type { ImportReport, ImportWarning } from '#features/imports/schemas.ts'
+import type { ImportReport, Subjects } from '#features/imports/schemas.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { table, warningNotice, type Cells } from '#http/core/ui/components.ts'
+import { disclosure } from '#http/core/ui/forms/fields.ts'
 import { getAdminLanguage, linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -43,23 +44,17 @@ function redirectTable({ diff = [] }: ImportReport): Html[] {
 /** The maximum number of affected products that the page lists below each warning. The API returns more. */
 const productsShownMax = 20
 
-function warningHtml({ message, count, products }: ImportWarning, isDryRun: boolean): Html {
-  if (products[0]?.handle === '') {
-    const lines = products.slice(0, productsShownMax).map(({ line }) => line)
-    return html`${translateMessage(message)}
-      <small
-        >${t('{count, plural, one {# line} other {# lines}}', { count })}:
-        ${lines.join(', ')}${count > lines.length ? ', …' : ''}</small
-      >`
-  }
+/** Renders how many products or lines something concerns, and the first of them. */
+function subjectsHtml({ count, products }: Subjects, isDryRun: boolean): Html | '' {
+  if (count === 0) return ''
   const names = products.slice(0, productsShownMax).map(({ handle, line }, index) => {
-    const name = isDryRun ? t('{handle} (line {line})', { handle, line }) : productLink(handle)
-    return html`${index === 0 ? '' : ', '}${name}`
+    const name = handle && (isDryRun ? t('{handle} (line {line})', { handle, line }) : productLink(handle))
+    return html`${index === 0 ? '' : ', '}${name || line}`
   })
-  const rest = count > names.length ? ', …' : ''
-  const total = t('{count, plural, one {# product} other {# products}}', { count })
-  return html`${translateMessage(message)}
-  ${count === 0 ? '' : html`<small>${total}: ${names}${rest}</small>`}`
+  const total = products[0]?.handle
+    ? t('{count, plural, one {# product} other {# products}}', { count })
+    : t('{count, plural, one {# line} other {# lines}}', { count })
+  return html`<small>${total}: ${names}${count > names.length ? ', …' : ''}</small>`
 }
 
 /**
@@ -72,7 +67,9 @@ export function warningTable({ warnings = [] }: Pick<ImportReport, 'warnings'>, 
     t('Warnings'),
     'list warnings',
     [],
-    warnings.map((warning) => [warningHtml(warning, namesLines)]),
+    warnings.map((warning) => [
+      html`${translateMessage(warning.message)} ${subjectsHtml(warning, namesLines)}`,
+    ]),
   )
 }
 
@@ -92,20 +89,45 @@ function untaxedHtml({ variantsUntaxed: count }: ImportReport, isDryRun: boolean
 }
 
 /**
+ * Renders the columns that are not imported, each with its values and their products. The columns that tell
+ * no product from another are folded away. A column without details, as in a file of customers, shows the
+ * number of its values.
+ */
+function ignoredHtml(
+  { ignoredColumns = [], ignoredValues, ignoredDetails = [] }: ImportReport,
+  isDryRun: boolean,
+): Html {
+  const uniform: Cells[] = []
+  const varied: Cells[] = []
+  for (const { column, isUniform, values } of ignoredDetails) {
+    const lines = values.map(
+      (one) => html`<div>${one.value ?? t('Other values')} ${subjectsHtml(one, isDryRun)}</div>`,
+    )
+    const rows = isUniform ? uniform : varied
+    rows.push([column, html`${lines}`])
+  }
+  // The details are in the order of the columns, and end at their size limit.
+  for (const name of ignoredColumns.slice(ignoredDetails.length))
+    varied.push([name, ignoredValues?.[name]?.toLocaleString(getAdminLanguage()) ?? ''])
+  const heads = [t('Column'), t('Values')]
+  const count = uniform.length
+  const summary = t(
+    '{count, plural, one {# column that is not kept has} other {# columns that are not kept have}} one value for all products',
+    { count },
+  )
+  return html`${titledTable(t('Values that are not kept'), 'list ignored', heads, varied)}
+  ${count === 0 ? '' : disclosure(summary, table('list ignored', heads, uniform))}`
+}
+
+/**
  * Renders an import's report: the skipped lines, the warnings, the columns that are not imported, and the
  * changes.
  */
 export function reportHtml(shop: AppContext, report: ImportReport, isDryRun: boolean): Html {
-  const { rejected, ignoredColumns = [], ignoredValues } = report
-  const errorRows = rejected
+  const errorRows = report.rejected
     .slice(0, previewRowsMax)
     .map(({ line, reason }) => [t('Line {line}', { line }), translateMessage(reason)])
-  const columnRows = ignoredColumns.map((name) => [
-    name,
-    ignoredValues?.[name]?.toLocaleString(getAdminLanguage()) ?? '',
-  ])
   return html`${untaxedHtml(report, isDryRun)} ${titledTable(t('Errors'), 'list mistakes', [], errorRows)}
-  ${warningTable(report, isDryRun)}
-  ${titledTable(t('Values that are not kept'), 'list ignored', [t('Column'), t('Values')], columnRows)}
+  ${warningTable(report, isDryRun)} ${ignoredHtml(report, isDryRun)}
   ${report.kind === 'redirects' ? redirectTable(report) : differenceTable(shop, report)}`
 }

@@ -65,6 +65,8 @@ function parseNumeral(cell: string): Numeral | null {
  */
 export class NumberReader {
   readonly currency: Currency
+  /** True if the file is taken to have no thousands separators, unless its prices show otherwise. */
+  readonly isPlain: boolean
   /**
    * The decimal mark that usually goes with the file's delimiter: a point for commas, and a comma for
    * semicolons.
@@ -72,7 +74,12 @@ export class NumberReader {
   readonly #usualMark: Mark | null
   readonly #seenMarks = new Set<Mark>()
 
-  constructor(currency: Currency, delimiter: string) {
+  /**
+   * @param hasPlainNumbers True if the file comes from a program that writes no thousands separators, and
+   * commas between cells. Another delimiter shows that a spreadsheet program has saved the file since.
+   */
+  constructor(currency: Currency, delimiter: string, hasPlainNumbers = false) {
+    this.isPlain = hasPlainNumbers && delimiter === ','
     this.currency = currency
     this.#usualMark = delimiter === ',' ? '.' : delimiter === ';' ? ',' : null
   }
@@ -90,11 +97,20 @@ export class NumberReader {
    * Returns the decimal mark to assume for an ambiguous price such as `1.299`, or null if the file gives no
    * clear evidence.
    */
-  #decideMark({ mark }: Numeral): Mark | null {
+  #decideMark({ mark, sign }: Numeral, warn: Warn): Mark | null {
     const [seen, other] = this.#seenMarks
     if (seen !== undefined) return other === undefined ? seen : null
     const { digits } = this.currency
     if (digits === 0) return mark === '.' ? ',' : '.'
+    if (this.isPlain && sign === '') {
+      // Warn, because a spreadsheet program may have formatted 1500 as `1,500`, which is now read as 1.50.
+      if (digits < 3)
+        warn(
+          'assumption',
+          'Prices such as 1,299 or 1.299 were read as about 1.30, because WooCommerce writes no thousands separator.',
+        )
+      return mark
+    }
     // No other price shows the file's notation. Assume the decimal mark that usually goes with the file's
     // delimiter, but only if the resulting price is plausible in the currency. For example, in a
     // comma-separated file, `1,299` is 1299 dollars, while `1.299` is rejected unless the currency has three
@@ -113,7 +129,7 @@ export class NumberReader {
     if (numeral === null || (numeral.sign !== '' && !isCurrency(numeral.sign)))
       return withValues('{value} is not a price', { value: quote(cell) })
     let { whole, fraction } = numeral
-    const mark = numeral.isAmbiguous ? this.#decideMark(numeral) : numeral.mark
+    const mark = numeral.isAmbiguous ? this.#decideMark(numeral, warn) : numeral.mark
     if (mark !== numeral.mark) {
       if (mark === null)
         return withValues(

@@ -17,11 +17,12 @@ import type { Warn } from '#features/imports/warnings.ts'
 import { quote } from '#http/core/csv/cells.ts'
 import { readHead, type ByteSource } from '#http/core/csv/encoding.ts'
 import { readCsv, type CsvFile } from '#http/core/csv/records.ts'
-import { checkRow, LineError, Row, type Column } from '#http/core/csv/table.ts'
+import { checkRow, LineError, Row } from '#http/core/csv/table.ts'
 import type { Currency } from '#util/currencies.ts'
 import { SoukError } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
 import { nested, withValues } from '#util/message.ts'
+import { IgnoredValues } from './ignored.ts'
 import { NumberReader } from './numbers.ts'
 import { keepVariantOrder, toPatch } from './patch.ts'
 import { ValueReader } from './values.ts'
@@ -50,20 +51,18 @@ class CsvImport {
   readonly #reader: FormatReader
   readonly #numbers: NumberReader
   readonly #oldUrls: OldUrlReader
-  /** The number of values that were not imported, by column. */
-  readonly #ignored = new Map<number, number>()
+  readonly #ignored = new IgnoredValues()
+  /** The columns of which no value is imported. */
+  readonly #unreadColumns: readonly number[]
 
   constructor(file: CsvFile, options: CsvOptions, tally: ImportTally) {
     this.#file = file
     this.#options = options
     this.#tally = tally
     this.#reader = openFormat(file.header, options)
-    this.#oldUrls = new OldUrlReader(file.header, options.kind, this.#ignore)
-    this.#numbers = new NumberReader(options.currency, file.delimiter)
-  }
-
-  readonly #ignore = (column: Column): void => {
-    if (column !== undefined) this.#ignored.set(column, (this.#ignored.get(column) ?? 0) + 1)
+    this.#oldUrls = new OldUrlReader(file.header, options.kind, this.#ignored.add)
+    this.#numbers = new NumberReader(options.currency, file.delimiter, this.#reader.hasPlainNumbers)
+    this.#unreadColumns = [...file.header.titles.keys()].filter((column) => !file.header.isKept(column))
   }
 
   /** Runs `read`. On a LineError it rejects the line and returns null. */
@@ -79,13 +78,11 @@ class CsvImport {
 
   /** Pass 1: spools all rows, learns the number notation, and returns the number of rows per product. */
   async countRows(spool: RowSpool): Promise<Map<Handle, number>> {
-    const { header } = this.#file
-    const { priceColumns, identify } = this.#reader
-    const unread = [...header.titles.keys()].filter((column) => !header.isKept(column))
+    const { rows } = this.#file
+    const { priceColumns, identify, selectRows } = this.#reader
     const counts = new Map<Handle, number>()
     const references = new Map<string, number>()
-    for await (const row of this.#file.rows) {
-      for (const column of unread) if (row.isFilled(column)) this.#ignore(column)
+    for await (const row of selectRows?.(rows, this.#tally.warnings) ?? rows) {
       for (const column of priceColumns) this.#numbers.observe(row.text(column))
       const owner = this.#orReject(() => identify(row))
       if (owner === null) continue
@@ -160,6 +157,8 @@ class CsvImport {
     const { header } = this.#file
     const { read } = this.#reader
     const { line } = rows[0]
+    this.#ignored.beginProduct({ handle, line })
+    for (const row of rows) for (const column of this.#unreadColumns) this.#ignored.add(row, column)
     const warnings: Parameters<Warn>[] = []
     const warn: Warn = (code, message) => void warnings.push([code, message])
     if (rows.some(({ cells }) => header.titles[cells.length]))
@@ -169,7 +168,7 @@ class CsvImport {
       )
     const before = current(handle)
     return this.#orReject((): LineChange => {
-      const values = new ValueReader(header, this.#numbers, warn, this.#ignore)
+      const values = new ValueReader(header, this.#numbers, warn, this.#ignored.add)
       const product = keepVariantOrder(read(rows, values, before), before)
       const fields = toPatch(product, before, { line, warn, deletesVariants })
       for (const [code, message] of warnings) this.#tally.warnings.add(code, message, { handle, line })
@@ -182,7 +181,8 @@ class CsvImport {
   }
 
   reportIgnored(): void {
-    this.#tally.addIgnored(this.#file.header, this.#ignored)
+    const { header } = this.#file
+    this.#tally.addIgnored(header, this.#ignored.cellCounts, this.#ignored.list(header))
   }
 }
 

@@ -2,7 +2,12 @@ import type { Warn } from '#features/imports/warnings.ts'
 import { quote, parseBoolean, parseCode } from '#http/core/csv/cells.ts'
 import { LineError, normalizeTitle, type Column, type Header, type Row } from '#http/core/csv/table.ts'
 import { parseUnit } from '#http/shop/catalog/unit-price.ts'
-import type { Measure } from '#node/shop/catalog/unit-price.ts'
+import {
+  measurementSchema,
+  toMeasurement,
+  type Measure,
+  type Measurement,
+} from '#node/shop/catalog/unit-price.ts'
 import { taxClassSchema, weightGramsMax } from '#node/shop/catalog/variant.ts'
 import { stockQuantityMax } from '#node/shop/stock/stock.ts'
 import { parseSku, type Sku } from '#util/ids.ts'
@@ -21,6 +26,9 @@ export function findGramsPerUnit(unit: string): number | undefined {
   return gramsByUnit.get(normalizeTitle(unit))
 }
 
+/** The columns of a unit price: how much a variant contains, and the amount for which the price is shown. */
+type MeasureColumns = Readonly<Record<`${'total' | 'base'}Measure${'' | 'Unit'}`, Column>>
+
 /**
  * Parses the cells of one product into typed values. Each method returns undefined to leave a field
  * unchanged, and null to clear it. An invalid optional value causes a warning, and leaves its field
@@ -29,14 +37,14 @@ export function findGramsPerUnit(unit: string): number | undefined {
 export class ValueReader {
   readonly warn: Warn
   /**
-   * Counts one cell of `column` as not imported, for the import's report. It is meant for columns whose other
-   * cells are imported.
+   * Reports a cell as not imported, unless the cell is empty. It is meant for columns whose other cells are
+   * imported.
    */
-  readonly ignore: (column: Column) => void
+  readonly ignore: (row: Row, column: Column) => void
   readonly #header: Header
   readonly #numbers: NumberReader
 
-  constructor(header: Header, numbers: NumberReader, warn: Warn, ignore: (column: Column) => void) {
+  constructor(header: Header, numbers: NumberReader, warn: Warn, ignore: ValueReader['ignore']) {
     this.#header = header
     this.#numbers = numbers
     this.warn = warn
@@ -84,28 +92,53 @@ export class ValueReader {
     return isMessage(price) ? this.skip(column, 'clearly a price') : price
   }
 
+  /** Reads a weight. 0 means no weight, because Shopify writes 0 for every variant that was never weighed. */
   grams(row: Row, column: Column, gramsPerUnit: number | undefined): number | null | undefined {
     const text = row.text(column)
     if (!text) return text === '' ? null : undefined
     const grams = gramsPerUnit === undefined ? null : this.#numbers.readGrams(text, gramsPerUnit)
-    return grams === null || grams > weightGramsMax ? this.skip(column, 'a weight in a known unit') : grams
+    return grams === null || grams > weightGramsMax
+      ? this.skip(column, 'a weight in a known unit')
+      : grams || null
   }
 
   /**
    * Reads a measure, such as 500 ml, from a number cell and a unit cell. `implied` is the number to use if
    * only the unit is given. The number 0 clears the measure.
    */
-  measure(row: Row, column: Column, unitColumn: Column, implied?: number): Measure | null | undefined {
+  #measure(row: Row, column: Column, unitColumn: Column, implied?: number): Measure | null | undefined {
     const text = row.text(column)
     const unitText = row.text(unitColumn) ?? ''
     if (!text && unitText === '') return text === '' ? null : undefined
-    const value = text ? this.#numbers.readDecimal(text) : implied
+    const value = text ? this.#numbers.readDecimal(text, !this.#numbers.isPlain) : implied
     if (value === undefined && text === '') return null
     if (value === undefined || value === null)
       return text ? this.skip(column, 'a number') : this.skip(unitColumn, 'beside a number')
     if (value === 0) return null
     const unit = parseUnit(unitText)
     return unit === undefined ? this.skip(column, 'in a known unit, such as g or ml') : { value, unit }
+  }
+
+  /** Reads the measurement from which a variant's unit price is computed. */
+  measurement(row: Row, columns: MeasureColumns): Measurement | null | undefined {
+    const quantity = this.#measure(row, columns.totalMeasure, columns.totalMeasureUnit)
+    const reference = this.#measure(row, columns.baseMeasure, columns.baseMeasureUnit, 1)
+    if (!quantity) {
+      if (reference) this.ignore(row, columns.baseMeasureUnit)
+      return quantity
+    }
+    if (
+      reference === undefined &&
+      (row.isFilled(columns.baseMeasure) || row.isFilled(columns.baseMeasureUnit))
+    )
+      return undefined
+    return (
+      measurementSchema.safeParse(toMeasurement(quantity, reference ?? undefined)).data ??
+      this.skip(
+        columns.totalMeasure,
+        'a quantity with up to three decimals and a whole base measure of the same kind',
+      )
+    )
   }
 
   /** Reads a stock quantity. Returns undefined for an empty cell. */

@@ -2,6 +2,7 @@
 
 import type { ValueReader } from '#features/imports/csv/values.ts'
 import type { FileKind } from '#features/imports/schemas.ts'
+import type { Warnings } from '#features/imports/warnings.ts'
 import type { Column, Header, Row } from '#http/core/csv/table.ts'
 import type { ProductFields, ProductPatch } from '#node/shop/catalog/product.ts'
 import type { VariantPatch } from '#node/shop/catalog/variant.ts'
@@ -56,7 +57,11 @@ export type Rows = readonly [Row, ...Row[]]
 /** Reads the rows of one file. Its methods throw `LineError` to reject a product. */
 export type FormatReader = {
   readonly priceColumns: readonly Column[]
-  /** Called once for each row, in file order, before any product is read. */
+  /** True if the program that wrote the file is known to write no thousands separators. */
+  readonly hasPlainNumbers?: boolean
+  /** Yields the rows to import, if these are not all rows of the file. It may also refuse the whole file. */
+  readonly selectRows?: (rows: AsyncIterable<Row>, warnings: Warnings) => AsyncIterable<Row>
+  /** Called once for each selected row, in file order, before any product is read. */
   readonly identify: (row: Row) => RowOwner
   /** Resolves a reference once all rows are identified. */
   readonly findParent?: (reference: string) => Handle | undefined
@@ -81,6 +86,8 @@ export type FormatContext = {
    */
   readonly isChosen: boolean
   readonly timeZone: string
+  /** The language that staff chose for a file with several languages, in lowercase. */
+  readonly language?: string | undefined
 }
 
 /** A CSV format. Returns null if the header is not of this format. */

@@ -47,12 +47,17 @@ export class UniqueHandles {
   }
 }
 
+/** Returns a cell that identifies something, such as a SKU or a parent, or else an empty string. */
+export function readKey(row: Row, column: Column): string {
+  return parseCode(row.cell(column)?.slice(0, 300) ?? '') ?? ''
+}
+
 /**
  * Returns the handles of the products that have a variant with the row's SKU. It returns at most two, which
  * is enough to detect an ambiguous SKU.
  */
 export function listSkuOwners(context: FormatContext, row: Row, column: Column): readonly Handle[] {
-  const sku = parseCode(row.cell(column) ?? '')
+  const sku = readKey(row, column)
   return sku ? context.findBySku(sku as Sku) : []
 }
 

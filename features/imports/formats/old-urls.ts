@@ -53,9 +53,9 @@ export class OldUrlReader {
    * `_wp_old_slug` hold an earlier slug instead.
    */
   readonly #isSlugCurrent: boolean
-  readonly #ignore: (column: Column) => void
+  readonly #ignore: (row: Row, column: Column) => void
 
-  constructor(header: Header, kind: FileKind, ignore: (column: Column) => void) {
+  constructor(header: Header, kind: FileKind, ignore: (row: Row, column: Column) => void) {
     const { oldUrl, oldSlug } = listOldUrlFields(header, kind)
     this.#url = header.keepFirst(...oldUrl.titles)
     this.#slug = header.keepFirst(...oldSlug.titles)
@@ -71,7 +71,7 @@ export class OldUrlReader {
     } catch (error) {
       if (!isSoukError(error)) throw error
     }
-    this.#ignore(column)
+    this.#ignore(row, column)
     return []
   }
 

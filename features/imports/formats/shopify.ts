@@ -10,7 +10,6 @@ import { LineError, type Header, type Row } from '#http/core/csv/table.ts'
 import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import { saleTimeField } from '#http/shop/catalog/schemas.ts'
 import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
-import { measurementSchema, toMeasurement } from '#node/shop/catalog/unit-price.ts'
 import { singleVariantTitle, type VariantPatch } from '#node/shop/catalog/variant.ts'
 import type { ImportedStock } from '#node/shop/stock/stock.ts'
 import { handleSchema } from '#util/id-schemas.ts'
@@ -119,7 +118,7 @@ function readCategory({ columns, values }: Reading, row: Row): string | undefine
   if (!path) return type ?? path
   const isId = /^(?:\d+|gid:.*|[a-z]{2}(?:-\d+)+)$/.test(path)
   if (!type && !isId) return readCategoryPath(path.replace(/^\d+ - /, ''), values.warn)
-  values.ignore(columns.category)
+  values.ignore(row, columns.category)
   return type
 }
 
@@ -147,7 +146,7 @@ function readFields(reading: Reading, head: Row): FileProduct['fields'] {
 function ignoreProductFields({ columns, values }: Reading, row: Row, head: Row | undefined): void {
   for (const field of productColumns) {
     const column = columns[field]
-    if (row.isFilled(column) && row.text(column) !== head?.text(column)) values.ignore(column)
+    if (row.text(column) !== head?.text(column)) values.ignore(row, column)
   }
 }
 
@@ -159,7 +158,7 @@ function readImages({ columns, values }: Reading, rows: Rows): ProductFields['im
     const position = Number(row.text(columns.imagePosition)) || Number.MAX_SAFE_INTEGER
     // Skip duplicate images, because hand-written files often repeat an image in each variant's row.
     if (src) found.getOrInsert(`${position} ${src}`, { src, alt, position })
-    else if (alt.trim() !== '') values.ignore(columns.imageAlt)
+    else values.ignore(row, columns.imageAlt)
   }
   return [...found.values()].sort(ascending(({ position }) => position)).map(({ src, alt }) => ({ src, alt }))
 }
@@ -178,7 +177,7 @@ function selectVariantRows({ columns, values }: Reading, rows: Rows): Row[] {
   if (!rows.some(isNamed)) return rows.filter((row) => listAttributes(row).length > 0)
   return rows.filter((row) => {
     if (isNamed(row)) return true
-    for (const field of listAttributes(row)) values.ignore(columns[field])
+    for (const field of listAttributes(row)) values.ignore(row, columns[field])
     return false
   })
 }
@@ -224,24 +223,6 @@ function readBarcode({ columns, values }: Reading, row: Row): VariantPatch['barc
   return first
 }
 
-function readMeasurement({ columns, values }: Reading, row: Row): VariantPatch['unitPriceMeasurement'] {
-  const quantity = values.measure(row, columns.totalMeasure, columns.totalMeasureUnit)
-  const reference = values.measure(row, columns.baseMeasure, columns.baseMeasureUnit, 1)
-  if (!quantity) {
-    if (reference) values.ignore(columns.baseMeasureUnit)
-    return quantity
-  }
-  if (reference === undefined && (row.isFilled(columns.baseMeasure) || row.isFilled(columns.baseMeasureUnit)))
-    return undefined
-  return (
-    measurementSchema.safeParse(toMeasurement(quantity, reference ?? undefined)).data ??
-    values.skip(
-      columns.totalMeasure,
-      'a quantity with up to three decimals and a whole base measure of the same kind',
-    )
-  )
-}
-
 const daySchema = z.iso.date().startsWith('2')
 
 /**
@@ -282,7 +263,7 @@ function readVariant(reading: Reading, row: Row): VariantPatch {
     taxable: values.boolean(row, columns.taxable),
     requiresShipping: values.boolean(row, columns.requiresShipping),
     taxClass: values.taxClass(row, columns.taxClass),
-    unitPriceMeasurement: readMeasurement(reading, row),
+    unitPriceMeasurement: values.measurement(row, columns),
   }
 }
 

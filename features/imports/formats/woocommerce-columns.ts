@@ -18,6 +18,8 @@ const translations = {
   type: 'Type|Typ|Tipo|Тип',
   sku: 'SKU|Artikelnummer|UGS|COD|REF|Артикул',
   barcode: 'GTIN, UPC, EAN, or ISBN|GTIN|EAN',
+  /** The barcode column of a plugin such as Germanized, which counts where WooCommerce's own is empty. */
+  pluginBarcode: 'GTIN|EAN',
   name: 'Name|Nom|Nombre|Nome|Naam|Имя',
   published: 'Published|Veröffentlicht|Publié|Publicado|Pubblicato|Gepubliceerd|Опубликован|status',
   visibility:
@@ -62,10 +64,16 @@ const translations = {
   brands: 'Brands|Brand|Marken|Marques|Marcas|Marchi|Merken|Бренды',
   seoTitle: 'Meta: _yoast_wpseo_title|Meta: rank_math_title',
   seoDescription: 'Meta: _yoast_wpseo_metadesc|Meta: rank_math_description',
+  /** The columns of Polylang and WPML. */
+  language:
+    'Language|Sprache|Langue|Idioma|Lingua|Taal|Язык|Meta: _wpml_import_language_code|_wpml_import_language_code|WPML Language Code',
+  translationGroup: 'Translation group|Meta: _wpml_import_translation_group|_wpml_import_translation_group',
+  /** The columns of Germanized's unit price. */
+  totalMeasureUnit: 'Unit|Einheit',
+  baseMeasure: 'Unit base|Grundpreiseinheit|Grundpreiseinheiten',
+  totalMeasure: 'Unit product|Produkteinheit|Produkteinheiten',
 } as const
 type Field = keyof typeof translations
-/** The columns that influence the import, but whose values are not stored in the catalog. */
-const guiding: readonly string[] = ['id', 'visibility', 'saleStart', 'saleEnd', 'position'] satisfies Field[]
 
 const attributeTranslations = {
   name:
@@ -184,6 +192,7 @@ const labels = {
   tags: msg('Tags'),
   brands: msg('Vendor'),
   images: msg('Images'),
+  language: msg('Language'),
 }
 const titlesByField = { ...translations, title: translations.name, price: translations.regularPrice }
 
@@ -200,7 +209,9 @@ export const wooFields: ColumnFields = {
 
 /** Returns the header in which the columns of a complete export have their English names. */
 export function translateWooHeader(given: Header): Header {
-  const names = translateByOrder(given).map((title) => (/^GTIN\W+UPC/i.test(title) ? 'GTIN' : title))
+  const names = translateByOrder(given).map((title) =>
+    /^GTIN\W+UPC/i.test(title) ? 'GTIN, UPC, EAN, or ISBN' : title,
+  )
   return new Header(given.titles, given.line, names)
 }
 
@@ -227,7 +238,8 @@ export function findWooColumns(header: Header) {
   // WooCommerce's own.
   const entries = Object.entries(translations).map(([field, all]) => {
     const known = all.split('|')
-    return [field, guiding.includes(field) ? header.find(...known) : header.keepFirst(...known)]
+    // Report the positions as not kept. They order the variations, but the order of the products is lost.
+    return [field, field === 'position' ? header.find(...known) : header.keepFirst(...known)]
   })
   const attributes = Array.from({ length: attributesMax }, (_, index) => {
     const list = (part: keyof typeof attributeTranslations): string[] => listAttributeTitles(index, part)

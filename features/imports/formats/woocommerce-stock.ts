@@ -67,7 +67,7 @@ export function withStock(reading: Reading, parent: Row, variants: readonly Vari
   const findSource = (row: Row): Row =>
     isManaged && (usesParent(reading, row) || !row.isFilled(columns.stock)) ? parent : row
   const groups = Map.groupBy(variants, ({ row }) => findSource(row))
-  if (isManaged && !groups.has(parent)) values.ignore(columns.stock)
+  if (!groups.has(parent)) values.ignore(parent, columns.stock)
   const stocks = new Map([...groups].map(([row, { length }]) => [row, readStock(reading, row, length > 1)]))
   return variants.map(({ row, patch }) => ({
     line: row.line,

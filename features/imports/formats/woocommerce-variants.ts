@@ -2,11 +2,11 @@
 
 import type { ValueReader } from '#features/imports/csv/values.ts'
 import { parseBoolean } from '#http/core/csv/cells.ts'
-import { LineError, type Row } from '#http/core/csv/table.ts'
-import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import { LineError, Row } from '#http/core/csv/table.ts'
 import { variantsMax, type VariantPatch, type Variant } from '#node/shop/catalog/variant.ts'
 import { ascending } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
+import { Temporal } from '#util/temporal.ts'
 import type { FileProduct, FileVariant } from './format.ts'
 import { checkOptionNames } from './names.ts'
 import type { WooColumns } from './woocommerce-columns.ts'
@@ -38,7 +38,7 @@ export function readAttributes({ columns, values }: WooReading, row: Row, parent
   return columns.attributes.flatMap(({ name: nameColumn, value, visible }) => {
     const text = decodeName(row.text(value) ?? '')
     const name = decodeName(row.text(nameColumn) || (text && parent?.text(nameColumn)) || '')
-    if (name === '' && text !== '') values.ignore(value)
+    if (name === '') values.ignore(row, value)
     if (name === '') return []
     const list = parent === undefined ? splitList(text) : [text.replaceAll('\\,', ',')].filter(Boolean)
     return [{ name, values: list, isVisible: parseBoolean(row.text(visible) ?? '') !== false }]
@@ -68,12 +68,23 @@ function parseDate(text: string): number[] {
 const lastDayMs = Date.UTC(2999, 11, 31)
 
 /**
- * Returns the start of the day in the shop's time zone for each possible reading of a date, earliest first.
- * Pass 1 as `daysLater` to get the end of the day.
+ * Returns the instant in the shop's time zone for each possible reading of a sale's start or end, earliest
+ * first. An end without a time, at 0:00 or at 23:59 stands for the whole day, so the sale ends at the next
+ * midnight.
  */
-function readInstants({ timeZone }: WooReading, text: string, daysLater: number): string[] {
+function readInstants({ timeZone }: WooReading, text: string, isEnd: boolean): string[] {
+  const [, hours = 0, minutes = 0] = /\s(\d\d?):(\d\d)/.exec(text) ?? []
+  const hour = /[ap]m$/i.test(text) ? (Number(hours) % 12) + (/pm$/i.test(text) ? 12 : 0) : Number(hours)
+  const time = hour * 60 + Number(minutes)
+  const duration = isEnd && (time === 0 || time === 23 * 60 + 59) ? { days: 1 } : { minutes: time }
   const days = parseDate(text).map((ms) => new Date(Math.min(ms, lastDayMs)).toISOString().slice(0, 10))
-  return [...new Set(days)].sort().map((day) => toStartOfDay(day, timeZone, daysLater))
+  return [...new Set(days)]
+    .sort()
+    .map((day) =>
+      new Date(
+        Temporal.PlainDateTime.from(day).add(duration).toZonedDateTime(timeZone).epochMilliseconds,
+      ).toISOString(),
+    )
 }
 
 /**
@@ -85,8 +96,8 @@ function readPeriod(reading: WooReading, row: Row) {
   const now = new Date(reading.nowMs).toISOString()
   const start = row.text(columns.saleStart)
   const end = row.text(columns.saleEnd)
-  const starts = start ? readInstants(reading, start, 0) : [now]
-  const [endsAt, laterEnd] = end ? readInstants(reading, end, 1) : [null]
+  const starts = start ? readInstants(reading, start, false) : [now]
+  const [endsAt, laterEnd] = end ? readInstants(reading, end, true) : [null]
   const startsAt = starts.at(-1)
   if (startsAt === undefined || endsAt === undefined || (startsAt > now && starts.length > 1)) return null
   if (endsAt !== null && (endsAt <= now || endsAt <= startsAt)) return null
@@ -138,22 +149,34 @@ function readTaxClass(reading: WooReading, row: Row, parent: Row): VariantPatch[
 }
 
 /**
- * Reads what a simple product and a variation have in common. A variation inherits its weight and tax status.
+ * Reads what a simple product and a variation have in common. A variation inherits its weight, its tax status
+ * and the measures of its unit price.
  */
 export function readVariant(reading: WooReading, row: Row, parent = row): VariantPatch {
   const { columns, values } = reading
   const taxStatus = row.text(columns.taxStatus) || parent.text(columns.taxStatus)
-  const weighed = row.isFilled(columns.weight) ? row : parent
+  const weighed = /[^0.,]/.test(row.text(columns.weight) ?? '') ? row : parent
+  const inherited = new Row(
+    row.line,
+    row.cells.map((cell, at) => cell || (parent.cell(at) ?? '')),
+  )
+  const { barcode, pluginBarcode } = columns
+  const barcodeColumn = !row.isFilled(barcode) && row.isFilled(pluginBarcode) ? pluginBarcode : barcode
+  if (row.text(pluginBarcode) !== row.text(barcodeColumn)) values.ignore(row, pluginBarcode)
   const type = row.text(columns.type)
   return {
     sku: values.sku(row, columns.sku),
     options: {},
     ...readPrices(reading, row),
-    barcode: values.code(row, columns.barcode),
+    barcode: values.code(row, barcodeColumn),
     weightGrams: values.grams(weighed, columns.weight, columns.gramsPerUnit),
     taxable: taxStatus ? !/^(none|shipping)$/i.test(taxStatus) : undefined,
     requiresShipping: type ? !/virtual/i.test(type) : undefined,
     taxClass: readTaxClass(reading, row, parent),
+    unitPriceMeasurement: values.measurement(inherited, {
+      ...columns,
+      baseMeasureUnit: columns.totalMeasureUnit,
+    }),
   }
 }
 
@@ -169,7 +192,7 @@ function readVariation(reading: WooReading, row: Row, parent: Row): VariantPatch
   }
   const { description, shortDescription, categories, tags, brands } = columns
   for (const column of [description, shortDescription, categories, tags, brands])
-    if (row.isFilled(column) && row.text(column) !== parent.text(column)) values.ignore(column)
+    if (row.text(column) !== parent.text(column)) values.ignore(row, column)
   if (columns.images === undefined) return patch
   const [image = null, second] = splitList(row.text(columns.images) ?? '')
   if (second !== undefined) values.warn('shortened', 'A variant has one image in Souk. The first was kept.')
@@ -186,11 +209,15 @@ export function readKnownVariants(reading: WooReading, rows: readonly Row[]): Fi
   const unread = [published, description, shortDescription, categories, tags, brands, images]
   unread.push(columns.seoTitle, columns.seoDescription, ...columns.attributes.map(({ value }) => value))
   return rows.map((row) => {
-    for (const column of unread) if (row.isFilled(column)) values.ignore(column)
-    const { options: _options, weightGrams, ...patch } = readVariant(reading, row)
+    for (const column of unread) values.ignore(row, column)
+    const { options: _options, weightGrams, unitPriceMeasurement, ...patch } = readVariant(reading, row)
     return {
       line: row.line,
-      patch: { ...patch, weightGrams: weightGrams ?? undefined },
+      patch: {
+        ...patch,
+        weightGrams: weightGrams ?? undefined,
+        unitPriceMeasurement: unitPriceMeasurement ?? undefined,
+      },
       stock: readStock(reading, row),
     }
   })
@@ -240,7 +267,16 @@ export function readVariations(
   checkOptionNames(parent, optionNames)
   const variants = new Map<string, Variation & { readonly isAny: boolean }>()
   let count = 0
+  const toPairs = (one: Attribute): string[] =>
+    one.values.map((value) => `${one.name}=${value}`.toLowerCase())
+  const listed = new Set(attributes.flatMap(toPairs))
   for (const { row, own } of variations) {
+    // WooCommerce keeps a variation after its value was taken off the product, but no longer offers it.
+    const checked = [...own.values()].filter((one) => declared.get(toKey(one))?.values.length)
+    if (!checked.flatMap(toPairs).every((pair) => listed.has(pair))) {
+      warn('unsupported', 'Variations with a value that their product does not list were left out.')
+      continue
+    }
     const patch = readVariation(reading, row, parent)
     if (patch === null) continue
     const choices = [...declared].map(([key, { name, values }]) => {

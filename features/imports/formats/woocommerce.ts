@@ -1,14 +1,22 @@
 /** Reads WooCommerce's product export: one row per product, and one per variation, which names its parent. */
 
 import { listSpellings, listWordPressSlugs } from '#features/redirects/slugs.ts'
-import { parseBoolean, parseCode, quote } from '#http/core/csv/cells.ts'
+import { parseBoolean, quote } from '#http/core/csv/cells.ts'
 import { LineError, unreadable, type Column, type Header, type Row } from '#http/core/csv/table.ts'
 import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
 import type { Handle } from '#util/ids.ts'
 import { withValues, type Message } from '#util/message.ts'
 import type { FileProduct, FormatContext, FormatReader, RowOwner, Rows } from './format.ts'
-import { UniqueHandles, deriveHandle, identifyBySku, listSkuOwners, readCategoryPath } from './names.ts'
+import {
+  UniqueHandles,
+  deriveHandle,
+  identifyBySku,
+  listSkuOwners,
+  readCategoryPath,
+  readKey,
+} from './names.ts'
 import { findWooColumns, type WooColumns } from './woocommerce-columns.ts'
+import { selectLanguage } from './woocommerce-languages.ts'
 import { readStock } from './woocommerce-stock.ts'
 import {
   addParagraphs,
@@ -55,10 +63,9 @@ class Parents {
 
   identify(row: Row): RowOwner {
     const columns = this.#columns
-    const readReference = (column: Column): string => parseCode(row.cell(column)?.slice(0, 300) ?? '') ?? ''
     if (isVariation(columns, row)) {
       const [handle, other] = listSkuOwners(this.#context, row, columns.sku)
-      return { parent: readReference(columns.parent), fallback: other === undefined ? handle : undefined }
+      return { parent: readKey(row, columns.parent), fallback: other === undefined ? handle : undefined }
     }
     if (columns.name === undefined) return identifyBySku(this.#context, row, columns.sku)
     const name = row.text(columns.name)
@@ -74,7 +81,7 @@ class Parents {
       (this.#handles.has(plain) || this.#context.current(withId)?.title === decodeName(name))
     const handle = this.#handles.claim(needsId ? withId : plain)
     if (columns.parent === undefined) return handle
-    for (const reference of [id && `id:${id}`, readReference(columns.sku)])
+    for (const reference of [id && `id:${id}`, readKey(row, columns.sku)])
       if (reference) this.#byReference.getOrInsert(reference, handle)
     return handle
   }
@@ -120,7 +127,7 @@ function readDescription(
       'unsupported',
       'Attributes that are neither options nor shown in the description were not kept.',
     )
-  if (isKept && short !== '') values.ignore(columns.shortDescription)
+  if (isKept) values.ignore(row, columns.shortDescription)
   if (isKept) return undefined
   const parts = [long.startsWith(short) ? '' : short, long, formatAttributeTable(shown)].filter(Boolean)
   const text = parts.join('\n\n')
@@ -211,8 +218,9 @@ function readVariants(
       variants: [{ line: row.line, patch: readVariant(reading, row), stock: readStock(reading, row) }],
       optionNames: [],
     }
-  for (const column of [columns.sku, columns.barcode, columns.regularPrice, columns.salePrice])
-    if (row.isFilled(column)) values.ignore(column)
+  const { sku, barcode, pluginBarcode, regularPrice, salePrice } = columns
+  for (const column of new Set([sku, barcode, pluginBarcode, regularPrice, salePrice]))
+    values.ignore(row, column)
   if (columns.attributes.length === 0 && before !== null && before.options.length > 0)
     return { variants: readKnownVariants(reading, variations), optionNames: [] }
   return readVariations(reading, row, attributes, variations)
@@ -268,6 +276,25 @@ function readProduct(reading: WooReading, rows: Rows, before: ProductFields | nu
 }
 
 /**
+ * Rejects a new product if the catalog already has one of its SKUs. WooCommerce has each SKU once, so the two
+ * are one product under two names, for example after staff have imported another language of the same shop.
+ * @throws LineError
+ */
+function checkSkusAreNew({ findBySku }: FormatContext, { variants }: FileProduct): void {
+  for (const { line, patch } of variants) {
+    const [handle] = patch.sku ? findBySku(patch.sku) : []
+    if (handle !== undefined)
+      throw new LineError(
+        line,
+        withValues(
+          'the product {handle} already has this SKU; delete that product, or use its title as the name',
+          { handle },
+        ),
+      )
+  }
+}
+
+/**
  * Returns the reader for the export of WooCommerce 3.1 and later.
  * @throws `invalid-request`
  */
@@ -280,9 +307,15 @@ export function openWooCommerce(header: Header, context: FormatContext): FormatR
   const parents = new Parents(columns, context)
   return {
     priceColumns: [columns.regularPrice, columns.salePrice],
+    // A file with these two columns comes from WooCommerce's exporter. A hand-written list rarely has both.
+    hasPlainNumbers: columns.id !== undefined && columns.type !== undefined,
+    selectRows: (rows, warnings) => selectLanguage(rows, header, columns, context.language, warnings),
     identify: (row) => parents.identify(row),
     findParent: (reference) => parents.find(reference),
-    read: (rows, values, before) =>
-      readProduct({ columns, values, nowMs: context.nowMs, timeZone: context.timeZone }, rows, before),
+    read(rows, values, before) {
+      const product = readProduct({ ...context, columns, values }, rows, before)
+      if (before === null) checkSkusAreNew(context, product)
+      return product
+    },
   }
 }

@@ -41,6 +41,7 @@ export const importPreviewedRpc = rpc('import-previewed', {
       .object({
         kind: text().max(40).optional(),
         columns: text().max(2_000).optional(),
+        language: text().max(200).optional(),
         consent: text().max(40).optional(),
         wording: text().max(2_000).optional(),
       })

@@ -54,7 +54,8 @@ test('the preview and the result list the values that are not imported, and vari
     '1 variant not in the file kept',
   )
   const address = await preview(clerk, app, prices, { deleteVariants: 'true' })
-  const losses = /were read as USD[^]*1 product: [^]*shirt[^]*<td>Cost per item<\/td><td>1<\/td>/
+  const losses =
+    /were read as USD[^]*1 product: [^]*shirt[^]*<td>Cost per item<\/td><td><div>\s*2\s*<small>1 product/
   expect((await clerk.get(address)).text).toMatch(losses)
   expect((await clerk.get(address)).text).toContain('1 variant to delete')
   const imported = (await clerk.post(address, {})).headers.get('location') ?? ''
@@ -104,6 +105,26 @@ test('staff can map the columns of an unrecognized file by hand, through any nod
   await follow(second, {})
   const { json } = await fetchFrom(one, '/api/admin/products/lamp', { headers: asAdmin })
   expect(json['variants']).toMatchObject([{ price: { amount: 10_000 } }])
+})
+
+test('staff choose the language of a multilingual export through any node, and the import keeps the choice', async () => {
+  const { apps } = await stockedShop({ nodes: 2 })
+  const [one, other] = apps as [TestNode, TestNode]
+  const clerk = await AdminClient.at(one)
+  const follow = async (address: string, fields: { [name: string]: string }) => {
+    const next = (await clerk.post(address, fields, other)).headers.get('location') ?? ''
+    await expect.poll(async () => (await clerk.get(next)).text, pollOptions).toContain('data-state="done"')
+    return next
+  }
+  const failed = await preview(clerk, one, 'SKU,Name,Regular price,Language\nV,Vase,5,en\nV,Glasvase,5,de\n')
+  const { text } = await clerk.get(failed)
+  expect(text).toContain('languages to import: en, de')
+  const form = readFormFields(text, 'columns-form needs-write')
+  expect(form).toHaveProperty('language', '')
+  await follow(await follow(failed, { ...form, language: 'de' }), {})
+  const { json } = await fetchFrom(one, '/api/admin/products/glasvase', { headers: asAdmin })
+  expect(json['title']).toBe('Glasvase')
+  expect((await fetchFrom(one, '/api/admin/products/vase', { headers: asAdmin })).status).toBe(404)
 })
 
 test('an upload without a file shows the import form again with an error', async () => {

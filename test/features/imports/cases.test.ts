@@ -10,12 +10,16 @@ function read(name: string): string {
   return readFileSync(new URL(`../../cases/import/${name}.csv`, import.meta.url), 'utf8')
 }
 
-/** Imports a case into an empty shop, and checks that its dry run reports the same. */
+/**
+ * Imports a case into an empty shop. Checks that its dry run reports the same, and also says how the prices
+ * are taken.
+ */
 async function importCase(name: string) {
   const shop = await startImportingShop()
   const { diff: _diff, catalogVersion: _version, ...preview } = await shop.load(read(name), '?dryRun=true')
   const report = await shop.load(read(name))
-  expect(report).toEqual({ ...preview, rejected: [], catalogVersion: 1 })
+  expect(preview.warnings?.pop()?.message).toContain('Prices are taken as')
+  expect({ warnings: [], ...report }).toEqual({ ...preview, rejected: [], catalogVersion: 1 })
   const column = async (title: string) =>
     parse<Record<string, string>>(await shop.exported(), { columns: true }).map((row) => row[title])
   return { ...shop, report, column }
@@ -57,7 +61,7 @@ test('imported variant attributes appear unchanged in the export, and unsupporte
     'Fabric (product.metafields.shopify.fabric)': 1,
   })
   expect(await column('Variant Compare At Price')).toEqual(['', '39.00', ''])
-  expect(await column('Variant Grams')).toEqual(['900', '420', '0'])
+  expect(await column('Variant Grams')).toEqual(['900', '420', ''])
   expect(await column('Variant Barcode')).toEqual(["'2000000000022", "'2000000000015", ''])
   expect(await column('Variant Requires Shipping')).toEqual(['TRUE', 'TRUE', 'FALSE'])
   expect(await column('SEO Title')).toEqual(['', 'Warm felt slippers', ''])

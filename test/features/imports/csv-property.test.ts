@@ -38,7 +38,7 @@ const variant = fc.record({
   price: amount,
   compareAtPrice: fc.option(amount),
   image: fc.option(word),
-  weightGrams: fc.option(amount),
+  weightGrams: fc.option(fc.integer({ min: 1, max: 1_000_000_000 })),
   taxable: fc.boolean(),
   requiresShipping: fc.boolean(),
   taxClass: fc.option(fc.constantFrom('reduced', 'Standard', 'parent', '=7, "x"', '07')),

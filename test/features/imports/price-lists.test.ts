@@ -7,8 +7,6 @@ const catalog = `ID,Type,SKU,Name,Regular price,Weight (g),Parent,Attribute 1 na
 1,variable,JAR,Jar,,300,,Size,"S, M"
 2,variation,JAR-S,Jar - S,1,,JAR,Size,S
 3,variation,007,Jar - M,2,,JAR,Size,M
-4,simple,TWICE,Lid,3,,,,
-5,simple,TWICE,Cork,4,,,,
 `
 
 test.each([
@@ -29,6 +27,7 @@ test.each([
 test('a price list’s line is rejected if no variant or several variants have its SKU', async () => {
   const { load } = await startImportingShop()
   await load(catalog)
+  await load('Handle,Title,SKU,Price\nlid,Lid,TWICE,3\ncork,Cork,TWICE,4\n')
   const { rejected, updated } = await load('SKU,Price\nTWICE,9\nNONE,9\nJAR-S,9\n')
   expect(updated).toBe(1)
   expect(await load('Item,SKU,Price\nJar,JAR-S,1\n')).toMatchObject({ status: 400 })

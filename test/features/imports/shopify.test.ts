@@ -107,7 +107,9 @@ b,B,1,https://cdn.example/b.jpg,/photos/b.jpg
 c,C,1,//cdn.example/c.jpg,
 `
   const line = JSON.stringify({ handle: 'c', images: [{ src: 'ftp://cdn.example/c.jpg' }] })
-  expect(listWarnings(await load(file, '?dryRun=true'))).toMatch(/^Images without a full URL.* a,b$/)
+  expect(listWarnings(await load(file, '?dryRun=true'))).toMatch(
+    /^Images without a full URL.* a,b\nPrices are taken.*$/,
+  )
   expect(listWarnings(await load(file, '?copyImages=false'))).toMatch(/^Images without a full URL.* a,b$/)
   expect(listWarnings(await load(line, '', 'application/jsonl'))).toMatch(/^Images without a full URL.* c$/)
 })
@@ -155,4 +157,17 @@ test('a price with floating-point error, such as 12.340000000000002, is rounded,
   expect(['p0', 'p1', 'p2'].flatMap(prices)).toEqual([1_234, 1_234, 1_999])
   expect(report.rejected.map(({ line }) => line)).toEqual([5, 6])
   expect(report.warnings).toBeUndefined()
+})
+
+test.each([
+  ['text/csv', 'Handle,Title,Variant Price,Variant Grams\na,A,1,0.0\n'],
+  ['text/csv', 'Name,Regular price,Weight (kg)\nA,1,0\n'],
+  [
+    'application/jsonl',
+    '{"handle":"a","title":"A","variants":[{"price":{"amount":1,"currency":"USD"},"weightGrams":0}]}',
+  ],
+])('a weight of 0 is no weight (%s, file %#)', async (type, file) => {
+  const { load, product } = await startImportingShop()
+  await load(file, '', type)
+  expect(product('a').variants).toMatchObject([{ weightGrams: null }])
 })

@@ -204,3 +204,91 @@ test('a variation’s tax class "parent" inherits the product’s class, and is 
   await other.load(text, '', 'application/jsonl')
   expect(other.product('tee').variants).toEqual(product('tee').variants)
 })
+
+test('a variation is left out if its product no longer lists its value', async () => {
+  const { load, product } = await startImportingShop()
+  const parent = {
+    ID: 7,
+    Type: 'variable',
+    Name: 'Jacket',
+    ...attribute(1, 'Color', 'Red'),
+    ...attribute(2, 'Size', 'M, S'),
+  }
+  const rows = ['S', 'm', 'L'].map((size) => variation('Red', size, { 'Regular price': 20 }))
+  expect(listWarnings(await load(toCsv(parent, ...rows)))).toMatch(/does not list.* jacket$/)
+  expect(product('jacket').variants.map(({ title }) => title)).toEqual(['Red / S', 'Red / m'])
+})
+
+test.each([
+  ['EUR', ['8,403', '16,807', '100'], [840, 1_681, 10_000], /no thousands separator/],
+  ['EUR', ['8.403'], [840], /no thousands separator/],
+  ['TND', ['12,500'], [12_500], /^$/],
+  ['USD', ['1,299', '9.50'], [129_900, 950], /read as a thousands separator/],
+  ['USD', ['$1,299'], [129_900], /read as a thousands separator/],
+])(
+  'an export has no thousands separator unless its prices show one: %s %j',
+  async (currency, cells, amounts, warning) => {
+    const { load, prices } = await startImportingShop(currency)
+    const rows = cells.map((price, at) => ({
+      ID: at + 1,
+      Type: 'simple',
+      Name: `p${at}`,
+      'Regular price': price,
+    }))
+    expect(listWarnings(await load(toCsv(...rows)))).toMatch(warning)
+    expect(rows.flatMap(({ Name }) => prices(Name))).toEqual(amounts)
+  },
+)
+
+test('a hand-written list with WooCommerce’s titles may have thousands separators', async () => {
+  const { load, prices } = await startImportingShop()
+  await load('Name,Regular price\nSofa,"1,299"\n')
+  expect(prices('sofa')).toEqual([129_900])
+})
+
+test('Germanized’s unit price is kept, and a variation inherits the measures that it lacks', async () => {
+  const { load, product } = await startImportingShop()
+  const parent = { ID: 7, Type: 'variable', Name: 'Tea', Unit: 'kg', 'Unit base': 1, 'Unit product': '0.25' }
+  const rows = ['', '1.125'].map((amount, at) =>
+    variation('Green', `${at}`, { 'Regular price': '4,50', 'Unit product': amount }),
+  )
+  await load(toCsv(parent, ...rows))
+  expect(product('tea').variants.map(({ unitPriceMeasurement }) => unitPriceMeasurement)).toEqual(
+    [0.25, 1.125].map((quantityValue) => ({
+      quantityValue,
+      quantityUnit: 'kg',
+      referenceValue: 1,
+      referenceUnit: 'kg',
+    })),
+  )
+})
+
+test('a plugin’s GTIN is the barcode where WooCommerce’s own is empty', async () => {
+  const { load, product } = await startImportingShop()
+  const report = await load(
+    'Name,"GTIN, UPC, EAN, or ISBN",Regular price,GTIN\na,,1,11\nb,22,1,\nc,33,1,44\n',
+  )
+  expect(['a', 'b', 'c'].map((handle) => product(handle).variants[0]!.barcode)).toEqual(['11', '22', '33'])
+  expect(report.ignoredDetails).toMatchObject([{ column: 'GTIN', values: [{ value: '44' }] }])
+})
+
+test.each([
+  ['2998-01-03 20:00:00', '2998-01-05 23:59:59', '2998-01-03T20:00', '2998-01-06T00:00'],
+  ['2998-01-03 0:00:00', '2998-01-03 6:30:00', '2998-01-03T00:00', '2998-01-03T06:30'],
+  ['2998-01-03 8:00 PM', '2998-01-05 0:00:00', '2998-01-03T20:00', '2998-01-06T00:00'],
+])('a sale from %s to %s keeps its times', async (start, end, startsAt, endsAt) => {
+  const { load, product } = await startImportingShop()
+  await load(
+    toCsv({
+      Name: 'a',
+      'Regular price': 9,
+      'Sale price': 5,
+      'Date sale price starts': start,
+      'Date sale price ends': end,
+    }),
+  )
+  expect(product('a').variants[0]!.scheduledSale).toMatchObject({
+    startsAt: `${startsAt}:00.000Z`,
+    endsAt: `${endsAt}:00.000Z`,
+  })
+})

@@ -19,7 +19,7 @@ async function setUp() {
 test('importing products with a column for their old URL or slug creates redirects, under any of the usual column titles', async () => {
   const { load, visit } = await setUp()
   const file = read('woocommerce-own-urls')
-  expect((await load(file)).ignoredColumns).not.toContain('Custom URI')
+  expect((await load(file)).ignoredColumns).toBeUndefined()
   expect(await visit('/product/buy-tulips/')).toBe('/products/yellow-tulips-20-stems')
   for (const [title, cell, path, query] of [
     ['Benutzerdefinierte URI', 'farne/grün', '/farne/gr%C3%BCn/'],

@@ -209,7 +209,7 @@ test('an import warns of a product whose handle has since been renamed', async (
   const file = 'Handle,Title,Variant Price\ncap,Cap,5\n'
   expect(listWarnings(await load(file))).toBe('')
   await createMover(app).send('PATCH', 'products/cap', { handle: 'hat' })
-  expect(listWarnings(await load(file, '?dryRun=true'))).toMatch(/exist twice\. cap$/)
+  expect(listWarnings(await load(file, '?dryRun=true'))).toMatch(/exist twice\. cap$/m)
 })
 
 test('an import warns of a redirect that the home page overrides', async () => {

@@ -359,8 +359,18 @@ export type AdminPages = {
 export type AdminRecords<Of extends Fields> = AdminPages & {
   /** What messages call one record, such as "post". */
   readonly noun: Text
-  /** The fields that the list shows. The first links to the form. */
-  readonly columns: readonly (keyof Summary<Of> & string)[]
+  /** The fields that the list shows, of any type except `richText`. The first links to the form. */
+  readonly columns: readonly (keyof Of & string)[]
+  /** Up to 10 tabs of the list, beside the tab with all records. */
+  readonly filters?: readonly RecordsFilter<Of>[]
+}
+/** A tab of a list of records in the admin. */
+export type RecordsFilter<Of extends Fields> = {
+  readonly label: Text
+  /** The values that a record must have to be listed, such as `{ isPublished: false }`. */
+  readonly where: Partial<Summary<Of>>
+  /** If true, these records wait for staff, and the dashboard counts them under "To do". */
+  readonly isTask?: boolean
 }
 /** A form that is checked against its fields, such as for the extension's settings. */
 export type AdminForm<Of extends Fields> = AdminPages & {
@@ -386,6 +396,8 @@ export type PrivatePart<Data> = (shop: Shop, data: Data) => Content | Promise<Co
 export type Slots = {
   /** Content for the product page, below the description. `variant` is the id of the selected variant. */
   readonly product?: (shop: Shop, product: Product, variant: string) => Content
+  /** Like `product`, but directly below the button "Add to cart" or "Sold out", outside of its form. */
+  readonly productAction?: (shop: Shop, product: Product, variant: string) => Content
   /** Elements for the `<head>` of the public, cached pages. */
   readonly head?: (shop: Shop) => Content
   /** Links at the end of the header's menu. */
@@ -440,7 +452,7 @@ export type Line = {
    * `requiresShipping` come from the current catalog, and not from the time of the order.
    */
   readonly product: string | null
-  /** The weight of one unit. */
+  /** The weight of one unit, or null if the catalog has no weight or a weight of 0. */
   readonly weightGrams: number | null
   readonly requiresShipping: boolean
   readonly fields: FieldValues
@@ -560,7 +572,8 @@ export type QuoteResult = {
   readonly shipping?: readonly ShippingOption[]
   /**
    * If true, the merchant's own delivery methods are left out. They then apply only if the hook fails.
-   * Requires `shipping`.
+   * A method that is free for this cart stays, because the shop's pages have promised it. Requires
+   * `shipping`.
    */
   readonly replacesRates?: boolean
   /** Charges no tax, except for a pickup at the shop. Invoices print the `note`, of up to 300 characters. */
@@ -583,4 +596,9 @@ export type ShippingOption = {
   /** A whole number of minor units. It includes tax if the shop's prices do. */
   readonly price: number
   readonly deliveryDays?: { readonly min: number; readonly max: number }
+  /**
+   * Set it if the parcel goes to a pickup point, with the point's address in `name` and its id in `code`. The
+   * order's pages, e-mails and packing slip then show the point as the shipping address.
+   */
+  readonly isPickupPoint?: boolean
 }

@@ -172,7 +172,7 @@ function setup(souk: Souk): void {
   for (const method of ['GET', 'POST'] as const)
     souk.route(method, '/back-in-stock/:handle/:variant', createHandler(souk, requests, method))
   souk.fill({
-    product: (shop, { handle, variants }, chosen) =>
+    productAction: (shop, { handle, variants }, chosen) =>
       variants.some((variant) => variant.id === chosen && variant.isSoldOut) &&
       souk.html`<p><a href="${toPath(handle, chosen)}" rel="nofollow">${shop.t(texts.ask)}</a></p>`,
   })

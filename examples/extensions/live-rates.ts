@@ -45,7 +45,7 @@ async function fetchRates(url: URL, signal: AbortSignal): Promise<ShippingOption
     ...services.slice(0, servicesMax).map((service) => toOption(service, service.name)),
     ...pickupPoints
       .slice(0, pickupPointsMax)
-      .map((point) => toOption(point, `${point.name}, ${point.street}`)),
+      .map((point) => ({ ...toOption(point, `${point.name}, ${point.street}`), isPickupPoint: true })),
   ]
 }
 

@@ -49,18 +49,18 @@ const fields = {
 
 type Reviews = Records<typeof fields>
 type Form = { readonly stars?: string | number; readonly author?: string; readonly text?: string }
-type OrderPage = { items: { status: string; lines: { variant: string }[] }[] }
+type OrderPage = { items: { status: string; current: { lines: { variant: string }[] } }[] }
 
 /**
- * Returns whether a paid or shipped order with this e-mail address contains the product. Only the latest 100
- * orders are checked, including those placed as a guest.
+ * Returns whether a paid or shipped order with this e-mail address still contains the product, after all
+ * edits and returns. Only the latest 100 orders are checked, including those placed as a guest.
  */
 async function hasBought(shop: WritableShop, email: string, { variants }: Product): Promise<boolean> {
   const path = `/api/admin/orders?limit=100&email=${encodeURIComponent(email)}`
   const { body } = await shop.api<OrderPage>('GET', path)
   return body.items
     .filter(({ status }) => status === 'paid' || status === 'shipped')
-    .some(({ lines }) => lines.some((line) => variants.some(({ id }) => id === line.variant)))
+    .some(({ current }) => current.lines.some((line) => variants.some(({ id }) => id === line.variant)))
 }
 
 function formHtml({ html }: Souk, shop: Shop, path: string, { stars, author, text }: Form) {
@@ -196,7 +196,8 @@ function setup(souk: Souk): void {
   souk.adminRecords(reviews, {
     menu: { section: 'products', label: texts.reviews },
     noun: { en: 'review', de: 'Bewertung' },
-    columns: ['author', 'stars', 'day', 'isPublished'],
+    columns: ['text', 'products', 'stars', 'author', 'isPublished'],
+    filters: [{ label: { en: 'Waiting', de: 'Zu prüfen' }, where: { isPublished: false }, isTask: true }],
     read: 'customers:read',
     write: 'customers:write',
   })

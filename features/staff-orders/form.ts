@@ -5,12 +5,14 @@ import { noteLengthMax, pickAddress, type Contact } from '#crdt/order-details.ts
 import type { AppContext } from '#http/core/context.ts'
 import { check } from '#http/core/routes/input.ts'
 import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
-import { formatInputs, Invalid, type Input } from '#http/core/ui/forms/input.ts'
+import { formatInputs, Invalid, parseInputs, type Input } from '#http/core/ui/forms/input.ts'
 import { createInputs } from '#http/core/ui/forms/inputs.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { addressToFormValues, validateAddress } from '#http/shop/addresses/address.ts'
 import { billingToFormValues, validateBilling } from '#http/shop/addresses/billing.ts'
+import { listDeclaredKeys, listLineFields } from '#http/shop/carts/fields.ts'
 import { readRevision } from '#http/shop/orders/admin/components.ts'
+import { createFieldInputs } from '#http/shop/orders/admin/fields.ts'
 import { readRestock } from '#http/shop/orders/admin/returns.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
@@ -81,7 +83,7 @@ function toCustomerValues(contact: Contact): FormValues {
 }
 
 /** The names of the fields that are not about the customer. */
-const orderFieldPattern = /^(key|q|note|shipping\w+|discountCode|paymentMethod|\w+-\d+)$/
+const orderFieldPattern = /^(key|q|note|shipping\w+|discountCode|paymentMethod|metadata\[.+|\w+-\d+)$/
 
 /**
  * Returns the form values with the details of another customer. All fields of the previous customer are
@@ -137,8 +139,8 @@ export function applyButton(shop: AppContext, task: Task, { add, remove, ...type
   if (add === undefined) return typed
   const variant = parseVariantId(add)
   const rows = listRows(typed)
-  // If the variant already has a row, increase that row's quantity. Skip rows with custom text, such as an
-  // engraving, because the added unit would get that text too.
+  // If the variant already has a row, increase that row's quantity. Skip rows with fields for custom text,
+  // such as an engraving, because the added unit would get that text too.
   const known = rows.find((row) => typed[`variant-${row}`] === variant && !(`texts-${row}` in typed))
   if (known !== undefined)
     return { ...typed, q: '', [`quantity-${known}`]: String((Number(typed[`quantity-${known}`]) || 0) + 1) }
@@ -149,15 +151,27 @@ export function applyButton(shop: AppContext, task: Task, { add, remove, ...type
 
 /**
  * Returns the form fields that edit the metadata of the order's `line`, which the form shows in `row`.
- * `stored` is each field's current value in the order.
+ * `stored` is each field's current value in the order. The custom text fields of the row's `variant` are
+ * included even if they are empty, and for a new line (-1), so that staff can enter an engraving.
  */
-export function listTextFields(order: OrderRecord | null, line: number, row: number) {
-  const entries = Object.entries(order?.lineMetadata?.[line] ?? {})
+export function listTextFields(
+  shop: AppContext,
+  order: OrderRecord | null,
+  variant: VariantId,
+  line: number,
+  row: number,
+) {
+  const metadata = order?.lineMetadata?.[line] ?? {}
+  const empty = (listLineFields(shop, variant) ?? []).filter(
+    ({ key, isFreeText }) => isFreeText && !(key in metadata),
+  )
+  const entries = [...Object.entries(metadata), ...empty.map(({ key }) => [key, ''] as const)]
   return entries.map(([key, stored], index) => ({ name: `text${line}_${index}-${row}`, key, stored }))
 }
 
 /** Returns the metadata of a row if staff have changed it. An empty field removes its key. */
 function readMetadata(
+  shop: AppContext,
   order: OrderRecord | null,
   typed: FormValues,
   row: number,
@@ -165,13 +179,14 @@ function readMetadata(
   // Browsers send every line break as CRLF.
   const unify = (text: string): string => text.replaceAll(/\r\n?/g, '\n').trim()
   const line = Number(typed[`texts-${row}`])
-  const changed = listTextFields(order, line, row).flatMap(({ name, key, stored }) => {
+  const variant = parseVariantId(typed[`variant-${row}`])
+  const changed = listTextFields(shop, order, variant, line, row).flatMap(({ name, key, stored }) => {
     const value = unify(typed[name] ?? stored)
     return value === unify(stored) ? [] : [[key, value]]
   })
   if (changed.length === 0) return undefined
   const patch = check(metadataPatchSchema, Object.fromEntries(changed), 'form')
-  return mergeMetadata(order!.lineMetadata![line]!, patch) ?? null
+  return mergeMetadata(order?.lineMetadata?.[line] ?? undefined, patch) ?? null
 }
 
 function readCustomer(shop: AppContext, typed: FormValues, email: string | undefined) {
@@ -206,7 +221,7 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
       variant: parseVariantId(typed[`variant-${row}`]),
       quantity: read(inputs.quantity, `quantity-${row}`) ?? 1,
       unitPrice: read(inputs.price(), `price-${row}`),
-      metadata: readMetadata(order, typed, row),
+      metadata: readMetadata(shop, order, typed, row),
       line: order?.lines[Number(typed[`line-${row}`])] && Number(typed[`line-${row}`]),
     })),
     shippingMethod: read(inputs.shippingMethod, 'shippingMethod'),
@@ -216,7 +231,12 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
   }
   if (order === null) {
     const { contact, ...others } = readCustomer(shop, typed, read(inputs.email, 'email'))
-    return { draft: { ...draft, contact, note: read(inputs.note, 'note') }, rows, errors, ...others }
+    const note = read(inputs.note, 'note')
+    const values = parseInputs(createFieldInputs(shop), typed)
+    if (values instanceof Invalid) Object.assign(errors, values.errors)
+    const metadata = values instanceof Invalid ? undefined : mergeMetadata(undefined, values)
+    const fields = omitUndefined({ metadata, personalKeys: listDeclaredKeys(shop, metadata) })
+    return { draft: { ...draft, contact, note, ...fields }, rows, errors, ...others }
   }
   const base = { order: order.id, revision: readRevision(shop, typed) }
   const returned = order.lines

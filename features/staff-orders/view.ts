@@ -22,7 +22,7 @@ import { productImage } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { addressFields } from '#http/shop/addresses/address.ts'
 import { billingInput } from '#http/shop/addresses/billing.ts'
-import { describeField } from '#http/shop/carts/fields.ts'
+import { describeField, listFields } from '#http/shop/carts/fields.ts'
 import { formatOrderNumber, orderHref } from '#http/shop/orders/admin/components.ts'
 import { packingNotice } from '#http/shop/orders/admin/holds.ts'
 import { restockChoice } from '#http/shop/orders/admin/returns.ts'
@@ -120,11 +120,16 @@ function variantField({ shop, task, form }: DraftPage, variant: VariantId, row: 
 }
 
 /**
- * Renders the fields for the custom texts, such as an engraving, that the shopper entered on the order line
+ * Renders the fields for the custom texts, such as an engraving, of a row that continues the order line
  * `origin`.
  */
-function textFields({ shop, task, form }: DraftPage, origin: number, row: number): Html | '' {
-  const fields = listTextFields(task.order, origin, row).map(({ name, key, stored }) => {
+function textFields(
+  { shop, task, form }: DraftPage,
+  variant: VariantId,
+  origin: number,
+  row: number,
+): Html | '' {
+  const fields = listTextFields(shop, task.order, variant, origin, row).map(({ name, key, stored }) => {
     const { label } = describeField(shop, 'line', key, stored)
     const spec = { name, label, lengthMax: metadataValueLengthMax, isOptional: true, marker: '' }
     const typed = { [name]: form.typed[name] ?? stored }
@@ -148,7 +153,7 @@ function linesHtml(page: DraftPage): Html {
       <button class="link" name="remove" value="${row}" aria-label="${t('Remove {title}', { title })}">
         ${t('Remove')}
       </button>
-      ${textFields(page, preview.origins[index]!, row)}`
+      ${textFields(page, variant, preview.origins[index]!, row)}`
   })
   return html`<div id="lines">${items.length === 0 ? '' : itemList(items, 'draft-lines')}</div>`
 }
@@ -215,6 +220,7 @@ function customerHtml(page: DraftPage): Html {
     </div>`,
     disclosure(t('Company and billing address'), billingInput(admin).definition.render(form, ''), hasBilling),
     note.definition.render(form, 'note'),
+    ...listFields(shop, 'checkout').map(({ render }) => render(admin, form)),
   ])
 }
 

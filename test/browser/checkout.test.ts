@@ -137,6 +137,25 @@ describe('the checkout', needs(chromium), () => {
     expect(await page.locator('#region').count()).toBe(0)
   })
 
+  test('keeps the notice about a substituted shipping method on a phone’s screen, until the shopper chooses a method', async () => {
+    const viewport = { width: 360, height: 560 }
+    const { page } = await atCheckout({ viewport })
+    await page.check('#shipping-1')
+    await expectTotal(page, '$64.00')
+    await page.selectOption('#country', 'DE')
+    await expectTotal(page, '$69.00')
+    await Promise.all([page.waitForResponse('**/checkout'), page.fill('#postalCode', '10115')])
+    await expectTotal(page, '$69.00')
+    await page.locator('#name').scrollIntoViewIfNeeded()
+    const notice = page.locator('#substitute :text("We selected International instead")')
+    const { y, height } = (await notice.boundingBox())!
+    expect(y).toBeGreaterThanOrEqual(0)
+    expect(y + height).toBeLessThanOrEqual(viewport.height + 1)
+    expect(await findings(page)).toEqual([])
+    await page.click('#shipping-0')
+    await notice.waitFor({ state: 'detached' })
+  })
+
   test('works without JavaScript, including lowering a quantity that exceeds the stock', async () => {
     const { page } = await atCheckout({ javaScriptEnabled: false }, '2')
     await setStock(shop.app.node, 'SHIRT-S', 1)

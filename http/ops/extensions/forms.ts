@@ -3,25 +3,25 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { largeForm } from '#http/core/limits.ts'
-import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
 import type { Page } from '#http/core/routes/page.ts'
-import { capitalize } from '#http/core/ui/admin-components.ts'
-import { addLink, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
+import type { Fill } from '#http/core/slots.ts'
 import { alert, itemList, textLink } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
-import { doneNotice } from '#http/core/ui/forms/form-page.ts'
-import { listPageLength, paginate } from '#http/core/ui/forms/record-pages.ts'
-import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
+import { listPageLength, recordPages, toRecordHref } from '#http/core/ui/forms/record-pages.ts'
+import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
-import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { dashboardTasks, taskLink } from '#http/shop/dashboard/slots.ts'
 import { imageFormLimits } from '#http/shop/images/uploads.ts'
 import type { AdminForm, AdminRecords, Field, Fields } from '#node/extension.ts'
 import { handlerTimeoutMs } from '#node/ops/extensions/port.ts'
+import type { Handle } from '#util/ids.ts'
 import { requireSync, toAdminText, translate } from './content.ts'
 import { pickReadable, toInputs } from './fields.ts'
-import type { ExtensionRecords } from './records.ts'
+import type { ExtensionRecords, Row } from './records.ts'
 import { reportRouteError, withDeadline } from './routes.ts'
 import { runInScope, type Scope } from './scope.ts'
 import { createShop, createWritableShop } from './shop.ts'
@@ -30,84 +30,91 @@ function findLimits(fields: Fields) {
   return Object.values(fields).some(({ type }) => type === 'image') ? imageFormLimits : largeForm
 }
 
+/** How many characters of a text, and how many products, a cell of the list shows. */
+const cellLengthMax = 160
+const cellProductsMax = 3
+
 function cellHtml(field: Field, value: unknown): Html | string {
   if (value === null) return ''
   if (field.type === 'boolean') return value === true ? t('Yes') : t('No')
   if (field.type === 'image') return productImage(value as string, t('Image'), 'thumbnail')
   const plain = String(value as string | number)
-  return field.type === 'choice' ? translate(field.choices[plain]!, getAdminLanguage()) : plain
+  if (field.type === 'choice') return translate(field.choices[plain]!, getAdminLanguage())
+  return plain.length > cellLengthMax ? `${plain.slice(0, cellLengthMax).toWellFormed()}…` : plain
 }
 
-function invalidHtml({ node }: AppContext, { typed }: ExtensionRecords, toHref: (id: string) => string) {
+/** Renders the titles of a record's first products. Each title links to the records of that product. */
+function productsCell({ node }: AppContext, listPath: string, handles: readonly Handle[]): Html {
+  const links = handles
+    .slice(0, cellProductsMax)
+    .map(
+      (q) =>
+        html`<div>
+          ${textLink(`${listPath}${toQueryString({ q })}`, node.catalog.product(q)?.title ?? q)}
+        </div>`,
+    )
+  return html`${links}${handles.length > cellProductsMax ? '…' : ''}`
+}
+
+function invalidHtml({ node }: AppContext, { typed }: ExtensionRecords, listPath: string) {
   const ids = node.records.listInvalid(typed)
   if (ids.length === 0) return ''
   const text = t('Hidden from the shop, because the fields have changed: {count}. Save or delete each one.', {
     count: ids.length,
   })
-  return [alert(text), itemList(ids.slice(0, listPageLength).map((id) => textLink(toHref(id), id)))]
+  const links = ids.slice(0, listPageLength).map((id) => textLink(toRecordHref(listPath, id), id))
+  return [alert(text), itemList(links)]
 }
 
 /**
- * Returns the admin pages for an extension's records: the list at `listPath`, and the form that edits a
- * record.
+ * Adapts the arguments of `souk.adminRecords`. Returns the `pages` (the list at `path`, and the form that
+ * edits a record), and the fill that counts the waiting records among the dashboard's `tasks`.
  */
-export function recordsPages(
-  listPath: string,
+export function toRecordsAdmin(
+  path: string,
   list: ExtensionRecords,
   options: AdminRecords<Fields>,
-): Page[] {
+): { pages: Page[]; tasks: Fill } {
   const { fields, idField, typed, untyped, writeSchema } = list
-  const { read, write, columns, isSensitive = false } = options
+  const { read, write, isSensitive = false } = options
   const title = toAdminText(options.menu.label)
-  const noun = toAdminText(options.noun)
-  const addPath = `${listPath}/new`
-  const toHref = (id: string): string => `${listPath}/${encodeURIComponent(id)}/edit`
-  const listView = (visit: AdminVisit): View => {
-    const { shown, links } = paginate(visit, listPath, visit.shop.node.records.list(typed).toReversed())
-    const rows = shown.map((one) => {
-      const id = one[idField] as string
-      const [first, ...others] = columns.map((name) => cellHtml(fields[name]!, one[name]))
-      return [textLink(toHref(id), first || id), ...others]
-    })
-    const headings = columns.map((name) => translate(fields[name]!.label, getAdminLanguage()))
-    const body = html`${pageHead(t(title), addLink(addPath, t('Add {noun}', { noun: t(noun) })))}
-    ${doneNotice(visit, capitalize(t(noun)))} ${invalidHtml(visit.shop, list, toHref)}
-    ${listTable('list', headings, rows, t('Nothing here yet.'))} ${links}`
-    return { title: t(title), body }
+  const filters = (options.filters ?? []).map(({ label, where, isTask }) => ({
+    label: toAdminText(label),
+    matches: (row: Row) => Object.entries(where).every(([name, value]) => row[name] === value),
+    isTask,
+  }))
+  const toCell = (shop: AppContext, name: string, row: Row): Html | string => {
+    if (fields[name]!.type !== 'products') return cellHtml(fields[name]!, row[name])
+    // The rows of the list are summaries, which lack their products.
+    const handles = shop.node.records.find(typed, row[idField] as string)?.value[name] ?? []
+    return productsCell(shop, path, handles as Handle[])
   }
-  const form = editPages({
-    // Name the path parameter like the id field. If somebody deletes the record during an edit, the editor
-    // then prefills that field from the path.
-    route: {
-      path: `${listPath}/:${idField}/edit`,
-      addPath,
-      listPath,
-      read,
-      write,
-      isSensitive,
-      limits: findLimits(fields),
-    },
-    noun,
-    load({ shop, context }) {
-      const found = shop.node.records.find(untyped, context.req.param(idField))
-      return found && { value: pickReadable(fields, found.value), revision: found.revision }
-    },
+  // The form uses the untyped kind, so that staff can correct a record that no longer fits its fields.
+  const pages = recordPages(untyped, {
+    route: { path, read, write, isSensitive, limits: findLimits(fields) },
+    title,
+    noun: toAdminText(options.noun),
+    filters,
+    list: ({ node }) => node.records.list(typed).toReversed(),
+    notice: (shop) => invalidHtml(shop, list, path),
+    columns: (shop) =>
+      options.columns.map((name) => [
+        translate(fields[name]!.label, getAdminLanguage()),
+        (row) => toCell(shop, name, row),
+      ]),
+    afterLoad: (stored) => pickReadable(fields, stored),
     inputs: (input, { shop, stored }) => toInputs(input, shop, fields, stored?.value),
-    save(values, { shop, context, stored, revision }) {
-      const put = stored ? { previousId: context.req.param(idField), revision } : { isNew: true }
-      return shop.node.records.write((batch) => batch.put(untyped, check(writeSchema, values, 'form'), put))
-    },
-    remove: ({ shop, context }, revision) =>
-      shop.node.records.write((batch) =>
-        batch.delete(untyped, context.req.param(idField) ?? '', revision || null),
-      ),
-    layout: (inputs) => ({
-      listLabel: t(title),
-      deleteWarning: msg('This can’t be undone.'),
-      fields: section(capitalize(t(noun)), Object.values(inputs)),
-    }),
+    beforeSave: (submitted) => check(writeSchema, submitted, 'form'),
   })
-  return [adminPage(read).get(listPath, listView), ...form]
+  const tasks = dashboardTasks.fill({
+    permission: read,
+    render: ({ shop }) =>
+      filters.map(({ label, matches, isTask }, index) => {
+        const count = isTask ? shop.node.records.list(typed).filter(matches).length : 0
+        return taskLink(`${path}?filter=${index}`, count, `${t(title)}: ${t(label)}`)
+      }),
+  })
+  return { pages, tasks }
 }
 
 /** Returns the routes that show and save a form that an extension has declared with `souk.adminForm`. */

@@ -14,7 +14,7 @@ import { matchesTypeFilter } from '#node/shop/events/event.ts'
 import { roleSchema } from './api.ts'
 import { cssSchema, parse, template, textSchema, toAdminText } from './content.ts'
 import { fieldsSchema } from './fields.ts'
-import { formPages, recordsPages } from './forms.ts'
+import { formPages, toRecordsAdmin } from './forms.ts'
 import { scopeGateway } from './gateways.ts'
 import { toQuoteFill } from './quote.ts'
 import { ExtensionRecords, requireRecords } from './records.ts'
@@ -54,6 +54,22 @@ const accessSchema = z.strictObject({
   menu: menuSchema.optional(),
   isSensitive: z.boolean().optional(),
 })
+
+/** Returns the schema of the options of `souk.adminRecords` for one list. */
+function createRecordsSchema({ fields, typed }: ExtensionRecords) {
+  const shown = Object.keys(fields).filter((name) => fields[name]!.type !== 'richText')
+  const compared = shown.filter((name) => !typed.detailFields?.includes(name))
+  const filter = z.strictObject({
+    label: textSchema,
+    where: z.partialRecord(z.enum(compared), z.unknown()),
+    isTask: z.boolean().optional(),
+  })
+  return pagesSchema.extend({
+    noun: textSchema,
+    columns: z.array(z.enum(shown)).min(1),
+    filters: z.array(filter).max(10).optional(),
+  })
+}
 
 /** An extension that is ready to be served. */
 export type InstalledExtension = LoadedExtension & {
@@ -114,10 +130,11 @@ class Declarations {
       },
       adminRecords: (records, options) => {
         const list = requireRecords(records)
-        const shown = Object.keys(list.fields).filter((name) => !list.typed.detailFields?.includes(name))
-        const schema = pagesSchema.extend({ noun: textSchema, columns: z.array(z.enum(shown)).min(1) })
         const path = this.#toAdminPath(`/${list.name}`)
-        this.#add(recordsPages(path, list, parse('adminRecords', schema, options)), path, options.menu)
+        const checked = parse('adminRecords', createRecordsSchema(list), options)
+        const { pages, tasks } = toRecordsAdmin(path, list, checked as never)
+        this.#add(pages, path, options.menu)
+        this.fills.push(tasks)
       },
       adminForm: (given, form) => {
         parse(`adminForm ${given}`, formSchema, form)

@@ -29,6 +29,7 @@ const optionSchema = z.strictObject({
     .pipe(shape.name),
   code: shape.code.unwrap(),
   price: shape.price,
+  isPickupPoint: shape.isPickupPoint,
   deliveryDays: shape.deliveryDays.refine((days) => days === null || days.min <= days.max).default(null),
 })
 const resultSchema = z

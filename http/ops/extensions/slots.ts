@@ -11,7 +11,13 @@ import { getAdminLanguage } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { sharedViews, storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
 import { cartNotices } from '#http/shop/carts/slots.ts'
-import { productBlocks, sitemapPaths, productCardNotes, productData } from '#http/shop/catalog/slots.ts'
+import {
+  productActions,
+  productBlocks,
+  sitemapPaths,
+  productCardNotes,
+  productData,
+} from '#http/shop/catalog/slots.ts'
 import { dashboardSections } from '#http/shop/dashboard/slots.ts'
 import { orderSideCards, shopperOrderBlocks } from '#http/shop/orders/slots.ts'
 import type { Content, Shop, Slots } from '#node/extension.ts'
@@ -37,6 +43,7 @@ const part = functionSchema.optional()
 const adminPart = z.strictObject({ permission: permissionSchema, render: functionSchema }).optional()
 const slotsSchema = z.strictObject({
   product: part,
+  productAction: part,
   head: part,
   menu: part,
   footer: part,
@@ -152,12 +159,18 @@ type Adapters = {
   readonly [Name in keyof Slots]-?: (own: NonNullable<Slots[Name]>, guard: PartGuard, name: string) => Fill
 }
 
-const adapters: Adapters = {
-  product: (own, guard) =>
-    productBlocks.fill({
+/** Returns the adapter for a slot of the product page. */
+function onProductPage(slot: typeof productBlocks): Adapters['product'] {
+  return (own, guard) =>
+    slot.fill({
       render: (shared, { product, variant }) =>
         guard.run(shared, (shop, app) => toHtml(own(shop, toProduct(app, product), variant.id))) ?? '',
-    }),
+    })
+}
+
+const adapters: Adapters = {
+  product: onProductPage(productBlocks),
+  productAction: onProductPage(productActions),
   card: (own, guard) =>
     productCardNotes.fill({
       render: (shared, product) =>

@@ -147,17 +147,23 @@ export function checkFields(
   })
 }
 
+/** Returns the custom fields that apply to a line of this variant, or null if it is not for sale. */
+export function listLineFields(shop: AppContext, variant: VariantId): DeclaredField[] | null {
+  const groups = declaredFields.line.list(shop)
+  if (groups.length === 0) return []
+  const info = shop.node.catalog.variant(variant)
+  const product = info && shop.node.catalog.product(info.handle)
+  if (product?.status !== 'active') return null
+  return groups.filter((group) => group.appliesTo(shop, product)).flatMap(({ fields }) => fields)
+}
+
 /**
  * Validates the custom fields of a shopper's cart line. Reports nothing if the product is not for sale,
  * because the line is refused for that reason anyway.
  */
 export function checkLine(shop: AppContext, variant: VariantId, metadata?: Metadata): FieldProblem[] {
-  const groups = declaredFields.line.list(shop)
-  const info = groups.length === 0 ? null : shop.node.catalog.variant(variant)
-  const product = info && shop.node.catalog.product(info.handle)
-  if (product?.status !== 'active') return []
-  const offered = groups.filter((group) => group.appliesTo(shop, product)).flatMap(({ fields }) => fields)
-  return checkFields(shop, 'line', metadata, offered)
+  const offered = listLineFields(shop, variant)
+  return offered === null ? [] : checkFields(shop, 'line', metadata, offered)
 }
 
 /**

@@ -5,6 +5,7 @@ import { msg } from '#http/core/ui/i18n/admin.ts'
 import { addressesFeature } from '#http/shop/addresses/feature.ts'
 import { contentFeature } from '#http/shop/content/feature.ts'
 import { imagesFeature } from '#http/shop/images/feature.ts'
+import { quotesFeature } from '#http/shop/quotes/feature.ts'
 import { productRoutes } from './admin-api.ts'
 import { productPages, productFormScript } from './admin/editor/page.ts'
 import { historyPages } from './admin/history.ts'
@@ -19,7 +20,7 @@ import { searchEngineFiles } from './storefront/sitemap.ts'
 
 /** Products: their pages, their editor and history, and the files for search engines. */
 export const catalogFeature = defineFeature({
-  needs: [addressesFeature, contentFeature, imagesFeature],
+  needs: [addressesFeature, contentFeature, imagesFeature, quotesFeature],
   routes: [
     tagged('catalog', catalogRoutes),
     productRoutes,

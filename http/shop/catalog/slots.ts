@@ -17,6 +17,9 @@ export type ShownProduct = { readonly product: Product; readonly variant: Varian
 /** A slot for content on the product page, below the description. */
 export const productBlocks = defineSharedSlot<ShownProduct>()
 
+/** A slot for content directly below the button "Add to cart" or "Sold out", outside of its form. */
+export const productActions = defineSharedSlot<ShownProduct>()
+
 /** A slot for inputs in the add-to-cart form, above its button. `typed` is the page's query. */
 export const productInputs = defineSharedSlot<{ readonly product: Product; readonly typed: FormValues }>()
 

@@ -109,6 +109,7 @@ function show(fresh, sent, step) {
   const now = readValues()
   const rendered = readValues(fresh)
   const parts = [
+    '#substitute',
     '#shipping',
     '#payment',
     '#payment-remark',
@@ -242,6 +243,16 @@ function handleSubmit(event) {
   void update()
 }
 
+/**
+ * Removes the notice about a substituted shipping method once the shopper chooses a method. This listens to
+ * clicks, because choosing the method that is already selected fires no `input` event.
+ * @param {MouseEvent} event
+ */
+function dismissSubstitute({ target }) {
+  if (/** @type {HTMLInputElement} */ (target).name === 'shippingMethod')
+    form.querySelector('#substitute')?.replaceChildren()
+}
+
 function holdUpdates() {
   released = new Promise((resolve) => {
     // Resolve in a timeout, so that the `click` event that follows `pointerup` is handled before the page
@@ -292,6 +303,7 @@ if (form !== null) {
   form.querySelector('button[value=enter]')?.removeAttribute('name')
   restoreDraft()
   form.addEventListener('input', handleInput)
+  form.addEventListener('click', dismissSubstitute)
   form.addEventListener('submit', handleSubmit)
   form.addEventListener('pointerdown', holdUpdates)
 }

@@ -41,6 +41,7 @@ import {
   openInvalidAddress,
   priceCheckout,
   readNewCode,
+  restoreWantedMethod,
   validateContact,
   type Checkout,
   type PricedCheckout,
@@ -91,7 +92,7 @@ function formatTotal({ shop, cart, quoted }: PricedCheckout): string {
 }
 
 async function pricedView(checkout: Checkout, feedback?: Feedback): Promise<View> {
-  return checkoutView(await priceCheckout(checkout), feedback)
+  return checkoutView(await priceCheckout(restoreWantedMethod(checkout)), feedback)
 }
 
 /**
@@ -236,7 +237,7 @@ async function update(checkout: Checkout): Promise<View | Response> {
     const order = await bestEffort(findOrderByKey({ shop, user: cart.user, key }))
     return seeOther(shop, order === null ? '/cart' : `/orders/${order.id}`)
   }
-  const priced = await priceCheckout(checkout)
+  const priced = await priceCheckout(restoreWantedMethod(checkout))
   const { codeError } = priced
   // Detect whether the shopper tried to order, by pressing the order button or Enter. This function is called
   // instead of ordering if, for example, a typed discount code has yet to be applied. The page then asks the

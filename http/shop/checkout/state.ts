@@ -214,3 +214,16 @@ export function openInvalidAddress(checkout: Checkout): Checkout {
   const fields = { ...empty, ...addressToFormValues(address), fieldsCountry: address.country ?? '' }
   return { ...checkout, typed: { ...typed, ...fields, to: newAddress } }
 }
+
+/**
+ * Selects the shipping method that the shopper chose, if the form still has the substitute that Souk selected
+ * for it. Use it before showing the form again, but not for an order, which gets the method that was shown.
+ * The notice about the substitute then stays while the shopper types, and the chosen method returns as soon
+ * as it is available, such as after a typo in the postal code is corrected.
+ */
+export function restoreWantedMethod(checkout: Checkout): Checkout {
+  const { typed } = checkout
+  const { wantedMethod, substitute, shippingMethod } = typed
+  if (wantedMethod === undefined || shippingMethod !== substitute) return checkout
+  return { ...checkout, typed: { ...typed, shippingMethod: wantedMethod } }
+}

@@ -49,11 +49,21 @@ function shippingRefusalText({ shop, quoted, destination, typed }: PricedCheckou
   })
 }
 
+/**
+ * Renders the notice that the chosen shipping method is not available, and that another one is selected. Its
+ * hidden fields carry the shopper's choice to the next update of the form (see `restoreWantedMethod`).
+ */
+function substituteNotice({ typed, quoted }: PricedCheckout, text: string): Html {
+  const fields = { wantedMethod: typed['shippingMethod'], substitute: quoted.quote.shippingMethod?.name }
+  return html`<p class="notice">${text}${hidden(fields)}</p>`
+}
+
 /** Renders the choice of a shipping method, unless the cart needs none. */
 export function shippingFields(checkout: PricedCheckout): Html {
   const { shop, cart, quoted } = checkout
   const { i18n } = shop
   const refusal = shippingRefusalText(checkout)
+  const isSubstitute = refusal !== '' && quoted.shippingProblem === 'other-method' && !quoted.refusal
   const chosen = quoted.quote.shippingMethod?.name
   const choices = quoted.shippingOptions.map((option, index) => {
     const price = option.price === 0 ? i18n.t('totals.free') : i18n.money(option.price, cart.currency)
@@ -65,10 +75,11 @@ export function shippingFields(checkout: PricedCheckout): Html {
   })
   const fields = html`<fieldset>
     <legend>${i18n.t('shipping.method')}</legend>
-    ${refusal === '' ? '' : html`<p class="error">${refusal}</p>`} ${choices}
+    ${refusal === '' || isSubstitute ? '' : html`<p class="error">${refusal}</p>`} ${choices}
     ${freeShippingHint(i18n, quoted, cart.currency)}
   </fieldset>`
-  return html`<div id="shipping">${refusal === '' && quoted.shippingOptions.length === 0 ? '' : fields}</div>`
+  return html`<div id="substitute">${isSubstitute ? substituteNotice(checkout, refusal) : ''}</div>
+    <div id="shipping">${refusal === '' && quoted.shippingOptions.length === 0 ? '' : fields}</div>`
 }
 
 /**

@@ -20,7 +20,14 @@ import { dayMs } from '#util/durations.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import { barChart, figureHtml } from './bars.ts'
 import { groupByDay, firstHour, sumSales, type DailySales } from './days.ts'
-import { dashboardNotices, dashboardProblems, dashboardSections, problemItem } from './slots.ts'
+import {
+  dashboardNotices,
+  dashboardProblems,
+  dashboardSections,
+  dashboardTasks,
+  problemItem,
+  taskLink,
+} from './slots.ts'
 import { listTroubles } from './troubles.ts'
 
 const daysShown = 30
@@ -74,20 +81,15 @@ function changeText(now: number, before: number): string {
 
 /**
  * Renders the number of orders that are to be shipped, on hold or awaiting payment, each as a link to its
- * list.
+ * list. The tasks of other features follow.
  */
-function tasksHtml({ toShip, awaitingPayment, onHold }: OrderSummary): Html {
-  const task = (open: OpenOrders, count: number, text: string): Html | '' =>
-    count === 0
-      ? ''
-      : html`<a class="task" href="${listHref(open)}"
-          ><strong>${count.toLocaleString(getAdminLanguage())}</strong> ${text}</a
-        >`
+function tasksHtml({ toShip, awaitingPayment, onHold }: OrderSummary, others: Content): Html {
+  const task = (open: OpenOrders, count: number, text: string) => taskLink(listHref(open), count, text)
   return html`<div class="tasks">
     ${toShip === 0 ? emptyState(t('Nothing to ship')) : ''}
     ${task('to-ship', toShip, t('{count, plural, one {order} other {orders}} to ship', { count: toShip }))}
     ${task('on-hold', onHold, t('on hold'))}
-    ${task('awaiting-payment', awaitingPayment, t('awaiting payment'))}
+    ${task('awaiting-payment', awaitingPayment, t('awaiting payment'))} ${others}
   </div>`
 }
 
@@ -197,8 +199,9 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard, others: readonly C
 
 async function dashboardView(visit: AdminVisit): Promise<View> {
   const { shop, staff } = visit
-  const [notices, problems, sections, dashboard, soldOut] = await Promise.all([
+  const [notices, tasks, problems, sections, dashboard, soldOut] = await Promise.all([
     dashboardNotices.render(visit),
+    dashboardTasks.render(visit),
     dashboardProblems.render(visit),
     dashboardSections.render(visit),
     loadDashboard(shop),
@@ -212,7 +215,7 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
     ${reviewNotice(dashboard.review)} ${notices}
     <section class="box to-do">
       <h2>${t('To do')}</h2>
-      ${sales === null ? '' : tasksHtml(sales.summary)} ${problemsHtml(shop, dashboard, problems)}
+      ${sales === null ? '' : tasksHtml(sales.summary, tasks)} ${problemsHtml(shop, dashboard, problems)}
     </section>
     ${sections} ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
     <div class="columns even">

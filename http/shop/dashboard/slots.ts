@@ -4,6 +4,7 @@ import { html } from 'hono/html'
 import { textLink } from '#http/core/ui/components.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { defineAdminSlot } from '#http/core/ui/html-slots.ts'
+import { getAdminLanguage } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 
 /** How long a part of the dashboard waits for other nodes before it renders nothing. */
@@ -11,6 +12,8 @@ export const dashboardTimeoutMs = 400
 
 /** A slot for notices below the dashboard's heading. */
 export const dashboardNotices = defineAdminSlot()
+/** A slot in the dashboard's "To do" box, after the orders. Each contribution returns `taskLink` elements. */
+export const dashboardTasks = defineAdminSlot()
 /**
  * A slot in the dashboard's "Needs attention" list. Each contribution returns a list of `<li>` elements, such
  * as those of `problemItem`.
@@ -24,4 +27,12 @@ export const searchResults = defineAdminSlot<string>()
 /** Renders a problem as a link to its page, followed by `rest`. */
 export function problemItem(href: string, text: string, ...rest: Content[]): Html {
   return html`<li>${textLink(href, text)}${rest}</li>`
+}
+
+/** Renders how many things wait for staff, as a link to their list. Renders nothing if none wait. */
+export function taskLink(href: string, count: number, text: string): Html | '' {
+  if (count === 0) return ''
+  return html`<a class="task" href="${href}"
+    ><strong>${count.toLocaleString(getAdminLanguage())}</strong> ${text}</a
+  >`
 }

@@ -13,6 +13,7 @@ import { orderAddressPages } from './admin/address.ts'
 import { carrierPages } from './admin/carrier-files.ts'
 import { confirmedActionPages } from './admin/confirmed-actions.ts'
 import { countOpenOrders } from './admin/count.ts'
+import { orderFieldPages } from './admin/fields.ts'
 import { orderListPages } from './admin/list.ts'
 import { adminOrderPages } from './admin/page.ts'
 import { printPages } from './admin/print.ts'
@@ -48,6 +49,7 @@ export const ordersFeature = defineFeature({
     adminOrderPages,
     refundPages,
     orderAddressPages,
+    orderFieldPages,
   ],
   menu: [
     { section: 'orders', position: 10, href: '/admin/orders', label: msg('Orders'), count: countOpenOrders },

@@ -1,8 +1,6 @@
 /** Shows the metadata of an order and of its lines. */
 
 import { html } from 'hono/html'
-import { section } from '#http/core/ui/forms/fields.ts'
-import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { describeField, listFields, type FieldContext } from '#http/shop/carts/fields.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
@@ -12,17 +10,6 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 /** Renders the metadata of the order line at the index `line`, including the entries that only staff see. */
 export function lineMetadataHtml(shop: FieldContext, order: OrderRecord, line: number): Html[] {
   return metadataHtml(shop, { title: '', metadata: order.lineMetadata?.[line] ?? undefined }, 'staff')
-}
-
-/** Renders the card with an order's own metadata, if it has any. */
-export function orderMetadataCard(shop: FieldContext, order: OrderRecord): Html | '' {
-  const rows = Object.entries(getStaffMetadata(order) ?? {})
-    .map(([key, value]) => describeField(shop, 'checkout', key, value))
-    .map(
-      ({ label, value }) =>
-        html`<p class="breakable metadata"><small class="subline">${label}</small>${value}</p>`,
-    )
-  return rows.length === 0 ? '' : section(t('Metadata'), html`${rows}`)
 }
 
 /**

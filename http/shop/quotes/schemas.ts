@@ -34,6 +34,7 @@ export const shippingOptionResponse = responseObject('ShippingOption', {
     .string()
     .optional()
     .describe('Set if an extension has offered it: its id of the service or pickup point'),
+  isPickupPoint: z.boolean().optional().describe('True if the parcel goes to the pickup point in `name`'),
 })
 /** The response fields of the totals of a cart or an order. */
 export const totalsFields = {

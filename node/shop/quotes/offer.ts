@@ -24,12 +24,17 @@ export const offerSchema = z.object({
    * shipping rates, where it would otherwise ship free.
    */
   shipping: z.array(shippingOptionSchema).max(offeredOptionsMax).optional(),
-  /** If true, the merchant's own delivery methods are not offered. Pickups still are. */
+  /** If true, the merchant's own delivery methods are offered only where they are free. Pickups stay. */
   replacesRates: z.boolean().optional(),
   exemption: exemptionSchema.optional(),
 })
 /** The combined results of all extensions' quote hooks for one cart and address. */
 export type Offer = z.infer<typeof offerSchema>
+
+/** Returns whether one of the shipping options has this name. */
+export function hasOption(options: readonly ShippingOption[], name: string): boolean {
+  return options.some((option) => option.name === name)
+}
 
 /**
  * Returns the merchant's `own` shipping options together with those of the offer. The offer's options are
@@ -37,13 +42,28 @@ export type Offer = z.infer<typeof offerSchema>
  */
 export function addOffered(
   own: ShippingOption[],
-  { shipping }: Offer,
+  { shipping, replacesRates }: Offer,
   settings: CheckoutSettings,
   country = '',
 ): ShippingOption[] {
   if (shipping === undefined || listShippingCountries(settings)?.includes(country) === false) return own
-  const kept = own.filter(({ name }) => shipping.every((option) => option.name !== name))
+  const kept = own.filter(
+    ({ name, pickup }) => (pickup !== undefined || !replacesRates) && !hasOption(shipping, name),
+  )
   // If only pickups remain of the merchant's options, list the offer's options first. The first option is the
   // default, and that should stay a delivery.
   return kept.every(({ pickup }) => pickup !== undefined) ? [...shipping, ...kept] : [...kept, ...shipping]
+}
+
+/**
+ * Returns `options` with every delivery that is free among the merchant's `own` options. Product pages and
+ * the cart promise free shipping from the merchant's rates and codes alone, so no offer may take it away. A
+ * free delivery that the offer has replaced is listed first, and an offered option of the same name is free.
+ */
+export function keepFreeDeliveries(options: ShippingOption[], own: ShippingOption[]): ShippingOption[] {
+  const free = own.filter(({ price, pickup }) => price === 0 && pickup === undefined)
+  return [
+    ...free.filter(({ name }) => !hasOption(options, name)),
+    ...options.map((option) => (hasOption(free, option.name) ? { ...option, price: 0 } : option)),
+  ]
 }

@@ -163,8 +163,12 @@ export class PricingTable {
     return this.#getAttributes(variant).requiresShipping
   }
 
+  /**
+   * Returns the weight of one unit, or null if it is unknown. A stored weight of 0 counts as unknown, because
+   * other shops export 0 for a weight that nobody has entered.
+   */
   weightGrams(variant: VariantId): number | null {
-    return this.#getAttributes(variant).weightGrams
+    return this.#getAttributes(variant).weightGrams || null
   }
 
   /**

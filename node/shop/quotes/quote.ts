@@ -11,7 +11,7 @@ import { text } from '#util/id-schemas.ts'
 import { sumBy } from '#util/lists.ts'
 import { chargesTax, getHome } from './checkout-settings.ts'
 import { exemptionSchema, type Exemption } from './exemption.ts'
-import { addOffered, type Offer } from './offer.ts'
+import { addOffered, keepFreeDeliveries, type Offer } from './offer.ts'
 import type { Destination } from './places.ts'
 import { parsePercent, scale, sumPercents, wholePercent } from './rounding.ts'
 import {
@@ -228,17 +228,18 @@ export function quote(lines: readonly QuoteLine[], choices: QuoteChoices, rules:
   const subtotal = sumBy(lines, ({ unitPrice, quantity }) => unitPrice * quantity)
   const needsMethod = settings.shippingRates.length > 0 || offer?.shipping !== undefined
   const shipped = needsMethod ? lines.filter((line) => line.requiresShipping) : []
-  const found = shipped.length === 0 ? [] : findShippingRates(settings.shippingRates, destination)
-  const rates = offer?.replacesRates ? found.filter(({ pickup }) => pickup !== undefined) : found
+  const rates = shipped.length === 0 ? [] : findShippingRates(settings.shippingRates, destination)
   const excluded = sumBy(lines, (line) => (line.isExcluded === true ? line.unitPrice * line.quantity : 0))
   const value = subtotal - computeDiscount(subtotal - excluded, reduction)
   const weightGrams = sumBy(shipped, (line) => (line.weightGrams ?? 0) * line.quantity)
   const rated = listShippingOptions(rates, weightGrams, value)
   const listed = offer && shipped.length > 0 ? addOffered(rated, offer, settings, destination.country) : rated
-  const shippingOptions =
+  const applyCode = (options: ShippingOption[]): ShippingOption[] =>
     discount?.value.type === 'free-shipping'
-      ? waive(listed, discount.value, destination.country === settings.country)
-      : listed
+      ? waive(options, discount.value, destination.country === settings.country)
+      : options
+  const waived = applyCode(listed)
+  const shippingOptions = offer ? keepFreeDeliveries(waived, applyCode(rated)) : waived
   const own = lines.some((line) => line.requiresShipping) ? choices.ownShipping : undefined
   const shippingMethod =
     own ?? shippingOptions.find(({ name }) => name === wanted) ?? shippingOptions[0] ?? null
@@ -250,7 +251,7 @@ export function quote(lines: readonly QuoteLine[], choices: QuoteChoices, rules:
   // the added items, so that the amount is enough in any case.
   const threshold = findFreeThreshold(rates, weightGrams, value)
   const missing = addDiscount(threshold - excluded, reduction) + excluded - subtotal
-  const isFree = listed.some((option, index) => option.price > shippingOptions[index]!.price)
+  const isFree = listed.some((option, index) => option.price > waived[index]!.price)
   return {
     quote: {
       ...priceLines(lines, destination, shippingMethod, rules, reduction, offer?.exemption),

@@ -18,6 +18,7 @@ import { findBestQuote, listAutomatic, type BestQuoteRows } from './best-quote.t
 import { getHome, listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
 import { submitSettings } from './commands.ts'
 import { quoteQuery } from './messages.ts'
+import { hasOption } from './offer.ts'
 import type { QuoteChoices, QuoteResult } from './quote.ts'
 import { startScheduledRates } from './tax-schedule.ts'
 import { findClassRate, findTax, type DestinationTax, type TaxRules } from './tax.ts'
@@ -242,7 +243,11 @@ export class QuoteService {
     // Price each other shipping option as if the shopper had chosen it. The best discount can differ by
     // method: a free-shipping discount may win for one method, and a percentage for another.
     const isChoosing = (automatic.length > 0 || discount !== undefined) && choices.destination !== undefined
-    const shippingOptions = result.shippingOptions.map((option) =>
+    // If an extension replaces the merchant's rates, a method that only an automatic discount makes free is
+    // missing from a quote without that discount. List that method too, so that the shopper can return to it.
+    const byDefault = isChoosing && choices.offer?.replacesRates ? findPayable(undefined) : result
+    const missing = byDefault.shippingOptions.filter(({ name }) => !hasOption(result.shippingOptions, name))
+    const shippingOptions = [...missing, ...result.shippingOptions].map((option) =>
       isChoosing && option.name !== result.quote.shippingMethod?.name
         ? (findPayable(option.name).shippingOptions.find(({ name }) => name === option.name) ?? option)
         : option,

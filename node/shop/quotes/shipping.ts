@@ -28,6 +28,11 @@ export const shippingOptionSchema = z.object({
    * Set if an extension has offered this option: the extension's id of the service or of the pickup point.
    */
   code: text().min(1).max(100).optional(),
+  /**
+   * Set if the parcel goes to a carrier's pickup point, whose address is in `name`. Unlike a `pickup` at the
+   * shop, this is a delivery: it needs a label, and is taxed at the shopper's address.
+   */
+  isPickupPoint: z.boolean().optional(),
 })
 /** A shipping method with its price for one cart and destination. */
 export type ShippingOption = z.infer<typeof shippingOptionSchema>
@@ -36,7 +41,7 @@ export type ShippingOption = z.infer<typeof shippingOptionSchema>
  * A shipping rate. Rates with the same name are the tiers of one method, and must not overlap. Null
  * conditions do not apply. Subtotals are after the discount.
  */
-export const shippingRateSchema = shippingOptionSchema.omit({ code: true }).extend({
+export const shippingRateSchema = shippingOptionSchema.omit({ code: true, isPickupPoint: true }).extend({
   countries: z.array(countryOrOthersSchema).min(1, 'must have at least one country').max(300),
   /**
    * Limits the rate to these regions or postal codes, within their countries. In those places, it overrides

@@ -10,6 +10,7 @@ import { findCheapestVariant } from '#http/shop/catalog/prices.ts'
 import { addsTax, needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
 import { formatUnit } from '#http/shop/catalog/unit-price.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
+import { quoteHooks } from '#http/shop/quotes/hooks.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { computeUnitPrice, type Measurement, type Unit } from '#node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
@@ -32,14 +33,18 @@ const termsBySettings = new WeakMap<CheckoutSettings, Terms>()
  * Returns the tax and shipping notes for a taxable product that is shipped, or null if the shop has neither a
  * country nor rates yet.
  */
-function getTerms({ node }: SharedContext): Terms | null {
+function getTerms(shop: SharedContext): Terms | null {
+  const { node } = shop
   const settings = node.quotes.settings().value
   const { country, shippingRates } = settings
   const pricesIncludeTax = settings.pricesIncludeTax || addsTax(node)
   if (country === null && !hasRates(settings)) return null
+  // If the merchant has no delivery rate, an extension may charge for shipping, so don't call shipping free.
+  const isQuoted =
+    quoteHooks.list(shop).length > 0 && shippingRates.every(({ pickup }) => pickup !== undefined)
   return termsBySettings.getOrInsertComputed(settings, () => ({
     tax: !chargesTax(settings) ? 'noTax' : pricesIncludeTax ? 'taxIncluded' : 'taxAdded',
-    shipping: shippingRates.some(({ price }) => price > 0) ? 'shippingAdded' : 'shippingFree',
+    shipping: isQuoted || shippingRates.some(({ price }) => price > 0) ? 'shippingAdded' : 'shippingFree',
     isInLists: pricesIncludeTax || node.content.sellsInEea(),
   }))
 }

@@ -15,7 +15,13 @@ import { requireActiveProduct } from '#http/shop/catalog/actions.ts'
 import { productPath, variantPath } from '#http/shop/catalog/paths.ts'
 import { variantPrice } from '#http/shop/catalog/prices.ts'
 import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
-import { productBlocks, productBreadcrumbs, productViews, productInputs } from '#http/shop/catalog/slots.ts'
+import {
+  productActions,
+  productBlocks,
+  productBreadcrumbs,
+  productViews,
+  productInputs,
+} from '#http/shop/catalog/slots.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import { parseHandle, type Handle } from '#util/ids.ts'
@@ -239,6 +245,7 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
         <h1>${title}</h1>
         ${chosen.isExact ? '' : alert(describeSubstitute(i18n, product, variant, query))}
         ${buyForm(shop, product, chosen, inputs, query['quantity'])}
+        ${productActions.render(shop, { product, variant })}
         ${deliveryNotes(shop, stored.variants[product.variants.indexOf(variant)]!)}
         <div class="description">${safeDescription(product.description)}</div>
         ${productBlocks.render(shop, { product, variant })}

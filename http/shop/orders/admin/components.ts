@@ -16,10 +16,10 @@ import {
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { recipientLines } from '#http/shop/addresses/billing.ts'
 import { listTrackingLinks } from '#http/shop/orders/carriers.ts'
 import { parseRevision, formatRevision } from '#http/shop/orders/serializers.ts'
 import { isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
+import { destinationLines } from '#http/shop/orders/storefront/components.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { isCancelledExchange, isOnlyOffset } from '#node/shop/orders/ledger/exchanges.ts'
 import {
@@ -180,8 +180,8 @@ export function formatCustomer({ contact }: OrderRecord): string {
 }
 
 /** Renders the shipping address as lines separated by `<br>`. */
-export function addressHtml({ i18n }: Pick<AppContext, 'i18n'>, { contact = {} }: OrderRecord): Html {
-  const lines = recipientLines(i18n, contact)
+export function addressHtml({ i18n }: Pick<AppContext, 'i18n'>, order: OrderRecord): Html {
+  const lines = destinationLines(i18n, order)
   return html`${lines.map((line, index) => html`${index === 0 ? '' : html`<br />`}${line}`)}`
 }
 

@@ -26,9 +26,9 @@ import {
 import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { buyerLines, hasBuyerDetails, vatIdWarning } from '#http/shop/addresses/billing.ts'
+import { buyerLines, vatIdWarning } from '#http/shop/addresses/billing.ts'
 import { hasZipOfOtherState, isUnknown } from '#http/shop/addresses/validation.ts'
-import { lineMetadataHtml, orderMetadataCard } from '#http/shop/orders/metadata.ts'
+import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { loadPaymentRecord, mustAwaitDispute } from '#http/shop/orders/payment/refunds.ts'
 import { canChange, toVisibleOrder } from '#http/shop/orders/permissions.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
@@ -42,6 +42,7 @@ import {
   customerPaths,
   type AdminOrder,
 } from '#http/shop/orders/slots.ts'
+import { hasSeparateBuyer } from '#http/shop/orders/storefront/components.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
@@ -65,6 +66,7 @@ import {
   stepForm,
   staleNotice,
 } from './components.ts'
+import { orderMetadataCard } from './fields.ts'
 import { submitOrderForm } from './forms.ts'
 import { historyHtml } from './history.ts'
 import { holdCards, packingNotice } from './holds.ts'
@@ -126,8 +128,9 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
   </section>`
 }
 
-function buyerHtml({ i18n, branding: { admin } }: AppContext, { contact = {} }: OrderRecord): Html | '' {
-  if (!hasBuyerDetails(contact)) return ''
+function buyerHtml({ i18n, branding: { admin } }: AppContext, order: OrderRecord): Html | '' {
+  const { contact } = order
+  if (contact === undefined || !hasSeparateBuyer(order)) return ''
   const lines = buyerLines(i18n, contact, admin.t('billing.vatId'))
   return html`<address>
       <strong>${t('Billing address')}</strong>${lines.map((line) => html`<br />${line}`)}
@@ -304,7 +307,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
       </div>
       <div>
         <div class="first customer">${customerCard(visit, order)} ${customerCards}</div>
-        ${orderMetadataCard(shop, order)} ${sideCards}
+        ${orderMetadataCard(visit, order)} ${sideCards}
       </div>
     </div>`
   return { title, body, status, headers: staleHeaders(found) }

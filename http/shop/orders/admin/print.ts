@@ -13,7 +13,7 @@ import { metadataHtml } from '#http/shop/carts/metadata.ts'
 import { orderFieldsHtml } from '#http/shop/orders/metadata.ts'
 import { canChange, requirePermission } from '#http/shop/orders/permissions.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
-import { createPickList, loadOrders, type PickList } from '#http/shop/orders/shipping/ready.ts'
+import { createPickList, getCurrentSku, loadOrders, type PickList } from '#http/shop/orders/shipping/ready.ts'
 import { orderSheets } from '#http/shop/orders/slots.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -33,7 +33,7 @@ function packingTable(shop: AppContext, { order, shipment }: Slip): Html {
   const lines =
     shipment === undefined ? listUnshippedLines(detailed) : pickLines(detailed, listContents(shipment))
   const rows = lines.map((line) => [
-    html`${line.title}<small>${line.sku}</small>${metadataHtml(shop, line)}`,
+    html`${line.title}<small>${getCurrentSku(shop, line)}</small>${metadataHtml(shop, line)}`,
     line.quantity,
     '☐',
   ])

@@ -18,7 +18,7 @@ import { t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { canChange } from '#http/shop/orders/permissions.ts'
-import { isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
+import { getCurrentSku, isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { canReopen, getDeadline, isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { trackingLengthMax, type OrderRecord } from '#node/shop/orders/order.ts'
@@ -113,12 +113,13 @@ function unitsTable(shop: AppContext, order: OrderRecord, state: FormState, hasL
     (units, line) => [`ship-${line}`, String(units)] as const,
   )
   const typed = { ...Object.fromEntries(initial), ...state.typed }
-  const rows = order.lines.flatMap(({ title, sku }, line) =>
+  const rows = order.lines.flatMap(({ variant, title, sku }, line) =>
     maxima[line] === 0
       ? []
       : [
           [
-            html`${title}<small>${sku}</small>${lineMetadataHtml(shop, order, line)}`,
+            html`${title}<small>${getCurrentSku(shop, { variant, sku })}</small>
+              ${lineMetadataHtml(shop, order, line)}`,
             unitsInput({ ...state, typed }, `ship-${line}`, title, maxima[line]!),
           ],
         ],

@@ -18,14 +18,17 @@ import {
   opening,
   formatZonedTime,
 } from '#http/core/ui/mail/content.ts'
-import { recipientLines } from '#http/shop/addresses/billing.ts'
 import { listFields, omitFreeText } from '#http/shop/carts/fields.ts'
 import { listMetadata } from '#http/shop/carts/metadata.ts'
 import { listLegalTexts } from '#http/shop/content/mail.ts'
 import { trackingUrl } from '#http/shop/orders/carriers.ts'
 import { listOrderFields } from '#http/shop/orders/metadata.ts'
 import { isLinkable } from '#http/shop/orders/order-links.ts'
-import { formatCredited, listRefusalDetails } from '#http/shop/orders/storefront/components.ts'
+import {
+  destinationLines,
+  formatCredited,
+  listRefusalDetails,
+} from '#http/shop/orders/storefront/components.ts'
 import type { ShopEvent } from '#node/api.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { listExchanges, hasLostOffset } from '#node/shop/orders/ledger/exchanges.ts'
@@ -238,9 +241,10 @@ function shipmentItems(shop: AppContext, order: OrderRecord, shipment: Shipment)
 function parcel(shop: AppContext, order: OrderRecord, shipment: Shipment): Block[] {
   const { i18n } = shop
   const url = trackingUrl(shipment)
-  const address = paragraph(recipientLines(i18n, order.contact ?? {}).join('\n'))
+  const address = paragraph(destinationLines(i18n, order).join('\n'))
   return [
     ...table('facts', [
+      { label: i18n.t('shipping.method'), value: order.quote?.shippingMethod?.name ?? '' },
       { label: i18n.t('mail.shipped.carrier'), value: shipment.carrier ?? '' },
       { label: i18n.t('mail.shipped.tracking'), value: listTrackingNumbers(shipment).join('\n') },
     ]),

@@ -51,6 +51,7 @@ function toRow({ node }: AppContext, order: OrderRecord) {
     lines,
     grams,
     toCollect,
+    method: order.quote?.shippingMethod,
     parts: splitStreet([line, ...more], contact.country),
   }
 }
@@ -69,7 +70,7 @@ const columns: Columns<ReturnType<typeof toRow>> = {
   Country: ({ contact }) => contact.country,
   Email: ({ contact }) => contact.email,
   Phone: ({ contact }) => toPrinted(contact.phone?.replace(/^\+/, '00')),
-  'Shipping method': ({ order }) => order.quote?.shippingMethod?.name,
+  'Shipping method': ({ method }) => method?.name,
   Units: ({ lines }) => ({ value: String(sumBy(lines, ({ quantity }) => quantity)) }),
   // Leave the weight empty if any item's weight is unknown. A partial sum would make the merchant buy too
   // little postage.
@@ -77,7 +78,14 @@ const columns: Columns<ReturnType<typeof toRow>> = {
   'Cash on delivery': ({ toCollect }) => toCollect,
   Currency: ({ order }) => order.currency,
   'House number addition': ({ parts }) => toPrinted(parts?.addition),
-  Warning: ({ parts }) => (parts === null ? 'Check the house number' : null),
+  Warning: ({ parts, grams }) =>
+    [parts === null && 'Check the house number', Number.isNaN(grams) && 'Enter the weight']
+      .filter(Boolean)
+      .join('. '),
+  // An extension's `code` names either a service or a pickup point. Each gets a column, because a carrier's
+  // software sends a parcel to a pickup point whenever that field is filled in.
+  'Service code': ({ method }) => (method?.isPickupPoint ? null : toPrinted(method?.code)),
+  'Pickup point ID': ({ method }) => (method?.isPickupPoint ? toPrinted(method.code) : null),
 }
 
 /**

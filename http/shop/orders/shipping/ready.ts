@@ -28,6 +28,19 @@ export function isReadyToShip({ node }: AppContext, order: OrderRecord): boolean
 }
 
 /**
+ * Returns the SKU that the variant of an order line has in the catalog today, which is the SKU on the shelf.
+ * The line itself keeps the SKU that it was ordered with. That one is returned only if the catalog no longer
+ * knows the variant.
+ */
+export function getCurrentSku(
+  { node }: AppContext,
+  line: Pick<PickItem, 'variant' | 'sku'>,
+): PickItem['sku'] {
+  const label = node.catalog.variantLabel(line.variant)
+  return label.title === '' ? line.sku : label.sku
+}
+
+/**
  * Loads orders by id, sorted oldest first.
  * @throws `invalid-request` for a malformed id or too many ids, `not-found`, `no-primary`
  */
@@ -90,7 +103,7 @@ export async function createPickList(shop: AppContext, selected?: OrderRecord[])
       for (const { variant, sku, title, quantity, backordered = 0 } of lines) {
         const item = items.getOrInsert(variant, {
           variant,
-          sku,
+          sku: getCurrentSku(shop, { variant, sku }),
           title,
           quantity: 0,
           backordered: 0,

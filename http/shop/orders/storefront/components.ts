@@ -283,17 +283,32 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
     </ol>`
 }
 
+/** Returns the lines that say where an order's parcels go: the shipping address, or the pickup point. */
+export function destinationLines(i18n: I18n, { contact = {}, quote }: OrderRecord): string[] {
+  const { name, code = '', isPickupPoint } = quote?.shippingMethod ?? { name: '' }
+  if (!isPickupPoint) return recipientLines(i18n, contact)
+  return [contact.name ?? '', i18n.t('order.pickupPoint', { name, code })].filter(Boolean)
+}
+
+/**
+ * Returns whether the buyer's address must be shown beside an order's destination. That is so if the order
+ * has a billing address or a VAT ID, or goes to a pickup point.
+ */
+export function hasSeparateBuyer({ contact = {}, quote }: OrderRecord): boolean {
+  return hasBuyerDetails(contact) || quote?.shippingMethod?.isPickupPoint === true
+}
+
 /**
  * Returns the addresses to show for an order, each with its title. An order that needs no delivery has only
- * the billing address. Any other order has the shipping address, and also the billing address if it has a
- * separate one or a VAT ID.
+ * the billing address. Any other order has the shipping address, and also the billing address if that says
+ * more (`hasSeparateBuyer`).
  */
 export function listAddresses(i18n: I18n, order: OrderRecord) {
   const { contact = {}, requiresShipping } = order
-  const shipping = { title: i18n.t('order.for'), lines: recipientLines(i18n, contact) }
+  const shipping = { title: i18n.t('order.for'), lines: destinationLines(i18n, order) }
   const billing = () => ({ title: i18n.t('billing.address'), lines: buyerLines(i18n, contact) })
   if (requiresShipping === false || isPickup(order)) return [billing()]
-  return hasBuyerDetails(contact) ? [shipping, billing()] : [shipping]
+  return hasSeparateBuyer(order) ? [shipping, billing()] : [shipping]
 }
 
 /** Renders the recipient, the buyer and the shopper's note. */

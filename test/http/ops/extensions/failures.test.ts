@@ -17,6 +17,7 @@ function createSlots(check: () => void): Required<Slots> {
   const show = <Result>(result: Result): Result => (check(), result)
   return {
     product: (_, { title }) => show(`part:product ${title}`),
+    productAction: () => show('part:productAction'),
     card: () => show('part:card'),
     productData: () => show({ award: 'part:productData' }),
     head: () => show('part:head'),
@@ -53,7 +54,17 @@ test('every page renders without an extension’s part while that part throws, a
   skip(app, degradedForMs)
   const withData = ['product Brass', 'cart LAMP', 'order $259.98', 'adminOrder placed']
   expect(await listParts()).toEqual(
-    new Set([...withData, 'card', 'productData', 'head', 'menu', 'footer', 'sitemap', 'dashboard']),
+    new Set([
+      ...withData,
+      'productAction',
+      'card',
+      'productData',
+      'head',
+      'menu',
+      'footer',
+      'sitemap',
+      'dashboard',
+    ]),
   )
 })
 

@@ -6,9 +6,10 @@ import type { Souk } from '#node/extension.ts'
 import { install, installExport } from '#test/fixtures/extensions.ts'
 import { fetchFrom, shirt, stockedShop } from '#test/fixtures/shop.ts'
 import { ada, Shopper } from '#test/fixtures/shopper.ts'
-import { AdminClient } from '#test/http/admin-client.ts'
-import { mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { contact, mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
 import { SoukError } from '#util/errors.ts'
+import { parseHandle } from '#util/ids.ts'
 import { callAdmin, editOrder, newBuyer } from './buyer.ts'
 
 const ink = { 'test.ink': 'red' }
@@ -188,4 +189,51 @@ test('a cart line keeps an extension’s fields when the shopper’s home server
   await expect
     .poll(async () => (await buyer.order({ metadata: agreed }, 'a', other)).json)
     .toMatchObject({ status: 'placed', metadata: agreed, lines: [{ metadata: ink }] })
+})
+
+test('staff enter, correct and remove a gift message on the order’s page, and an erasure deletes it', async () => {
+  const app = await mailingShop({ extensions: [[await installExport(gift)]] })
+  const id = String((await (await newBuyer(app)).order()).json['id'])
+  const clerk = await AdminClient.at(app)
+  const path = `/admin/orders/${id}/fields`
+  const save = async (message: string) =>
+    (await clerk.post(path, { 'metadata[gift.message]': message })).status
+  const read = async () => (await callAdmin(app, 'GET', `orders/${id}`)).json['metadata']
+  expect((await clerk.get(`/admin/orders/${id}`)).text).toContain(`href="${path}"`)
+  expect(await save('Hapy birthday')).toBe(303)
+  expect((await clerk.get(path)).text).toContain('Hapy birthday')
+  expect(await save('a'.repeat(301))).toBe(400)
+  expect(await read()).toEqual({ 'gift.message': 'Hapy birthday' })
+  await save('')
+  expect(await read()).toBeUndefined()
+  await save('Happy birthday')
+  expect((await clerk.get(`/admin/orders/${id}/slip`)).text).toContain('Gift message: Happy birthday')
+  await callAdmin(app, 'PATCH', `orders/${id}`, { status: 'cancelled' })
+  await callAdmin(app, 'POST', 'erasures', { email: contact.email })
+  expect(await read()).toBeUndefined()
+})
+
+test('staff enter a gift message and a name tag when they create an order, and an erasure deletes the message', async () => {
+  const app = await mailingShop({ extensions: [[await installExport(gift)]] })
+  await callAdmin(app, 'PUT', 'products/shirt', { ...shirt, tags: ['gift'] })
+  const clerk = await AdminClient.at(app)
+  const post = (fields: Record<string, string>) => clerk.post('/admin/orders/new', fields)
+  const add = app.node.catalog.product(parseHandle('shirt'))!.variants[0]!.id
+  const { text } = await post({ ...ada, key: 'a', add })
+  expect(text).toMatch(/Name tag[^]*Gift message/)
+  const form = {
+    ...readFormFields(text, 'draft'),
+    'text-1_0-0': 'Bo',
+    confirm: /name="confirm" value="(\d+)"/.exec(text)![1]!,
+  }
+  expect((await post({ ...form, 'metadata[gift.message]': 'a'.repeat(501) })).status).toBe(400)
+  expect((await post({ ...form, 'metadata[gift.message]': 'Enjoy' })).status).toBe(303)
+  const [order] = (await callAdmin(app, 'GET', 'orders')).json['items']!
+  expect(order).toMatchObject({
+    metadata: { 'gift.message': 'Enjoy' },
+    lines: [{ metadata: { 'gift.name': 'Bo' } }],
+  })
+  await callAdmin(app, 'PATCH', `orders/${String(order!['id'])}`, { status: 'cancelled' })
+  await callAdmin(app, 'POST', 'erasures', { email: ada.email })
+  expect((await callAdmin(app, 'GET', 'orders')).text).not.toContain('Enjoy')
 })

@@ -30,7 +30,7 @@ const frozen = {
   Batch: 'put delete',
   HttpRequest: 'header text form signal shopper',
   Page: 'title body description image head',
-  Slots: 'product head menu footer sitemap cart order adminOrder dashboard card productData',
+  Slots: 'product productAction head menu footer sitemap cart order adminOrder dashboard card productData',
   Product: 'handle title path vendor category tags image variants',
   Order: 'id number status createdAt total balance lines isPaid fields',
   Line: 'sku title quantity unitPrice variant product weightGrams requiresShipping fields',
@@ -38,7 +38,7 @@ const frozen = {
   Mail: 'key to subject text links order',
   QuoteRequest: 'lines subtotal currency address fields shopper signal',
   QuoteResult: 'shipping replacesRates taxExemption refusal',
-  ShippingOption: 'name code price deliveryDays',
+  ShippingOption: 'name code price deliveryDays isPickupPoint',
   ShopEvent: 'id type timestamp data',
 }
 
@@ -47,7 +47,8 @@ test('the type and member names of the extension interface don’t change', asyn
   expect(typings.match(/(?<=^export type )\w+/gm)!.join(' ')).toBe(
     'Extension Souk Shop WritableShop Batch Text Html Content Field Fields Values Summary Stored ' +
       'InvalidRecord RecordsDefinition Records UrlParts HttpRequest Handler Reply Page Json File ' +
-      'Permission MenuItem AdminAccess AdminPages AdminRecords AdminForm PrivatePart Slots Product Line ' +
+      'Permission MenuItem AdminAccess AdminPages AdminRecords RecordsFilter ' +
+      'AdminForm PrivatePart Slots Product Line ' +
       'Order ShopEvent EventHandler Role ApiResponse Shopper Download Mail ShopperFields FieldValues ' +
       'QuoteHook QuoteRequest QuoteResult ShippingOption',
   )

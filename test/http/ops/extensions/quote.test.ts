@@ -218,7 +218,7 @@ test('the live rates example offers a pickup point, and falls back to the mercha
     await AdminClient.at(app)
   ).post('/admin/ext/live-rates/settings', { url, itemGrams: '500', revision: '0' })
   const shopper = new Shopper(app)
-  await shopper.post('/cart/items', { sku: 'SHIRT-S', quantity: '3' })
+  await shopper.post('/cart/items', { sku: 'SHIRT-S', quantity: '2' })
   expect((await shopper.open('/checkout')).text).toContain('value="Standard"')
   expect((await shopper.send('/checkout', { ...ada, step: 'update' })).text).not.toContain('isn’t available')
   const shippingMethod = 'Locker, 20 Station Road, 10001'
@@ -227,7 +227,7 @@ test('the live rates example offers a pickup point, and falls back to the mercha
   )
   await shopper.send('/checkout')
   expect((await callAdmin(app, 'GET', 'orders')).json['items']).toMatchObject([
-    { shipping: { code: 'locker-10001-2', price: { amount: 500 } } },
+    { shipping: { code: 'locker-10001-2', isPickupPoint: true, price: { amount: 400 } } },
   ])
   expect((await readMails(app))[0]!.text).toContain(shippingMethod)
   await once(carrier.close(), 'close')

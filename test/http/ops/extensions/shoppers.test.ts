@@ -145,3 +145,64 @@ test('the back-in-stock example sends one e-mail to each shopper who has confirm
   ])
   expect((await callAdmin(app, 'GET', 'audit-log?type=back-in-stock:requests')).json['items']).toEqual([])
 })
+
+/** Returns a shop with the reviews example, and a verified customer who has paid for a shirt and a lamp. */
+async function startReviews() {
+  const { app } = await stockedShop({ extensions: [[await installExport(reviews)]] })
+  const buyer = await newBuyer(app)
+  await buyer.add({ sku: 'LAMP' })
+  const order = String((await buyer.order()).json['id'])
+  await callAdmin(app, 'PATCH', `orders/${order}`, { status: 'paid', reference: 'a' })
+  const { user } = await app.node.users.register({ email, password })
+  await app.node.customers.verifyEmail(user.id, 0)
+  const shopper = new Shopper(app)
+  await shopper.open('/login')
+  await shopper.send('/login', { email, password })
+  const review = async (product: string, text = 'Good') =>
+    (await shopper.post(`/reviews/${product}`, { stars: '4', author: 'Countess', text })).status
+  return { app, order, review }
+}
+
+test('the reviews example accepts no review of an item that an edit has removed, or has added and is unpaid', async () => {
+  const { app, order, review } = await startReviews()
+  await callAdmin(app, 'GET', 'shipments/pick-list')
+  const edit = async (lines: object[]) => {
+    const headers = { 'if-match': (await callAdmin(app, 'GET', `orders/${order}`)).headers.get('etag') }
+    const body = { lines, ignorePacking: true }
+    expect((await callAdmin(app, 'PUT', `orders/${order}/lines`, body, headers)).status).toBe(200)
+  }
+  await edit([{ sku: 'SHIRT-S', quantity: 1 }])
+  expect({ lamp: await review('lamp'), shirt: await review('shirt') }).toEqual({ lamp: 403, shirt: 200 })
+  await edit([{ sku: 'LAMP', quantity: 3 }])
+  expect(await review('lamp')).toBe(403)
+})
+
+test('the dashboard counts the reviews that wait, and their list shows, filters and searches their products and texts', async () => {
+  const { app, review } = await startReviews()
+  const clerk = await AdminClient.at(app)
+  const list = '/admin/ext/reviews/reviews'
+  const read = async (path: string) => (await clerk.get(path)).text
+  expect(await read('/admin')).not.toContain('Reviews: Waiting')
+  await review('lamp', 'Too dim')
+  await review('shirt', 'Fits well')
+  expect(await read('/admin')).toMatch(/reviews\?filter=0"\s*><strong>2<\/strong> Reviews: Waiting/)
+  expect(await read(list)).toMatch(/Fits well[^]*Linen Shirt[^]*Too dim[^]*Brass Lamp/)
+  const path = /\/admin\/ext\/reviews\/reviews\/\w+\/edit/.exec(await read(list))![0]
+  await clerk.post(path, { ...readFormFields(await read(path), 'settings-form'), isPublished: 'on' })
+  const find = async (query: string) => (await read(`${list}?${query}`)).match(/Too dim|Fits well/g)
+  expect({
+    waiting: await find('filter=0'),
+    byText: await find('q=FITS'),
+    byProduct: await find('q=lamp'),
+    both: await find('filter=0&q=shirt'),
+  }).toEqual({ waiting: ['Too dim'], byText: ['Fits well'], byProduct: ['Too dim'], both: null })
+  expect(await read('/admin')).toContain('<strong>1</strong> Reviews: Waiting')
+})
+
+test('the back-in-stock example puts its link between "Sold out" and the description', async () => {
+  const { app } = await stockedShop({ extensions: [[await installExport(backInStock)]] })
+  await setStock(app.node, 'SHIRT-M', 0)
+  expect((await fetchFrom(app, '/products/shirt?sku=SHIRT-M')).text).toMatch(
+    /id="add" disabled[^]*\/back-in-stock\/[^]*class="description"/,
+  )
+})

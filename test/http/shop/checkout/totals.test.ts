@@ -2,7 +2,7 @@
 
 import { describe, expect, test, vi } from 'vitest'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { configure, putCode, setStock } from '#test/fixtures/checkout.ts'
+import { configure, putCode, setStock, shippingRate } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 import { Shopper, ada } from '#test/fixtures/shopper.ts'
 import { SoukError } from '#util/errors.ts'
@@ -220,4 +220,45 @@ test('the order page explains why an order was refused after the checkout had re
   await shopper.open(`/orders/${order.id}`)
   expect(read()).toContain('Expired This order was canceled because we didn’t receive your payment in time.')
   expect(read()).not.toContain('Please pay by')
+})
+
+describe('a shipping method that is not available at the typed address', () => {
+  const notice = 'We selected Standard instead'
+
+  async function loseExpress() {
+    const checkout = await atCheckout()
+    const except = [{ country: 'US', region: null, postalCodes: '10002' }]
+    const shippingRates = [
+      shippingRate('Standard', 500),
+      shippingRate('Express', 1_500, { except }),
+      shippingRate('Courier', 2_500),
+    ]
+    await configure(checkout.app.node, { shippingRates })
+    await checkout.send({ step: 'update', shippingMethod: 'Express', postalCode: '10002' })
+    expect(checkout.read()).toContain(notice)
+    return checkout
+  }
+
+  test('keeps its notice through updates and errors, and the order gets the method that was shown', async () => {
+    const { send, read, orders } = await loseExpress()
+    await send({ step: 'update', city: 'Manhattan' })
+    expect(read()).toContain(notice)
+    expect(await send({ name: '' })).toBe(422)
+    expect(read()).toContain(notice)
+    await send({ name: 'Ada' })
+    expect(orders()).toMatchObject([{ quote: { shippingMethod: { name: 'Standard' } } }])
+  })
+
+  test('loses its notice when the shopper chooses another method', async () => {
+    const { send, read } = await loseExpress()
+    await send({ step: 'update', shippingMethod: 'Courier' })
+    expect(read()).not.toContain('We selected')
+  })
+
+  test('is selected again when the shopper corrects the address', async () => {
+    const { send, read, shopper } = await loseExpress()
+    await send({ step: 'update', postalCode: '10001' })
+    expect(read()).not.toContain('We selected')
+    expect(shopper.form('/checkout')).toMatchObject({ shippingMethod: 'Express' })
+  })
 })

@@ -3,10 +3,12 @@
  * recorded.
  */
 
+import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
 import { asAdmin, fetchFrom, guest, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { contact, mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
+import { parseHandle } from '#util/ids.ts'
 
 async function start() {
   const app = await mailingShop()
@@ -84,3 +86,31 @@ test('importing a tracking number for a canceled order records the shipment only
     shipment: { tracking: '1Z1' },
   })
 })
+
+test('the pick list and the packing slip show today’s SKU, while the order keeps the SKU that was ordered', async () => {
+  const { app, id, clerk } = await start()
+  const [small] = app.node.catalog.product(parseHandle('shirt'))!.variants
+  const json = { variants: [{ id: small!.id, sku: 'SHT-001' }] }
+  expect((await call(app, 'products/shirt', { method: 'PATCH', json })).status).toBe(200)
+  expect((await call(app, 'shipments/pick-list')).json['items']).toMatchObject([{ sku: 'SHT-001' }])
+  expect((await clerk.get(`/admin/orders/${id}/slip`)).text).toContain('SHT-001')
+  expect((await call(app, `orders/${id}`)).json['lines']).toMatchObject([{ sku: 'SHIRT-S' }])
+})
+
+test.for([
+  { weightGrams: 250, weight: '0.250', warning: '' },
+  { weightGrams: 0, weight: '', warning: 'Enter the weight' },
+  { weightGrams: null, weight: '', warning: 'Enter the weight' },
+])(
+  'the carrier’s file has a weight above 0, or else a warning: %j',
+  async ({ weightGrams, weight, warning }) => {
+    const { app } = await start()
+    const [small] = app.node.catalog.product(parseHandle('shirt'))!.variants
+    await call(app, 'products/shirt', {
+      method: 'PATCH',
+      json: { variants: [{ id: small!.id, weightGrams }] },
+    })
+    const rows = parse((await call(app, 'shipments/addresses')).text, { bom: true, columns: true })
+    expect(rows).toMatchObject([{ 'Weight (kg)': weight, Warning: warning }])
+  },
+)

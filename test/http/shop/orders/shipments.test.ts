@@ -103,12 +103,17 @@ test('the pick list and the carrier’s address file list the unshipped items of
       Street: 'Main Street',
       'House number': '12a',
       'House number addition': 'Apt 4',
-      Warning: '',
+      Warning: 'Enter the weight',
       'Address 2': 'Rear',
       Phone: '001 518 555 0100',
       'Cash on delivery': (first.total / 100).toFixed(2),
     },
-    { Reference: 'S-000002', Street: 'Route 66', 'House number': '', Warning: 'Check the house number' },
+    {
+      Reference: 'S-000002',
+      Street: 'Route 66',
+      'House number': '',
+      Warning: 'Check the house number. Enter the weight',
+    },
   ])
   const { text } = await (await AdminClient.at(app)).get('/admin/orders/carrier')
   expect(text).toMatch(/no clear house number[^]*S-000002/)

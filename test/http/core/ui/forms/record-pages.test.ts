@@ -97,6 +97,7 @@ test('records are paginated in both the admin and the API, and adding too many n
     'at most 60 test guides',
   )
   expect((await clerk.get('/admin/guides?page=2')).text.match(/\/edit"/g)).toHaveLength(10)
+  expect((await clerk.get('/admin/guides?q=g')).text).toContain('/admin/guides?q=g&amp;page=2')
   expect((await send('GET', '?limit=1&cursor=g57')).json).toMatchObject({
     items: [{ title: 'g58' }],
     next: 'g58',

@@ -9,6 +9,7 @@ import { openShopAt } from '#test/formats/backups/exchanges.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { download, stubPdfs } from '#test/http/shop/invoices/documents.ts'
 import { SoukError } from '#util/errors.ts'
+import type { OrderId } from '#util/ids.ts'
 
 const path = '/api/admin/month-end'
 
@@ -60,6 +61,26 @@ test('the month-end page lists the orders that have no invoice, and links to the
   const list = await clerk.get('/admin/orders?status=&open=shipped-unpaid')
   expect(list.text).not.toContain('S-000001')
   expect(list.text).toContain('S-000002')
+})
+
+test('a tax-free sale in the EU counts in the month of its printed date, and loses its VAT ID with its buyer', async () => {
+  // It is already January in the shop's time zone.
+  await using shop = await openShopAt(Date.UTC(2026, 11, 31, 23, 30), null)
+  const { app } = shop
+  await app.node.catalog.change([replace('lamp', { variants: [variant('LAMP', 11_900)] })], 'test')
+  await configure(app, { shippingRates: [], invoiceRetentionYears: 0 })
+  const vatId = 'ATU12345675'
+  const contact = { ...buyerContact, country: 'AT', postalCode: '1010', vatId }
+  const json = { lines: [{ sku: 'LAMP', quantity: 1 }], contact, taxExemption: { reason: 'intra-community' } }
+  const headers = { ...asAdmin, 'idempotency-key': 'a' }
+  const id = String((await fetchFrom(app, '/api/admin/orders', { headers, json })).json['id']) as OrderId
+  await app.node.orders.change(id, { to: 'paid', reference: 'payment' })
+  await app.node.orders.change(id, { to: 'shipped' })
+  const list = async (period: string) => (await app.node.invoices.summarizeMonth(period)).euSales
+  const row = { vatId, reason: 'intra-community', net: 10_000 }
+  expect(await Promise.all(['2026-12', '2026', '2027-01', '2027'].map(list))).toEqual([[], [], [row], [row]])
+  await fetchFrom(app, '/api/admin/erasures', { headers: asAdmin, json: { email: contact.email } })
+  expect(await list('2027-01')).toEqual([{ ...row, vatId: null }])
 })
 
 test('a payment in January does not change the open balances reported for December, or for that year', async () => {

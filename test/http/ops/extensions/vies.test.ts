@@ -3,7 +3,7 @@
  * costs 129.99 with 19% tax and 109.24 without, and shipping costs 4.90.
  */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import viesExtension from '#examples/extensions/vies.ts'
 import { shippingRate } from '#test/fixtures/checkout.ts'
 import { installExport } from '#test/fixtures/extensions.ts'
@@ -183,6 +183,14 @@ test('staff create a tax-free order in the admin’s form', async () => {
   expect((await callAdmin(app, 'GET', 'orders')).json['items']).toMatchObject([
     { total: { amount: 10_000 }, exemption: { reason: 'reverse-charge' }, exemptionProof: 'By phone' },
   ])
+})
+
+test('until the upgrade to feature level 2 is finalized, the checkout charges tax, and staff are refused', async () => {
+  const { app, buyer } = await start()
+  vi.spyOn(app.host.parts.log, 'supports').mockImplementation(({ level }) => level < 2)
+  expect(await buyer.quote({ contact })).toMatchObject(taxed)
+  const body = { lines: [lamp], contact, taxExemption: { reason: 'intra-community' } }
+  expect((await callAdmin(app, 'POST', 'orders', body, newKey())).text).toContain('upgrade to be finalized')
 })
 
 test('the month-end sums invoices, edits, refunds and exchanges by VAT ID, with goods and services apart', async () => {

@@ -140,7 +140,10 @@ function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
   const { documents } = summary
   if (countDocuments(summary) === 0)
     return emptyState(t('No invoices or credit notes in {month}.', { month: formatPeriod(summary) }))
-  const head = (title: string, table: string): Html => exportHead(title, { ...toPeriodQuery(summary), table })
+  const card = (title: string, table: string, content: Html): Html =>
+    html`<section class="box month-card">
+      ${exportHead(title, { ...toPeriodQuery(summary), table })} ${content}
+    </section>`
   const reissues = t(
     'Reissues are the {count, plural, one {# document} other {# documents}} that withdrew an invoice and issued it anew. No money moved.',
     { count: documents.reissues },
@@ -148,19 +151,11 @@ function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
   const explanation = t(
     'Sales and refunds are without tax, and with shipping. Refunds are all credit notes, also those of canceled orders.',
   )
-  const euSales = html`<section class="box month-card">
-    ${head(t('Sales to companies in the EU'), 'eu-sales')} ${euSalesTable(shop, summary)}
-  </section>`
-  return html`<section class="box month-card">
-      ${head(t('Sales by destination'), 'sales')} ${salesTable(shop, summary)}
-      <p class="muted">
-        <small> ${explanation} ${documents.reissues > 0 ? reissues : ''} </small>
-      </p>
-    </section>
-    <section class="box month-card">
-      ${head(t('Tax by country'), 'taxes')} ${taxesTable(shop, summary)}
-    </section>
-    ${summary.euSales?.length ? euSales : ''}`
+  const sales = html`${salesTable(shop, summary)}
+    <p class="muted"><small>${explanation} ${documents.reissues > 0 ? reissues : ''}</small></p>`
+  return html`${card(t('Sales by destination'), 'sales', sales)}
+  ${card(t('Tax by country'), 'taxes', taxesTable(shop, summary))}
+  ${summary.euSales?.length ? card(t('Sales to companies in the EU'), 'eu-sales', euSalesTable(shop, summary)) : ''}`
 }
 
 function downloadHtml(summary: MonthEnd): Html | '' {

@@ -117,8 +117,8 @@ function findCategory({ exemption, seller }: Source, rate: string): string {
 }
 
 /**
- * The codes of the list VATEX, by category. `G` has no code here, because the XML of issued documents must not
- * change.
+ * The codes of the list VATEX, by category. `G` has no code here, because the XML of issued documents must
+ * not change.
  */
 const exemptionCodes: { readonly [category: string]: string } = { K: 'VATEX-EU-IC', AE: 'VATEX-EU-AE' }
 
@@ -242,8 +242,8 @@ function isUndated(source: Source): boolean {
 
 /**
  * Returns whether a document must state a billing period in place of a date of delivery. That holds for an
- * undated credit note (`isUndated`), and for an intra-community supply that has not shipped yet (rule BR-IC-11
- * of EN 16931).
+ * undated credit note (`isUndated`), and for an intra-community supply that has not shipped yet (rule
+ * BR-IC-11 of EN 16931).
  */
 function needsPeriod(source: Source): boolean {
   const isUndatedSupply = findCategory(source, '0') === 'K' && findDeliveredAt(source) === null

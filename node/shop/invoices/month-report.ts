@@ -1,8 +1,7 @@
 import type { Reader, Report } from '#node/core/state/reports/report.ts'
-import { sumBy } from '#util/lists.ts'
 import { Temporal } from '#util/temporal.ts'
 import { addMonths, toMonths, type EuSalesRow, type MonthAmounts, type MonthSummary } from './month.ts'
-import { getWidestRange, toPeriod } from './periods.ts'
+import { getWidestRange } from './periods.ts'
 
 const monthsShown = 12
 
@@ -15,8 +14,11 @@ const byKind = (column: string): string =>
 const amounts = `${byKind('net')}, total(net) AS net, total(tax) AS tax, total(net + tax) AS gross,
   total(shipping_net) AS shippingNet, total(shipping_gross) AS shippingGross`
 const rate = `nullif(tax_country, '') AS taxCountry, rate, nullif(exemption, '') AS exemption`
-const ofMonth = `FROM invoice_totals
-  WHERE (period, time_zone) IN (SELECT value ->> 0, value ->> 1 FROM json_each(?))`
+/** The result of `findRanges` as a table. `CROSS JOIN` makes SQLite search the next table once per range. */
+const ranges = `FROM (SELECT value ->> 0 AS zone, value ->> 1 AS starts_at, value ->> 2 AS ends_at
+  FROM json_each(?)) CROSS JOIN`
+const ofMonth = `${ranges} invoice_totals
+  WHERE time_zone = zone AND period >= starts_at AND period < ends_at`
 /**
  * Hides groups whose amounts are all 0. They exist because a credit note lists every tax rate of its invoice,
  * even if it credits nothing at that rate.
@@ -33,11 +35,16 @@ const taxesSql = `SELECT ${rate}, nullif(name, '') AS name, total(net) AS net, t
   AND scope != 'sum'
   GROUP BY tax_country, name, rate, exemption ${isUsed}
   ORDER BY tax_country, name, CAST(rate AS REAL) DESC, exemption`
-// These documents have no tax, so their total is their net amount.
-const euDocumentsSql = `SELECT buyer ->> 'vatId' AS vatId, json ->> '$.exemption.euSale' AS reason,
-    iif(kind = 'invoice', total, -total) AS net, invoices.issued_at AS at, json ->> 'timeZone' AS zone
-  FROM invoices INDEXED BY invoices_of_eu_sales LEFT JOIN invoice_buyers USING (id)
-  WHERE json ->> '$.exemption.euSale' IS NOT NULL AND at >= ? AND at < ? ORDER BY vatId, reason`
+/**
+ * Sums the tax-free sales to companies in other member states. It reads the documents themselves, because
+ * `invoice_totals` must hold no personal data. These documents have no tax, so a total is a net amount.
+ */
+const euSalesSql = `SELECT buyer ->> 'vatId' AS vatId, json ->> '$.exemption.euSale' AS reason,
+    total(iif(kind = 'invoice', total, -total)) AS net
+  ${ranges} invoices INDEXED BY invoices_of_eu_sales LEFT JOIN invoice_buyers USING (id)
+  WHERE json ->> '$.exemption.euSale' IS NOT NULL AND json ->> 'timeZone' = zone
+    AND invoices.issued_at >= starts_at AND invoices.issued_at < ends_at
+  GROUP BY vatId, reason ORDER BY vatId, reason`
 
 /** Returns the instant at which a month (`YYYY-MM`) begins in a time zone. */
 function findStart(month: string, timeZone: string): string {
@@ -46,39 +53,18 @@ function findStart(month: string, timeZone: string): string {
 }
 
 /**
- * Returns, as JSON, the `[period, time zone]` keys of the rows in `invoice_totals` whose documents are dated
- * in a month or a year.
+ * Returns, as JSON, `[time zone, start, end]` for each time zone in which documents may be dated in a month
+ * or a year. `start` and `end` are the instants that bound the month or year in that zone.
  */
-function findPeriods(reader: Reader, monthOrYear: string): string {
+function findRanges(reader: Reader, monthOrYear: string): string {
   const [first, last] = toMonths(monthOrYear)
   const { from } = getWidestRange(first)
   const { to } = getWidestRange(last)
-  const sql = 'SELECT DISTINCT period, time_zone AS zone FROM invoice_totals WHERE period >= ? AND period < ?'
-  const byZone = Map.groupBy(reader.all<{ period: string; zone: string }>(sql, from, to), ({ zone }) => zone)
-  const own = [...byZone].flatMap(([zone, periods]) => {
-    const start = findStart(first, zone)
-    const end = findStart(addMonths(last, 1), zone)
-    return periods.filter(({ period }) => period >= start && period < end)
-  })
-  return JSON.stringify(own.map(({ period, zone }) => [period, zone]))
-}
-
-/**
- * Sums the tax-free sales to companies in other member states by VAT ID and reason, for the recapitulative
- * statement. This reads the documents themselves, because `invoice_totals` must hold no personal data.
- * @param periods The result of `findPeriods` for `monthOrYear`.
- */
-function sumEuSales(reader: Reader, monthOrYear: string, periods: string): EuSalesRow[] {
-  const [first, last] = toMonths(monthOrYear)
-  const range = [getWidestRange(first).from, getWidestRange(last).to]
-  const documents = reader
-    .all<EuSalesRow & { at: string; zone: string }>(euDocumentsSql, ...range)
-    .filter(({ at, zone }) => periods.includes(JSON.stringify([toPeriod(at), zone])))
-  const groups = Map.groupBy(documents, ({ vatId, reason }) => `${vatId} ${reason}`)
-  return Array.from(groups.values(), (group) => {
-    const { vatId, reason } = group[0]!
-    return { vatId, reason, net: sumBy(group, ({ net }) => net) }
-  })
+  const sql = 'SELECT DISTINCT time_zone AS zone FROM invoice_totals WHERE period >= ? AND period < ?'
+  const zones = reader.all<{ zone: string }>(sql, from, to)
+  return JSON.stringify(
+    zones.map(({ zone }) => [zone, findStart(first, zone), findStart(addMonths(last, 1), zone)]),
+  )
 }
 
 /**
@@ -93,19 +79,19 @@ export const monthReport: Report<{ readonly month: string }, MonthSummary> = {
     const months: MonthSummary['months'] = []
     for (let count = 1 - monthsShown; count < Number(isYear); count += 1) {
       const earlier = addMonths(month, count)
-      months.push({ month: earlier, ...reader.one<MonthAmounts>(totalSql, findPeriods(reader, earlier))! })
+      months.push({ month: earlier, ...reader.one<MonthAmounts>(totalSql, findRanges(reader, earlier))! })
       yield
     }
-    const periods = findPeriods(reader, request.month)
-    const total = reader.one<MonthAmounts>(totalSql, periods)!
+    const bounds = findRanges(reader, request.month)
+    const total = reader.one<MonthAmounts>(totalSql, bounds)!
     return {
       month,
       ...(isYear && { year: request.month }),
-      documents: reader.one<MonthSummary['documents']>(countsSql, periods)!,
+      documents: reader.one<MonthSummary['documents']>(countsSql, bounds)!,
       total,
-      rows: reader.all<MonthSummary['rows'][number]>(rowsSql, periods),
-      taxes: reader.all<MonthSummary['taxes'][number]>(taxesSql, periods),
-      euSales: sumEuSales(reader, request.month, periods),
+      rows: reader.all<MonthSummary['rows'][number]>(rowsSql, bounds),
+      taxes: reader.all<MonthSummary['taxes'][number]>(taxesSql, bounds),
+      euSales: reader.all<EuSalesRow>(euSalesSql, bounds),
       months: isYear ? months : [...months, { month, ...total }],
     }
   },

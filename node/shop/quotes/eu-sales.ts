@@ -1,6 +1,6 @@
 /**
- * The conditions of a tax-free sale to a company in another member state of the EU. Whether the buyer's VAT ID
- * is valid is not among them: the extension or the staff member who grants the exemption has checked that.
+ * The conditions of a tax-free sale to a company in another member state of the EU. Whether the buyer's VAT
+ * ID is valid is not among them: the extension or the staff member who grants the exemption has checked that.
  */
 
 import { isInEuropeanUnion } from '#util/european-union.ts'
@@ -23,8 +23,8 @@ function findState({ country = '', postalCode = '' }: Destination): string {
 }
 
 /**
- * Returns whether an order can be the tax-free `sale`. The buyer's address and the buyer's VAT ID must each be
- * of another member state than the shop's, but need not be of the same one. Goods must be shipped, and a
+ * Returns whether an order can be the tax-free `sale`. The buyer's address and the buyer's VAT ID must each
+ * be of another member state than the shop's, but need not be of the same one. Goods must be shipped, and a
  * service must not be.
  *
  * An order that has no tax anyway keeps that reason if it goes to a territory outside the VAT area, such as

@@ -22,8 +22,8 @@ export type Exemption = z.infer<typeof exemptionSchema>
 
 /**
  * The kinds of tax-free sales to a company in another member state of the EU (Directive 2006/112).
- * `intra-community`: a supply of goods (article 138). `reverse-charge`: a service, on which the buyer owes the
- * tax (articles 44 and 196).
+ * `intra-community`: a supply of goods (article 138). `reverse-charge`: a service, on which the buyer owes
+ * the tax (articles 44 and 196).
  */
 export const euSaleSchema = z.enum(['intra-community', 'reverse-charge'])
 /** A kind of tax-free sale to a company in another member state. */

@@ -43,8 +43,8 @@ function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: C
 }
 
 /**
- * Rejects a change of the VAT ID for which an order may have been exempted from tax, because nobody has checked
- * the new VAT ID. Returns null otherwise.
+ * Rejects a change of the VAT ID for which an order may have been exempted from tax, because nobody has
+ * checked the new VAT ID. Returns null otherwise.
  */
 function checkVatId({ quote, contact: before }: OrderRecord, { vatId }: Contact): Rejection | null {
   if (!quote?.isBuyerExempt || before?.vatId === undefined || before.vatId === vatId) return null

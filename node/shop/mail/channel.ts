@@ -220,7 +220,10 @@ export class MailChannel implements Channel<MailResult> {
     logger.warn({ audience, event, type, reason: answer }, 'an e-mail is undeliverable; see /admin/mail')
   }
 
-  /** Returns the order that an event is about. An invoice's event counts, because it may report the payment. */
+  /**
+   * Returns the order that an event is about. For an invoice, that is the invoice's order, because the
+   * invoice's e-mail may be the one that reports the order's payment.
+   */
   #findOrder({ type, subject }: FeedEvent): OrderRecord | null {
     const { orders, invoices } = this.#context.stores.shop
     if (type === 'invoice.issued') return orders.get(invoices.get(subject)!.order)

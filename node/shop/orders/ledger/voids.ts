@@ -105,7 +105,8 @@ function planRefundVoid(entry: HistoryEntry, order: OrderRecord, keepsCredit: bo
   const index = order.history.indexOf(entry)
   const plan = { status: 'refund-failed', amount, ...omitUndefined({ isChargeback }) } as const
   // Void the credit of the refund's latest record. A payment provider's report of the same amount is another
-  // record of the refund. The first record keeps its credit, because only that credit names the returned items.
+  // record of the refund. The first record keeps its credit, because only that credit names the returned
+  // items.
   const latest = omitVoided(order.history).findLastIndex(
     (one, at) => one.credit && (at === index || (one.by === 'system' && one.amount === amount)),
   )

@@ -1,9 +1,11 @@
 import { hostname } from 'node:os'
 import { Readable } from 'node:stream'
+import { createSecureContext } from 'node:tls'
 import { domainToASCII } from 'node:url'
 import type { NodemailerError } from 'nodemailer'
-import { sendTimeoutMs, type OutgoingMail, type SmtpClient, type SmtpResponse } from '#node/shop/mail/port.ts'
+import { sendTimeoutMs, type SmtpClient, type SmtpResponse } from '#node/shop/mail/port.ts'
 import { withDeadline } from '#server/network/http-client.ts'
+import { joinChunks, toMessage } from './message.ts'
 import type { SmtpServer } from './smtp-url.ts'
 
 /** Time limits for connecting, for the greeting and for silence. */
@@ -59,12 +61,16 @@ async function openTransport({ host, port, tls, auth }: SmtpServer, name: string
     requireTLS: tls === 'starttls',
     ignoreTLS: tls === 'off',
     opportunisticTLS: tls === 'opportunistic',
-    tls: { rejectUnauthorized: tls !== 'opportunistic' },
+    // Share one TLS context among the connections, because Node.js would otherwise build one for each.
+    tls: { rejectUnauthorized: tls !== 'opportunistic', secureContext: createSecureContext() },
     ...(auth === null ? {} : { auth }),
     ...timeouts,
     ...options,
     disableFileAccess: true,
     disableUrlAccess: true,
+  }).use('stream', ({ message }, done) => {
+    message.transform(joinChunks)
+    done()
   })
 }
 
@@ -87,19 +93,6 @@ async function openProbe(server: SmtpServer, name: string) {
     )
     done()
   })
-}
-
-function toMessage({ from, senderName, to, replyTo, attachments, ...content }: OutgoingMail) {
-  return {
-    ...content,
-    // Pass the addresses as objects, so that nodemailer doesn't parse them as comma-separated lists.
-    from: { name: senderName, address: from },
-    to: { name: '', address: to },
-    ...(replyTo === undefined ? {} : { replyTo: { name: '', address: replyTo } }),
-    attachments: attachments.map((one) => ({ ...one, content: Buffer.from(one.content) })),
-    // Mark the e-mail as automatic, so that out-of-office assistants don't reply to it (RFC 3834).
-    headers: { 'Auto-Submitted': 'auto-generated' },
-  }
 }
 
 function findFailedStep({ code, command, message }: NodemailerError): SmtpResponse['failedAt'] {
@@ -148,7 +141,7 @@ export function createSmtpClient(server: SmtpServer, machine = hostname()): Smtp
         // if the server refuses it.
         const { response } = await withDeadline(
           mail.isProbe ? probeTimeoutMs : sendTimeoutMs,
-          async (signal) => (await transport).sendMail({ ...toMessage(mail), signal }),
+          async (signal) => (await transport).sendMail({ ...(await toMessage(mail)), signal }),
         )
         return { failedAt: null, status: 250, text: redactPassword(response ?? '', server) }
       } catch (caught) {

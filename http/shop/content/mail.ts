@@ -5,6 +5,7 @@ import { blockElements, parseMarkup } from '#http/core/ui/description/parse.ts'
 import { paragraph, section, type Block, type Frame } from '#http/core/ui/mail/content.ts'
 import { listSellerAddress } from '#http/shop/addresses/seller.ts'
 import { legalPageKinds } from '#node/shop/content/legal.ts'
+import { LruMap } from '#util/lru.ts'
 import { mailFooterLinks } from './slots.ts'
 import { contentPageHref } from './storefront.ts'
 
@@ -50,6 +51,16 @@ function toLines(markup: string, shopUrl: string): string {
     : markup
 }
 
+/** The results of `toLines`, by its arguments. Every confirmation carries the same few legal texts. */
+const converted = new LruMap<string, string>(32)
+
+function toLinesOnce(markup: string, shopUrl: string): string {
+  const key = `${shopUrl} ${markup}`
+  const text = converted.get(key) ?? toLines(markup, shopUrl)
+  converted.set(key, text)
+  return text
+}
+
 /**
  * Returns the full withdrawal policy and terms for an order confirmation e-mail, if the shop sells in the
  * EEA. A contract's confirmation must be on a durable medium (Directive 2011/83/EU, article 8(7)), and a link
@@ -59,7 +70,7 @@ export function listLegalTexts({ node, shopUrl }: AppContext): Block[] {
   if (!node.content.sellsInEea()) return []
   const pages = new Set([node.content.findLegalPage('withdrawal'), node.content.findLegalPage('terms')])
   return [...pages].flatMap((page) =>
-    page === null ? [] : section(page.title, paragraph(toLines(page.text, shopUrl))),
+    page === null ? [] : section(page.title, paragraph(toLinesOnce(page.text, shopUrl))),
   )
 }
 

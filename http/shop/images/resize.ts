@@ -98,7 +98,8 @@ export async function resizeImage(bytes: Uint8Array): Promise<ImageSize[]> {
 
 /**
  * Encodes a logo for e-mails, as a PNG of twice its displayed size. It gets an opaque `background` and a
- * margin, so that it stays visible when a mail client darkens the page.
+ * margin, so that it stays visible when a mail client darkens the page. Every e-mail carries the logo, so it
+ * is reduced to 256 colors, which takes about a third of the bytes.
  * @throws the same errors as `resizeImage`
  */
 export async function flattenLogo(bytes: Uint8Array, background: string): Promise<ImageSize> {
@@ -108,7 +109,7 @@ export async function flattenLogo(bytes: Uint8Array, background: string): Promis
       .resize({ width: 480, height: 96, fit: 'inside' })
       .flatten({ background })
       .extend({ top: 12, right: 12, bottom: 12, left: 12, background })
-      .png()
+      .png({ palette: true })
       .toBuffer({ resolveWithObject: true })
     return { width: logo.info.width, height: logo.info.height, bytes: logo.data }
   })

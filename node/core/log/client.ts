@@ -418,7 +418,10 @@ export class LogClient {
     options: QueryOptions = {},
   ): Promise<Response> {
     if (!this.supports(query)) throw unsupported(query)
-    return parseStored(query.response, await this.reads.send({ kind: query.kind, ...request }, options))
+    return parseStored(
+      compiled(query.response),
+      await this.reads.send({ kind: query.kind, ...request }, options),
+    )
   }
 
   #waitForPrimary(timeoutMs: number): Promise<void> {

@@ -4,7 +4,7 @@
  */
 
 import { escapeHtml } from '#http/core/ui/format.ts'
-import { type Colors, computePalette, computePalettes } from '#http/core/ui/theme/colors.ts'
+import { computePalettes } from '#http/core/ui/theme/colors.ts'
 import { getColorScheme } from '#http/core/ui/theme/styles.ts'
 import type { Theme } from '#node/shop/theme/schema/theme.ts'
 import type { Block, Content, Frame, Link, Row } from './content.ts'
@@ -12,7 +12,10 @@ import type { Block, Content, Frame, Link, Row } from './content.ts'
 /** An attached logo, with its size in CSS pixels. */
 export type Logo = { readonly cid: string; readonly width: number; readonly height: number }
 
-type Palette = ReturnType<typeof computePalette>
+type Palette = ReturnType<typeof computePalettes>['light']
+
+/** The palettes of each theme, so that its colors are not adjusted for contrast again for every e-mail. */
+const palettes = new WeakMap<Theme, ReturnType<typeof computePalettes>>()
 
 const font = "font-family:-apple-system,'Segoe UI',Roboto,Helvetica,Arial,sans-serif"
 const bareTable = 'role="presentation" cellpadding="0" cellspacing="0" border="0"'
@@ -32,8 +35,7 @@ function textStyle(palette: Palette, color: 'ink' | 'muted' | 'accent', more: st
   return `class="${color}" style="color:${palette[color]};${more}"`
 }
 
-function darkStyles(colors: Colors): string {
-  const dark: Record<string, string> = computePalettes(colors).dark
+function darkStyles(dark: Record<string, string>): string {
   const rules = [
     ...['ink', 'muted', 'accent', 'on-fill'].map((name) => `.${name}{color:${dark[name]}!important}`),
     ...['paper', 'card', 'tint', 'fill'].map((name) => `.${name}{background-color:${dark[name]}!important}`),
@@ -164,7 +166,7 @@ export function renderHtml(
   logo: Logo | null,
 ): string {
   const { subject, title, intro, blocks, appendix = [] } = content
-  const palette = computePalette(theme)
+  const { light: palette, dark } = palettes.getOrInsertComputed(theme, computePalettes)
   const scheme = getColorScheme(theme)
   const border = `border:1px solid ${palette['line']};border-radius:12px`
   const card = box(
@@ -189,7 +191,7 @@ ${column.join('\n')}
 <title>${escapeHtml(subject)}</title>
 <style>
 @media (max-width:480px){.card{padding:20px 16px!important}}
-${scheme === null ? darkStyles(theme) : ''}
+${scheme === null ? darkStyles(dark) : ''}
 </style>
 </head>
 <body ${paper};margin:0">

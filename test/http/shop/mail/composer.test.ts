@@ -70,7 +70,11 @@ test('the logo is attached as an opaque PNG, and the shop’s name replaces a lo
   const [mail] = await readMails(app)
   const logo = mail?.attachments[0]
   expect(mail?.html.match(/ src="[^"]*"|url\(/g)).toEqual([` src="cid:${logo?.cid}"`])
-  expect(await sharp(logo?.content).metadata()).toMatchObject({ format: 'png', hasAlpha: false })
+  expect(await sharp(logo?.content).metadata()).toMatchObject({
+    format: 'png',
+    hasAlpha: false,
+    isPalette: true,
+  })
 
   for (const type of ['image/svg+xml', 'image/png'] as const) {
     await setBrand(app, { logo: { type, base64: btoa(toSvg('red')) } })

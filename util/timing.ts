@@ -22,9 +22,6 @@ export function pause(clock: Clock, delayMs: number): Promise<void> {
   return new Promise((resolve) => void clock.timer(delayMs, resolve))
 }
 
-/** The part of a clock that time slices need. */
-export type EventLoop = Pick<Clock, 'defer' | 'monotonicMs'>
-
 /** How long a background task may block the event loop before it yields. Its last step may run longer. */
 const timeSliceMs = 10
 
@@ -33,12 +30,12 @@ const timeSliceMs = 10
  * resumes tasks until they have together taken `timeSliceMs`, so more tasks do not make an iteration longer.
  */
 class RunQueue {
-  readonly #clock: EventLoop
+  readonly #clock: Clock
   readonly #waiting: (() => void)[] = []
   /** When this tick resumed its first task, or null if it has resumed none. */
   #startedMs: number | null = null
 
-  constructor(clock: EventLoop) {
+  constructor(clock: Clock) {
     this.#clock = clock
   }
 
@@ -70,9 +67,9 @@ class RunQueue {
  * One run queue per clock. Each clock represents one node's event loop, and the simulator runs many nodes in
  * one process.
  */
-const runQueues = new WeakMap<EventLoop, RunQueue>()
+const runQueues = new WeakMap<Clock, RunQueue>()
 
-function getRunQueue(clock: EventLoop): RunQueue {
+function getRunQueue(clock: Clock): RunQueue {
   return runQueues.getOrInsertComputed(clock, () => new RunQueue(clock))
 }
 
@@ -80,7 +77,7 @@ function getRunQueue(clock: EventLoop): RunQueue {
  * Resolves after pending I/O, and after the tasks that yielded earlier have each had a time slice. Long tasks
  * await it between their slices. Callbacks of `Clock.defer` do not wait in this queue.
  */
-export function yieldToEventLoop(clock: EventLoop): Promise<void> {
+export function yieldToEventLoop(clock: Clock): Promise<void> {
   return new Promise((resolve) => getRunQueue(clock).add(resolve))
 }
 
@@ -91,12 +88,12 @@ export function yieldToEventLoop(clock: EventLoop): Promise<void> {
  * simulator.
  */
 export class TimeSlice {
-  readonly #clock: EventLoop
+  readonly #clock: Clock
   readonly #stepsMax: number
   #steps = 0
   #startedMs: number
 
-  constructor(clock: EventLoop, stepsMax = 100) {
+  constructor(clock: Clock, stepsMax = 100) {
     this.#clock = clock
     this.#stepsMax = stepsMax
     this.#startedMs = clock.monotonicMs()

@@ -1,6 +1,6 @@
+import { setImmediate } from 'node:timers/promises'
 import type { Context } from 'hono'
 import { isWorthCompressing, markCompressible } from '#http/core/server/compression.ts'
-import { createTimeSlice } from '#http/core/server/time-slice.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { Problem } from './problems.ts'
 
@@ -13,16 +13,18 @@ const fileTypes = { csv: 'text/csv; charset=utf-8', jsonl: 'application/jsonl' }
 export type FileFormat = keyof typeof fileTypes
 /** Smaller pieces of a download are joined into chunks of at least this length. */
 const chunkLengthMin = 16 * 1024
+/** A download yields to the event loop after this many pieces. An order as CSV takes up to 0.5 ms. */
+const textsPerTick = 25
 
 /**
  * Joins texts into chunks of at least `chunkLengthMin`. It yields to the event loop regularly, so the
  * producer of `texts` does not have to.
  */
 async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Array> {
-  const slice = createTimeSlice()
+  let count = 0
   let waiting = ''
   for await (const text of texts) {
-    await slice.step()
+    if (++count % textsPerTick === 0) await setImmediate()
     waiting += text
     if (waiting.length < chunkLengthMin) continue
     yield Buffer.from(waiting)

@@ -7,7 +7,6 @@ import type { EventStream } from '#http/core/routes/event-streams.ts'
 import { check } from '#http/core/routes/input.ts'
 import { createLimitSchema } from '#http/core/routes/request-schemas.ts'
 import { openStream, streamEndpoint } from '#http/core/routes/streams.ts'
-import { createTimeSlice } from '#http/core/server/time-slice.ts'
 import type { ShopEvent } from '#node/api.ts'
 import type { FeedPage, FeedQuery } from '#node/shop/events/event.ts'
 import { hasErrorCode, SoukError, isSoukError } from '#util/errors.ts'
@@ -57,34 +56,24 @@ async function read(shop: AppContext, query: FeedQuery): Promise<FeedPage> {
   }
 }
 
-type Serialize<Item> = (event: ShopEvent) => Item
-
-async function serializePage<Item>({ events }: FeedPage, serialize: Serialize<Item>): Promise<Item[]> {
-  const slice = createTimeSlice()
-  const items: Item[] = []
-  for (const event of events) {
-    await slice.step()
-    items.push(serialize(event))
-  }
-  return items
-}
-
 /**
  * Streams the event feed to one client: the page `first`, and then every later event. It reads the next page
  * only when the client can take more data. Returns a function that stops the stream.
  */
-function streamFeed<Item extends { id: string; type: string }>(
+function streamFeed(
   shop: AppContext,
   stream: EventStream,
   query: Omit<FeedQuery, 'after'>,
-  first: FeedPage & { readonly items: readonly Item[] },
-  serialize: Serialize<Item>,
+  first: FeedPage,
+  serialize: (event: ShopEvent) => { id: string; type: string },
 ): () => void {
   let cursor = first.next
   let isSending = false
   let hasMore = false
-  const send = (items: readonly Item[]): void =>
-    stream.sendAll(items.map((one) => ({ id: one.id, event: one.type, data: JSON.stringify(one) })))
+  const send = ({ events }: FeedPage): void =>
+    stream.sendAll(
+      events.map(serialize).map((one) => ({ id: one.id, event: one.type, data: JSON.stringify(one) })),
+    )
   // Reads new events and sends them to the client. A call during a read sets `hasMore`, which causes another
   // read.
   const poll = async (): Promise<void> => {
@@ -102,7 +91,7 @@ function streamFeed<Item extends { id: string; type: string }>(
         const page = await shop.node.feed.read({ ...query, after: cursor, isLinearizable: false })
         if (!page.isEnd) hasMore = true
         cursor = page.next
-        send(await serializePage(page, serialize))
+        send(page)
       }
     } catch (error) {
       // After `no-primary`, the next poll retries. Other errors close the stream, and the client gets the
@@ -113,7 +102,7 @@ function streamFeed<Item extends { id: string; type: string }>(
       isSending = false
     }
   }
-  send(first.items)
+  send(first)
   const stop = shop.node.feed.follow(() => void poll())
   if (!first.isEnd) void poll()
   return stop
@@ -148,11 +137,10 @@ export const feedRoutes = [
       const page = await read(shop, { ...wanted, after })
       const serialize = (event: ShopEvent) =>
         shop.events.serialize(event, shop.node.catalog.currency(), links, isReadOnly(staff, 'customers:read'))
-      const items = await serializePage(page, serialize)
-      if (!isStream) return { items, next: String(page.next), more: !page.isEnd }
+      if (!isStream) return { items: page.events.map(serialize), next: String(page.next), more: !page.isEnd }
       const client = { kind: 'administrator', subject: 'feed', isAuthorized: () => true } as const
       return openStream(shop, context, client, [], (stream) =>
-        streamFeed(shop, stream, wanted, { ...page, items }, serialize),
+        streamFeed(shop, stream, wanted, page, serialize),
       )
     },
   }),

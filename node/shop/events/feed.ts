@@ -5,7 +5,6 @@ import { query, type Events } from '#node/core/module.ts'
 import type { CancelTimer } from '#util/clock.ts'
 import { SoukError, assert } from '#util/errors.ts'
 import { text } from '#util/id-schemas.ts'
-import { TimeSlice } from '#util/timing.ts'
 import { feedEventSchema, matchesTypeFilter, type FeedEvent, type FeedPage, type FeedQuery } from './event.ts'
 import type { EventRow, FeedRows } from './events-table.ts'
 import { findFork } from './timeline.ts'
@@ -15,8 +14,11 @@ import { findFork } from './timeline.ts'
  * skips.
  */
 const rowsMax = 2_000
-/** A feed page ends once its events reach this size, so that it fits in one network frame. */
-const pageSizeBytesMax = 1024 * 1024
+/**
+ * A feed page ends once its events reach this size. The page then fits in one network frame, and can be read
+ * and serialized without yielding to the event loop.
+ */
+const pageSizeBytesMax = 256 * 1024
 /**
  * How often feed subscribers are woken to check for events, since a non-voter is not notified of new ones.
  */
@@ -117,12 +119,12 @@ export class EventFeed {
     for (const listener of this.#listeners) listener()
   }
 
-  async #readLocal({
+  #readLocal({
     after,
     types,
     limit,
     isLinearizable,
-  }: z.infer<typeof requestSchema>): Promise<FeedPage | z.infer<typeof problemSchema>> {
+  }: z.infer<typeof requestSchema>): FeedPage | z.infer<typeof problemSchema> {
     const { events: table, timelines } = this.#context.stores.shop
     const newest = table.newest()
     if (newest === 0) return { problem: 'empty', newest }
@@ -135,12 +137,10 @@ export class EventFeed {
     const events: FeedEvent[] = []
     let next = cursor
     let sizeBytes = 0
-    const slice = new TimeSlice(this.#context.clock)
     for (const row of table.after(cursor, rowsMax)) {
       if (events.length >= limit || sizeBytes >= pageSizeBytesMax) break
       next = row.number
       if (!matchesTypeFilter(types, row.type)) continue
-      await slice.step()
       const event = this.toEvent(row)
       sizeBytes += Buffer.byteLength(JSON.stringify(event))
       events.push(event)

@@ -9,11 +9,6 @@ import { loadLanguage, toLanguageCode } from './text/languages.ts'
 const indexWaitMs = 1_000
 
 /**
- * The limits on text indexing in one event loop tick. A step count alone is not enough, because the first
- * steps take several times as long, until V8 has optimized their code.
- */
-const indexSlice = { stepsMax: 4, msMax: 8 }
-/**
  * Time limit for one step of loading the columns. A step normally takes half as long, and reaches the limit
  * only when it waits for the disk.
  */
@@ -75,15 +70,7 @@ export class ProductLoader {
       const endMs = clock.monotonicMs() + listsStepMsMax
       return lists.prepare(() => clock.monotonicMs() >= endMs)
     })
-    this.#textIndexing = new SteppedTask(clock, () => this.#lists.running === null && this.#indexSlice())
-  }
-
-  /** Indexes text for one event loop tick. Returns false when the text index is up to date. */
-  #indexSlice(): boolean {
-    const endMs = this.#clock.monotonicMs() + indexSlice.msMax
-    for (let steps = 1; this.#index.prepare(); steps += 1)
-      if (steps === indexSlice.stepsMax || this.#clock.monotonicMs() >= endMs) return true
-    return false
+    this.#textIndexing = new SteppedTask(clock, () => this.#lists.running === null && index.prepare())
   }
 
   /** Returns a promise while the columns are being loaded, otherwise null. */

@@ -2,9 +2,8 @@ import { hash } from 'node:crypto'
 import type { Core } from '#node/core/core.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import type { StockRows } from '#node/shop/stock/stock-table.ts'
-import type { Clock } from '#util/clock.ts'
 import { trackReads } from '#util/read-set.ts'
-import { every, yieldToEventLoop } from '#util/timing.ts'
+import { every } from '#util/timing.ts'
 import { StructureCache } from './cache/cache.ts'
 import type { CacheStorage } from './cache/file.ts'
 import type { ProductColumns } from './columns.ts'
@@ -38,7 +37,6 @@ function hashTexts(...texts: readonly string[]): string {
 /** Lists and searches the products of the local replica. */
 export class SearchService {
   readonly #rows: StockRows & SearchRows
-  readonly #clock: Clock
   readonly #loader: ProductLoader
   #fullLoads = 0
   /**
@@ -87,7 +85,6 @@ export class SearchService {
   constructor(core: Core<StockRows & SearchRows>, settings: SettingsService, storage: CacheStorage) {
     const { shop, clock, logger, diskSpace } = core
     this.#rows = shop
-    this.#clock = clock
     const context = {
       clock,
       logger,
@@ -124,28 +121,7 @@ export class SearchService {
     const loading = this.#loader.loadingLists()
     if (loading === null) return
     this.#fullLoads += 1
-    void loading.then(() => this.#warmUp()).finally(() => (this.#fullLoads -= 1))
-  }
-
-  /**
-   * Runs the queries of a list page once, each in its own event loop tick, so that V8 optimizes them before
-   * the first request. Unoptimized, they take 200 ms together for 100,000 products.
-   */
-  async #warmUp(): Promise<void> {
-    const { facets, lists } = this.#rows
-    const query = { status: 'active', sort: 'title', limit: 1 } as const
-    const steps = [
-      () => lists.handles(0, 1),
-      () => facets.categories(),
-      () => facets.compute(query),
-      () => facets.computeForVariants(query),
-    ]
-    for (const step of steps) {
-      await yieldToEventLoop(this.#clock)
-      // Skip this warm-up query if products have changed and are still loading. The query would load them all
-      // at once and block the event loop.
-      if (this.#loader.startLists() === null) step()
-    }
+    void loading.finally(() => (this.#fullLoads -= 1))
   }
 
   /**

@@ -18,10 +18,10 @@ import { Segment, segmentRows, type Lookup, type Matches, type Postings } from '
 import { TermDictionary } from './term-dictionary.ts'
 
 /**
- * The work budget of one indexing step, which takes about 3 ms. One unit of work is the cost of indexing one
+ * The work budget of one indexing step, which takes about 10 ms. One unit of work is the cost of indexing one
  * character of product JSON.
  */
-const stepWork = 20_000
+const stepWork = 80_000
 /** The work of reading a row. */
 const rowWork = 500
 /** The work of adding a term to the dictionary. */

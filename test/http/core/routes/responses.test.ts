@@ -1,5 +1,5 @@
 import { Context } from 'hono'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { ResponseFactory, formatPages } from '#http/core/routes/responses.ts'
 import type { NodeApi } from '#node/api.ts'
 
@@ -29,29 +29,15 @@ function respondWithList(work: () => void): Response {
 test.for([
   ['files', respondWithFile, `${numbers.join('\n')}\n`],
   ['lists', respondWithList, JSON.stringify({ items: numbers })],
-] as const)(
-  'eight concurrently streamed %s with slow items block the event loop for at most one item each',
-  async ([, respond, expected]) => {
-    const itemMs = 4
-    let nowMs = 0
-    const now = vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
-    const ticksMs = [0]
-    const startTick = (): void => {
-      ticksMs.push(0)
-      ticker = setImmediate(startTick)
-    }
-    let ticker = setImmediate(startTick)
-    onTestFinished(() => {
-      clearImmediate(ticker)
-      now.mockRestore()
-    })
-    const work = (): void => {
-      nowMs += itemMs
-      ticksMs[ticksMs.length - 1]! += itemMs
-    }
-    const texts = await Promise.all(Array.from({ length: 8 }, () => respond(work).text()))
-    expect(new Set(texts)).toEqual(new Set([expected]))
-    // In the first tick, each response may format one item before it sees that the time is up.
-    expect(Math.max(...ticksMs)).toBeLessThanOrEqual(8 * itemMs)
-  },
-)
+] as const)('streamed %s yield to the event loop after at most 25 items', async ([, respond, expected]) => {
+  const itemsByTick = [0]
+  const startTick = (): void => {
+    itemsByTick.push(0)
+    ticker = setImmediate(startTick)
+  }
+  let ticker = setImmediate(startTick)
+  onTestFinished(() => clearImmediate(ticker))
+  const countItem = (): void => void (itemsByTick[itemsByTick.length - 1]! += 1)
+  expect(await respond(countItem).text()).toBe(expected)
+  expect(Math.max(...itemsByTick)).toBeLessThanOrEqual(25)
+})

@@ -6,20 +6,20 @@
 import { readFileSync, realpathSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
-import { prepareCluster, until, type ClusterInfo, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import { prepareCluster, type ClusterInfo, type TestCluster } from '#test/fixtures/real-cluster.ts'
 import { HttpClient } from './http.ts'
 import { quantile, sum } from './statistics.ts'
 
 /** How a scenario's clusters start. */
 export type ClusterOptions = {
-  readonly nodes: number
   /** Whether to turn the rate limits off, for load that no shopper would be allowed to cause. */
   readonly disablesBudgets?: boolean
-  /** Whether the shop has the sample. Otherwise it has one lamp. */
-  readonly hasSample?: boolean
   /** More environment variables for the launcher and the nodes. */
   readonly env?: Variables
 }
+
+/** The Souk in the directory `root`. `env` makes its launcher start a bundle, and is empty for the sources. */
+export type Build = { readonly root: string; readonly env: Variables }
 
 /** Environment variables by name. */
 export type Variables = { readonly [name: string]: string }
@@ -27,7 +27,7 @@ export type Variables = { readonly [name: string]: string }
 /**
  * The result of {@link Cluster.measure}. CPU time and written bytes are per operation, summed over all nodes.
  */
-export type Load = {
+type Load = {
   readonly perSecond: number
   readonly p99Ms: number
   readonly cpuMs: number
@@ -35,25 +35,18 @@ export type Load = {
 }
 
 /** When a load ends, and how many operations it keeps in flight (32 by default). */
-export type Limit = ({ readonly count: number } | { readonly durationMs: number }) & {
+type Limit = ({ readonly count: number } | { readonly durationMs: number }) & {
   readonly connections?: number
 }
 
 /** proc(5) counts CPU time in ticks of this length. */
 const tickMs = 10
 
-const rest = { durationMs: 3_000, cpuMsMax: 150, timeoutMs: 600_000 }
 const startPollMs = 10
 const startTimeoutMs = 120_000
 
-/**
- * Older commits need the global Temporal, which some builds of Node.js lack. Both trees then load the
- * polyfill.
- */
-const preload = 'Temporal' in globalThis ? '' : `--import=${import.meta.resolve('temporal-polyfill/global')}`
-
 /** Returns a number from a process's file in /proc that has lines of names and values. */
-export function readProcField(pid: number | null, file: 'status' | 'io', field: string): number {
+function readProcField(pid: number | null, file: 'status' | 'io', field: string): number {
   return Number(
     new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/${file}`, 'utf8'))?.[1],
   )
@@ -94,32 +87,22 @@ export class Cluster {
   readonly http = new HttpClient()
   readonly launcher: TestCluster
   readonly #close: (keep: boolean) => Promise<void>
-  readonly #build: Variables
   #nodes: ClusterInfo['nodes'] = []
   #seed = 1
 
-  private constructor({ cluster, close }: Awaited<ReturnType<typeof prepareCluster>>, build: Variables) {
+  private constructor({ cluster, close }: Awaited<ReturnType<typeof prepareCluster>>) {
     this.launcher = cluster
     this.#close = close
-    this.#build = build
   }
 
-  /**
-   * Reserves ports and a directory for the Souk in `root`. A watchdog kills the nodes if this process dies.
-   * @param build The variables that make the launcher start a bundle instead of the sources.
-   */
-  static async prepare(root: string, options: ClusterOptions, build: Variables = {}): Promise<Cluster> {
-    const env = { ...build, ...options.env }
-    const NODE_OPTIONS = [preload, build['NODE_OPTIONS'], options.env?.['NODE_OPTIONS']].join(' ').trim()
+  /** Reserves ports and a directory for a build. A watchdog kills the nodes if this process dies. */
+  static async prepare(build: Build, options: ClusterOptions): Promise<Cluster> {
+    const env = { ...build.env, ...options.env }
+    const NODE_OPTIONS = [build.env['NODE_OPTIONS'], options.env?.['NODE_OPTIONS']].join(' ').trim()
     const SOUK_DISABLE_BUDGETS = String(options.disablesBudgets ?? false)
     const prepared = await prepareCluster({ env: { ...env, NODE_OPTIONS, SOUK_DISABLE_BUDGETS } })
-    prepared.cluster.release = root
-    return new Cluster(prepared, build)
-  }
-
-  /** Prepares another cluster of the same tree and build. */
-  prepareAnother(options: ClusterOptions): Promise<Cluster> {
-    return Cluster.prepare(this.launcher.release, options, this.#build)
+    prepared.cluster.release = build.root
+    return new Cluster(prepared)
   }
 
   /** Kills the nodes and deletes their data. */
@@ -201,16 +184,6 @@ export class Cluster {
     return Promise.all(responses.map(async (response) => JSON.parse((await response).body) as ClusterView))
   }
 
-  /** Returns how often nodes have stepped back as slow, or have become primary. */
-  async countMoves(): Promise<number> {
-    const counts = this.urls.map(async (url) => {
-      const { body } = await this.http.expect(200, url, '/metrics', { headers: this.adminHeaders })
-      const found = body.matchAll(/^souk_(?:slow_periods|terms_won)_total\S* (\d+)/gm)
-      return sum(Array.from(found, ([, count]) => Number(count)))
-    })
-    return sum(await Promise.all(counts))
-  }
-
   /** Returns the CPU time that all nodes have used. */
   cpuMs(): number {
     return sum(this.cpuByNodeMs())
@@ -221,52 +194,28 @@ export class Cluster {
     return this.#nodes.map(({ pid }) => readCpuMs(pid))
   }
 
-  /** Waits until the nodes have finished their background work, such as building an index. */
-  async waitForRest(): Promise<void> {
-    const isAtRest = async (): Promise<boolean> => {
-      const beforeMs = this.cpuMs()
-      await sleep(rest.durationMs)
-      return this.cpuMs() - beforeMs < rest.cpuMsMax * this.#nodes.length
-    }
-    await until('the nodes are at rest', isAtRest, rest.timeoutMs)
-  }
-
-  /** Returns the CPU time that the main thread of each node has used. */
-  eventLoopsMs(): number[] {
-    return this.#readProc('schedstat').map((text) => Number.parseInt(text) / 1e6)
-  }
-
-  /** Returns the mean resident memory of a node. */
-  memoryMib(): number {
-    return this.#sumField('status', 'VmRSS') / 1_024 / this.#nodes.length
-  }
-
   /**
-   * Returns the mean private memory of a node: its resident memory without the files that processes share,
-   * such as Node.js.
+   * Returns the private memory of each node: its resident memory without the files that processes share, such
+   * as Node.js.
    */
-  privateMib(): number {
-    return this.#sumField('status', 'RssAnon') / 1_024 / this.#nodes.length
+  privateByNodeMib(): number[] {
+    return this.#nodes.map(({ pid }) => readProcField(pid, 'status', 'RssAnon') / 1_024)
   }
 
   /** Like `runLoad`, and also returns what an operation costs the nodes. */
   async measure(limit: Limit, operation: (number: number) => Promise<unknown>): Promise<Load> {
     const cpuBeforeMs = this.cpuMs()
-    const bytesBefore = this.#sumField('io', 'write_bytes')
+    const bytesBefore = this.#writtenBytes()
     const { count, perSecond, p99Ms } = await runLoad(limit, operation)
     return {
       perSecond,
       cpuMs: (this.cpuMs() - cpuBeforeMs) / count,
-      writtenKb: (this.#sumField('io', 'write_bytes') - bytesBefore) / 1_000 / count,
+      writtenKb: (this.#writtenBytes() - bytesBefore) / 1_000 / count,
       p99Ms,
     }
   }
 
-  #sumField(file: 'status' | 'io', field: string): number {
-    return sum(this.#nodes.map(({ pid }) => readProcField(pid, file, field)))
-  }
-
-  #readProc(file: string): string[] {
-    return this.#nodes.map(({ pid }) => readFileSync(`/proc/${pid}/${file}`, 'utf8'))
+  #writtenBytes(): number {
+    return sum(this.#nodes.map(({ pid }) => readProcField(pid, 'io', 'write_bytes')))
   }
 }

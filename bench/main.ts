@@ -1,43 +1,52 @@
-/** `npm run bench`: measures this tree and another side by side. See bench/README.md. */
+/** `npm run bench`: measures this tree, alone or beside another. See bench/README.md. */
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { UsageError } from '#server/flags/command-line.ts'
 import { buildBundle } from '#test/fixtures/bundle.ts'
-import type { Variables } from './cluster.ts'
+import type { Build } from './cluster.ts'
 import { runLarge, type LargeOptions } from './large/run.ts'
 import { parseOptions, usage, type Options } from './options.ts'
-import { evaluate, renderTable, replaceTable } from './report.ts'
-import { runScenario, type Pair, type Scenario } from './scenario.ts'
+import { evaluate, renderTable, replaceTable, type Row } from './report.ts'
+import { runScenario } from './scenario.ts'
 import { scenarios } from './scenarios.ts'
+import { renderSummary, summaries } from './summary.ts'
 import { findBase, findHead, type Tree } from './trees.ts'
+
+const head = findHead()
+const report = 'bench/README.md'
 
 function describeRun(): string {
   const date = new Date().toISOString().slice(0, 10)
   const cores = cpus()
-  const polyfill = 'Temporal' in globalThis ? '' : ' with a polyfill of Temporal'
   const model = cores[0]?.model ?? 'an unknown CPU'
-  return `${date}, ${cores.length} cores of ${model}, Node.js ${process.versions.node}${polyfill}`
+  return `${head.name}, ${date}, ${cores.length} cores of ${model}, Node.js ${process.versions.node}`
 }
 
-function publish(
-  name: string,
-  table: string,
-  head: Tree,
-  { writesReport }: Options,
-  document = 'bench/README.md',
-): void {
-  console.log(`${table}\n`)
+function writeTable(document: string, name: string, table: string): void {
   const path = join(head.root, document)
-  if (writesReport) writeFileSync(path, replaceTable(readFileSync(path, 'utf8'), name, table))
+  writeFileSync(path, replaceTable(readFileSync(path, 'utf8'), name, table))
+}
+
+/** Reports a table at once, so that an interrupted run keeps it. */
+function publish(name: string, table: string, { writesReport }: Options): void {
+  console.log(`${table}\n`)
+  if (writesReport) writeTable(report, name, table)
+}
+
+/** Rewrites each summary whose scenarios have all run. */
+function writeSummaries(results: ReadonlyMap<string, readonly Row[]>): void {
+  for (const [document, lines] of summaries) {
+    const summary = renderSummary(lines, results, describeRun())
+    if (summary !== null) writeTable(document, 'summary', summary)
+  }
 }
 
 async function measureLarge(large: LargeOptions, options: Options): Promise<string[]> {
-  const head = findHead()
-  const caption = `${large.orders.toLocaleString('en-US')} orders, ${head.name}, ${describeRun()}`
+  const caption = `${large.orders.toLocaleString('en-US')} orders,\n${describeRun()}`
   const { missed, unfinished } = await runLarge(head.root, large, (text) =>
-    publish('large', `${text}\n\n<sub>${caption}</sub>`, head, options),
+    publish('large', `${text}\n\n<sub>${caption}</sub>`, options),
   )
   return [
     ...unfinished.map((phase) => `large did not finish the phase ${phase}`),
@@ -45,48 +54,31 @@ async function measureLarge(large: LargeOptions, options: Options): Promise<stri
   ]
 }
 
-/** Runs a scenario and reports it at once, so that an interrupted run keeps it. Returns the missed aims. */
-async function measure(
-  name: string,
-  scenario: Scenario,
-  { base, head, bundles }: Pair<Tree> & { bundles: Pair<Variables | null> },
-  options: Options,
-) {
-  const samples = await runScenario(scenario, { base: base.root, head: head.root }, bundles, options.isQuick)
-  const names = {
-    base: scenario.ownBase ?? base.name,
-    head: bundles.head === null ? `${head.name}, sources` : head.name,
-  }
-  const judged = evaluate(scenario.figures, samples, names.base)
-  const rows = options.isQuick ? judged.map((row) => ({ ...row, aim: null })) : judged
-  publish(name, renderTable(rows, names, describeRun()), head, options)
-  const first = { base: samples.base[0] ?? {}, head: samples.head[0] ?? {} }
-  const { document, sections = {}, files = {} } = scenario.renderAppendix?.(first, names, describeRun()) ?? {}
-  for (const [section, text] of Object.entries(sections)) publish(section, text, head, options, document)
-  if (options.writesReport)
-    for (const [path, text] of Object.entries(files)) writeFileSync(join(head.root, path), text)
-  return rows.filter(({ aim }) => aim?.isMet === false).map(({ figure }) => figure.name)
-}
-
 /** Runs the chosen scenarios, and returns a line for each failure and missed aim. */
 async function measureAll(options: Options): Promise<string[]> {
   if (process.platform !== 'linux') throw new UsageError('the benchmarks read /proc, so they need Linux')
   if (options.large !== undefined) return await measureLarge(options.large, options)
-  const base = findBase(options.against)
-  const head = findHead()
-  const bundle = ({ root }: Tree): Variables | null =>
-    options.usesCheckout || !existsSync(join(root, 'scripts/package/main.ts'))
-      ? null
-      : buildBundle('.bench/package', root)
-  const trees = { base, head, bundles: { base: bundle(base), head: bundle(head) } }
+  const base = options.against === null ? null : findBase(options.against)
+  const toBuild = ({ root }: Tree): Build => ({
+    root,
+    env: options.usesCheckout ? {} : buildBundle('.bench/package', root),
+  })
+  const builds = (base === null ? [head] : [base, head]).map(toBuild)
+  const results = new Map<string, Row[]>()
   const problems: string[] = []
   for (const [name, scenario] of scenarios) {
     if (!options.names.includes(name)) continue
     console.log(`## ${name}\n`)
     const startedMs = performance.now()
     try {
-      const missed = await measure(name, scenario, trees, options)
-      problems.push(...missed.map((figure) => `${name} missed an aim: ${figure}`))
+      const sides = scenario.ownBase === undefined ? builds : builds.slice(-1)
+      const judged = evaluate(scenario.figures, await runScenario(scenario, sides, options.isQuick))
+      const rows = options.isQuick ? judged.map((row) => ({ ...row, aim: null })) : judged
+      results.set(name, rows)
+      publish(name, renderTable(rows, scenario.ownBase ?? base?.name ?? null, describeRun()), options)
+      if (options.writesReport) writeSummaries(results)
+      const missed = rows.filter(({ aim }) => aim?.isMet === false)
+      problems.push(...missed.map(({ figure }) => `${name} missed an aim: ${figure.name}`))
     } catch (error) {
       console.error(error)
       problems.push(`${name} failed, so its table is unchanged`)

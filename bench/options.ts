@@ -2,15 +2,14 @@ import { formatFlagHelp, splitCommandLine, UsageError, type FlagTable } from '#s
 import { phases } from './large/phases.ts'
 import type { LargeOptions } from './large/run.ts'
 import { scenarios } from './scenarios.ts'
-import { fixedBase } from './trees.ts'
 
 const flags = {
   against: {
     value: 'COMMIT',
-    help: `the commit to compare with (default ${fixedBase}), or a directory that holds another Souk`,
+    help: 'compare with a commit, or with a directory that holds another Souk; implies --print-only',
   },
-  checkout: { help: 'measure the sources of both trees instead of their packaged bundles' },
-  'print-only': { help: 'leave bench/README.md unchanged' },
+  checkout: { help: 'measure the sources instead of the packaged bundle; implies --print-only' },
+  'print-only': { help: 'leave the documents unchanged' },
   quick: { help: 'only check that the scenarios work: meaningless figures, no aims, and --print-only' },
   orders: { value: 'N', help: 'with large: the size of the shop (default 1000000)' },
   phases: { value: 'A,B', help: 'with large: run only these phases; implies --print-only' },
@@ -25,7 +24,7 @@ const names = [...scenarios.keys()]
 export const usage = `usage: npm run bench -- [--against COMMIT] [SCENARIO…]
        npm run bench -- large
 
-Measures this tree and another side by side, and updates the tables of bench/README.md.
+Measures this tree, and updates the tables in bench/README.md, README.md and the capacity guide.
 Scenarios (default all): ${names.join(', ')}
 
 large measures only this tree, on a shop with a million orders.
@@ -37,8 +36,8 @@ Exit codes: 0 success, 1 a scenario failed or missed an aim, 2 usage error.`
 
 /** The parsed command line. */
 export type Options = {
-  /** Empty if only this tree is measured. */
-  readonly against: string
+  /** Null if only this tree is measured. */
+  readonly against: string | null
   readonly usesCheckout: boolean
   readonly names: readonly string[]
   readonly isQuick: boolean
@@ -70,7 +69,7 @@ function parseLarge(values: Values): Options {
   const limitMs = 1_000 * parseCount('limit', limit, 1)
   const large = { orders: parseCount('orders', orders, 1_000), phases: chosen, limitMs, isProfiled: profile }
   return {
-    against: '',
+    against: null,
     usesCheckout: true,
     names: [],
     isQuick: quick,
@@ -98,13 +97,13 @@ export function parseOptions(args: readonly string[]): Options | null {
   const unknown = positionals.find((name) => !names.includes(name))
   if (unknown !== undefined)
     throw new UsageError(`unknown scenario ${unknown}; there are ${names.join(', ')}`)
-  const { against = fixedBase, checkout = false, quick = false } = values
+  const { against = null, checkout = false, quick = false } = values
   if (against === '') throw new UsageError('--against needs a commit or a directory')
   return {
     against,
     usesCheckout: checkout,
     names: names.filter((name) => positionals.length === 0 || positionals.includes(name)),
     isQuick: quick,
-    writesReport: !quick && values['print-only'] !== true,
+    writesReport: !quick && !checkout && against === null && values['print-only'] !== true,
   }
 }

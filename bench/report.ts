@@ -1,11 +1,11 @@
 /** Judges the samples of a scenario by its aims, and renders them as a table in bench/README.md. */
 
-import type { Bound, Figure, Pair, Sample, Scenario, Sides } from './scenario.ts'
+import type { Bound, Figure, Pair, Sample, Scenario } from './scenario.ts'
 import { median, sum } from './statistics.ts'
-import { fixedBase } from './trees.ts'
 
 /**
- * A figure with its measurements. `ratios` has head / base for each round, and `aim` is null if it has none.
+ * A figure with its measurements. `ratios` has head / base for each round, and is empty without a base. `aim`
+ * is null if no aim applies.
  */
 export type Row = Pair<number> & {
   readonly figure: Figure
@@ -28,34 +28,16 @@ export function judge(bound: Bound, value: number, prefix: string, unit: string)
     : { text: `${prefix}≤ ${formatValue(bound.max, unit)}`, isMet: value <= bound.max }
 }
 
-/** Returns a row for each figure, and then the checkout's rows, which have ratios but no aims. */
-export function evaluate(
-  figures: Scenario['figures'],
-  samples: Sides<readonly Sample[]>,
-  baseName: string,
-): Row[] {
-  const { base, checkout = [] } = samples
-  const ofCheckout = compare(figures, { base, head: checkout }, baseName)
-    .filter(({ ratios }) => ratios.length > 0)
-    .map((row) => ({
-      ...row,
-      figure: { ...row.figure, name: `from the sources: ${row.figure.name}` },
-      aim: null,
-    }))
-  return [...compare(figures, samples, baseName), ...ofCheckout]
-}
-
-/** A ratio is the median of the rounds' ratios, which cancels the machine's drift. */
-function compare(figures: Scenario['figures'], samples: Pair<readonly Sample[]>, baseName: string): Row[] {
+/** Returns a row for each figure. A ratio is the median of the rounds' ratios, which cancels drift. */
+export function evaluate(figures: Scenario['figures'], samples: Pair<readonly Sample[]>): Row[] {
   return Object.entries(figures).map(([key, figure]) => {
     const pick = (sample: Sample | undefined): number => sample?.[key] ?? Number.NaN
     const combine = figure.isCount === true ? sum : median
     const base = combine(samples.base.map(pick))
     const head = combine(samples.head.map(pick))
-    const ratios = samples.head.map((sample, round) => pick(sample) / pick(samples.base[round]))
-    const ratio = (baseName === fixedBase ? figure.ratioToFixedBase : undefined) ?? figure.ratio
-    if (ratio !== undefined)
-      return { figure, base, head, ratios, aim: judge(ratio, median(ratios), 'ratio ', '') }
+    const ratios = samples.base.map((sample, round) => pick(samples.head[round]) / pick(sample))
+    if (figure.ratio !== undefined && ratios.length > 0)
+      return { figure, base, head, ratios, aim: judge(figure.ratio, median(ratios), 'ratio ', '') }
     const aim = figure.value === undefined ? null : judge(figure.value, head, '', figure.unit)
     return { figure, base, head, ratios: figure.showsRatio === true ? ratios : [], aim }
   })
@@ -70,17 +52,29 @@ function formatRatios(ratios: readonly number[]): string {
 }
 
 /**
- * Renders the rows as a Markdown table. `names` are those of the trees, and `caption` says when and where
- * they ran.
+ * Renders the rows as a Markdown table. `baseName` is null if this tree was measured alone. `caption` says
+ * which commit ran, when and where. Columns that are empty in every row are left out.
  */
-export function renderTable(rows: readonly Row[], names: Pair<string>, caption: string): string {
-  const lines = rows.map(({ figure: { name, unit }, base, head, ratios, aim }) => {
-    const verdict = aim === null ? ['', ''] : [aim.text, aim.isMet ? 'yes' : '**no**']
-    const cells = [name, formatValue(base, unit), formatValue(head, unit), formatRatios(ratios), ...verdict]
-    return `| ${cells.join(' | ')} |`
-  })
-  const header = `| | base (${names.base}) | head (${names.head}) | ratio | aim | met |`
-  return [header, '|---|--:|--:|---|---|---|', ...lines, '', `<sub>${caption}</sub>`].join('\n')
+export function renderTable(rows: readonly Row[], baseName: string | null, caption: string): string {
+  const allColumns: [title: string, rule: string, render: (row: Row) => string][] = [
+    ['', '---', ({ figure }) => figure.name],
+    [baseName ?? '', '--:', ({ base, figure }) => (baseName === null ? '' : formatValue(base, figure.unit))],
+    [
+      baseName === null ? 'measured' : 'this tree',
+      '--:',
+      ({ head, figure }) => formatValue(head, figure.unit),
+    ],
+    ['ratio', '---', ({ ratios }) => formatRatios(ratios)],
+    ['aim', '---', ({ aim }) => aim?.text ?? ''],
+    ['met', '---', ({ aim }) => (aim === null ? '' : aim.isMet ? 'yes' : '**no**')],
+  ]
+  const columns = allColumns.filter(([, , render]) => rows.some((row) => render(row) !== ''))
+  const lines = [
+    columns.map(([title]) => title),
+    columns.map(([, rule]) => rule),
+    ...rows.map((row) => columns.map(([, , render]) => render(row))),
+  ]
+  return [...lines.map((cells) => `| ${cells.join(' | ')} |`), '', `<sub>${caption}</sub>`].join('\n')
 }
 
 /**

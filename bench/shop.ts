@@ -11,7 +11,8 @@ import { median, sum } from './statistics.ts'
 /** A shopper without an account. `home` is the home server's URL, and `quantity` what the cart must hold. */
 export type Guest = { readonly token: string; home: string; quantity: number }
 
-const skus = Array.from({ length: 20 }, (_, number) => `SKU-${number}`)
+/** The variants of the lamp, whose stock is tracked. */
+export const skus = Array.from({ length: 20 }, (_, number) => `SKU-${number}`)
 /** The words of the products' texts. */
 export const words = (
   'amber brass cedar denim ember fleece glass hazel ivory jute khaki linen maple nylon ' +
@@ -22,13 +23,7 @@ const csvHeader =
   'Variant SKU,Variant Price,Image Src,Status'
 const broadcastPauseMs = 20
 /** Where guests have their orders shipped. */
-export const address = {
-  address: '1 Main Street',
-  city: 'Albany',
-  region: 'NY',
-  postalCode: '12207',
-  country: 'US',
-}
+export const address = { country: 'DE', address: 'Marktstraße 5', postalCode: '10115', city: 'Berlin' }
 
 /** Makes idempotency keys, prices and searches unique. */
 let serial = 0
@@ -53,18 +48,22 @@ export async function callAdmin<Body>(
     request,
   )
   if (status >= 300) throw new Error(`${path} responded with ${status}: ${body.slice(0, 500)}`)
-  return JSON.parse(body) as Body
+  return JSON.parse(Buffer.from(body, 'latin1').toString()) as Body
 }
 
 /**
- * Creates or reprices the lamp that guests buy. Returns the milliseconds from the response until every node
- * serves it.
+ * Creates the lamp that guests buy (`PUT`), or changes its price and keeps its photos (`PATCH`). Returns the
+ * milliseconds from the response until every node serves the price.
  */
-export async function putLamp(cluster: Cluster, url = cycle(cluster.urls, 0)): Promise<number> {
+export async function writeLamp(
+  cluster: Cluster,
+  method: 'PUT' | 'PATCH',
+  url = cycle(cluster.urls, 0),
+): Promise<number> {
   const price = { amount: 1_000 + (serial += 1), currency: 'USD' }
   const variants = skus.map((sku) => ({ sku, options: { Size: sku }, price }))
   const json = { title: 'Lamp', options: [{ name: 'Size', values: skus }], variants }
-  const request = { method: 'PUT', headers: cluster.adminHeaders, json }
+  const request = { method, headers: cluster.adminHeaders, json }
   const response = await cluster.http.expect(200, url, '/api/admin/products/lamp', request)
   const startedMs = performance.now()
   // A node delays this read until it has the version.
@@ -85,7 +84,7 @@ export async function timeBroadcast(cluster: Cluster, count: number): Promise<nu
   const { url } = await cluster.primary()
   const timesMs: number[] = []
   while (timesMs.length < count) {
-    timesMs.push(await putLamp(cluster, url))
+    timesMs.push(await writeLamp(cluster, 'PATCH', url))
     await sleep(broadcastPauseMs)
   }
   return median(timesMs)
@@ -158,11 +157,18 @@ export function createAddition(guest: Guest, number: number): Request {
   return createPost(guest, { sku: cycle(skus, number + guest.quantity), quantity: 1 })
 }
 
-/** Returns a request for `/api/orders` that orders the whole cart. */
-export function createOrder(guest: Guest): Request {
+/** Returns whether the buyer with a number is a company, which gets an e-invoice. Every fifth buyer is. */
+export function hasVatId(buyer: number): boolean {
+  return buyer % 5 === 0
+}
+
+/** Returns a request for `/api/orders` that orders the whole cart, for the buyer with a number. */
+export function createOrder(guest: Guest, buyer = serial): Request {
   // A random address costs the voters a page of its index, as a real one does.
-  const contact = { name: 'Ada', email: `${randomUUID()}@example.org` }
-  return createPost(guest, { hash: '*', contact, note: 'ring twice' })
+  const name = randomUUID().slice(0, 8)
+  const company = hasVatId(buyer) && { company: 'Example GmbH', vatId: 'DE999999995' }
+  const contact = { ...address, ...company, name: `Ada ${name}`, email: `${name}@example.org` }
+  return createPost(guest, { hash: '*', contact })
 }
 
 /** Adds one lamp to the cart of the guest whose turn it is, through a random node. */

@@ -8,11 +8,8 @@ import { UsageError } from '#server/flags/command-line.ts'
 /** A directory with an installed Souk. `name` is its commit, or else its version. */
 export type Tree = { readonly root: string; readonly name: string }
 
-/**
- * The default base. Gains are measured against it, so that small losses from release to release can't add up
- * unseen.
- */
-export const fixedBase = '5a8e490f'
+/** How many digits of a commit's hash name it. */
+const nameLength = 8
 
 const root = dirname(import.meta.dirname)
 const archiveBytesMax = 256 * 1024 * 1024
@@ -54,7 +51,7 @@ function install(commit: string): string {
 
 /** Returns the tree that this file is in, with its uncommitted changes. */
 export function findHead(): Tree {
-  return { root, name: findCommit('HEAD')?.slice(0, fixedBase.length) ?? readVersion(root) }
+  return { root, name: findCommit('HEAD')?.slice(0, nameLength) ?? readVersion(root) }
 }
 
 /**
@@ -68,5 +65,5 @@ export function findBase(against: string): Tree {
     return { root: directory, name: readVersion(directory) }
   const commit = findCommit(against)
   if (commit === null) throw new UsageError(`${against} is neither a commit nor a directory that holds Souk`)
-  return { root: install(commit), name: commit.slice(0, fixedBase.length) }
+  return { root: install(commit), name: commit.slice(0, nameLength) }
 }

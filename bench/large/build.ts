@@ -6,13 +6,14 @@ import { join } from 'node:path'
 import { cycle } from '#bench/shop.ts'
 import { CartDocument, newDocumentId, writerId } from '#crdt/cart.ts'
 import { createIdentity } from '#node/core/network/transport.ts'
+import { openStores } from '#node/core/state/databases.ts'
 import type { ShopStores } from '#node/modules.ts'
+import { application } from '#server/modules.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
 import { closing } from '#util/closing.ts'
 import { dayMs } from '#util/durations.ts'
 import { createIncarnationId } from '#util/ids.ts'
 import { History } from './history.ts'
-import { ownRelease, type Release } from './release.ts'
 import { toCartUser, toVariantId, type Size } from './rows.ts'
 
 /** A built shop. Its rows are those of `rows.ts` at the time `nowMs`, and use log indexes below `index`. */
@@ -44,7 +45,7 @@ function addCarts({ local }: ShopStores, size: Size, nowMs: number): void {
     local.carts.put({ user: toCartUser(number, size, nowMs), ...cycle(documents, number) })
 }
 
-function openShop(directory: string, { application, openStores }: Release) {
+function openShop(directory: string) {
   const options = {
     application,
     createIdentity,
@@ -53,18 +54,13 @@ function openShop(directory: string, { application, openStores }: Release) {
   return closing(openStores(directory, options))
 }
 
-/** Runs the migrations that were added since the shop was built. */
-export function migrateShop(directory: string, release = ownRelease): void {
-  openShop(directory, release)[Symbol.dispose]()
-}
-
-function build(directory: string, size: Size, release: Release): BuiltShop {
-  using stores = openShop(directory, release)
+function build(directory: string, size: Size): BuiltShop {
+  using stores = openShop(directory)
   // An interrupted build starts over, so it needs no journal. SQLite turns it off only in unsafe mode.
   for (const { database } of [stores.connections.shop, stores.connections.local])
     database.unsafeMode().exec('PRAGMA journal_mode = OFF; PRAGMA cache_size = -1000000')
   const nowMs = Date.now()
-  const history = new History(release, stores, size, nowMs)
+  const history = new History(stores, size, nowMs)
   const steps = [
     ['products', stores.shop, () => history.addProducts()],
     ['accounts', stores.shop, () => history.addAccounts()],
@@ -80,17 +76,18 @@ function build(directory: string, size: Size, release: Release): BuiltShop {
 }
 
 /** Returns the shop of this size in `cache`. Builds it, unless a recent run has. */
-export function findOrBuildShop(cache: string, size: Size, release = ownRelease): BuiltShop {
+export function findOrBuildShop(cache: string, size: Size): BuiltShop {
   const directory = join(cache, `large-${size.orders}`)
   const marker = join(directory, 'built.json')
   const found = existsSync(marker) ? (JSON.parse(readFileSync(marker, 'utf8')) as BuiltShop) : null
   if (found !== null && Date.now() - found.nowMs < ageMsMax) {
-    migrateShop(directory, release)
+    // Opening the shop runs the migrations that were added since it was built.
+    openShop(directory)[Symbol.dispose]()
     return { ...found, directory }
   }
   console.error(`building ${directory}`)
   rmSync(directory, { recursive: true, force: true })
-  const built = build(directory, size, release)
+  const built = build(directory, size)
   writeFileSync(marker, JSON.stringify(built))
   return built
 }

@@ -1,14 +1,15 @@
 /** Runs a year of the large shop as commands, so that they leave all rows that a real shop has. */
 
 import { cycle } from '#bench/shop.ts'
+import { runCommand } from '#node/core/state/apply.ts'
 import type { ShopStores } from '#node/modules.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { unpaidLimitMax } from '#node/shop/quotes/checkout-settings.ts'
+import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { application } from '#server/modules.ts'
 import { shippingRate, taxRate } from '#test/fixtures/checkout.ts'
 import type { Actor } from '#util/actor.ts'
 import { dayMs } from '#util/durations.ts'
 import type { CommandId } from '#util/ids.ts'
-import type { Release } from './release.ts'
 import { createAccount, createIntent, createProduct, toHex, toVariantId, type Size } from './rows.ts'
 
 /** The log indexes below this one are left to the cluster that gets the shop. */
@@ -30,8 +31,6 @@ const checkout = {
   country: 'US',
   // Otherwise the unpaid orders of the whole year would expire at the first start.
   payWithinHours: null,
-  // All shoppers of the run have one IP address, and none pays.
-  unpaidUnitsMax: unpaidLimitMax,
   seller: { name: 'Large Inc.', address: '1 Main Street', taxId: '', note: '' },
   taxRates: [taxRate('US', '8', { region: 'NY' })],
   shippingRates: [shippingRate('Parcel', 595)],
@@ -41,14 +40,12 @@ const checkout = {
 export class History {
   /** The log index of the last command. */
   index = firstIndex
-  readonly #release: Release
   readonly #shop: ShopStores['shop']
   readonly #size: Size
   readonly #nowMs: number
   #atMs: number
 
-  constructor(release: Release, { shop }: ShopStores, size: Size, nowMs: number) {
-    this.#release = release
+  constructor({ shop }: ShopStores, size: Size, nowMs: number) {
     this.#shop = shop
     this.#size = size
     this.#nowMs = nowMs
@@ -59,7 +56,7 @@ export class History {
   addProducts(): void {
     const { products } = this.#size
     this.#shop.currency.set({ code: 'USD', digits: 2 })
-    const settings = { ...this.#release.initialCheckoutSettings, ...checkout }
+    const settings = { ...initialCheckoutSettings, ...checkout }
     this.#run({ kind: 'checkout.configure', settings }, staff)
     for (let first = 0; first < products; first += productsPerCommand) {
       const length = Math.min(productsPerCommand, products - first)
@@ -97,21 +94,18 @@ export class History {
         this.#run({ kind: 'order.transition', order: intent.id, to, by: staff.name, ...details }, staff)
       }
     }
-    // The fixed base has neither index. A newer node then builds them after its start.
-    if ('index' in this.#shop.orders) {
-      while (this.#shop.orders.index.isDue()) this.#run({ kind: 'orders.index' })
-      while (this.#shop.audit.isRangeDue()) this.#run({ kind: 'audit.index' })
-    }
+    while (this.#shop.orders.index.isDue()) this.#run({ kind: 'orders.index' })
+    while (this.#shop.audit.isRangeDue()) this.#run({ kind: 'audit.index' })
     this.#shop.setClusterTimeMs(this.#nowMs)
   }
 
   #run(given: object, actor?: Actor): unknown {
-    const { commands } = this.#release.application
+    const { commands } = application
     this.index += 1
     const id = `c:${toHex('command', this.index)}` as CommandId
     const body = commands.parseBody(given)
     const command = { id, atMs: this.#atMs, clusterTimeMs: this.#atMs, actor, body }
-    const { result } = this.#release.runCommand(commands, this.#shop, command, this.index)
+    const { result } = runCommand(commands, this.#shop, command, this.index)
     if (!result.ok) throw new Error(`${body.kind} failed: ${JSON.stringify(result).slice(0, 500)}`)
     return result.value
   }

@@ -20,7 +20,7 @@ import type { BuiltShop } from './build.ts'
 const usersPerPage = 10_000
 
 /** Opens a node's databases without counting that as a start of the node. */
-export function openNode(directory: string) {
+function openNode(directory: string) {
   const storage = new DirectoryStorage(application.layout, directory)
   const open = storage.open.bind(storage)
   return closing(

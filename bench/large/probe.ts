@@ -1,11 +1,13 @@
 import { createWriteStream, openSync, readSync } from 'node:fs'
 import { join } from 'node:path'
 import { startProfiler } from './profiler.ts'
-import { turnMsMax, type ProbeSample } from './samples.ts'
+import type { ProbeSample } from './samples.ts'
 
 /** A turn is the time between two ticks, so it includes up to this much of shorter turns. */
 const tickMs = 10
 const sampleMs = 200
+/** With `--profile`, the call stacks of turns that are longer than this are recorded. */
+const profiledTurnMsMin = 100
 
 const directory = process.env['BENCH_PROBES'] ?? '.'
 const schedstat = openSync('/proc/thread-self/schedstat', 'r')
@@ -27,17 +29,16 @@ export function startProbe(node: string): void {
   const explain = process.env['BENCH_PROFILE'] === 'true' ? startProfiler(node, directory) : null
   const output = createWriteStream(join(directory, `${node}.jsonl`), { flags: 'a' })
   let last = readClocks()
-  let longest = { sinceMs: last.atMs, wallMs: 0, turnMs: 0, turnCpuMs: 0 }
+  let longest = { sinceMs: last.atMs, wallMs: 0, turnMs: 0 }
   setInterval(() => {
     const now = readClocks()
     const wallMs = now.atMs - last.atMs
     const turnMs = wallMs - (now.queuedMs - last.queuedMs)
     const cpuMs = now.cpuMs - last.cpuMs
-    if (turnMs > turnMsMax / 2)
+    if (turnMs > profiledTurnMsMin)
       explain?.({ fromMs: last.atMs, toMs: now.atMs, turnMs, cpuMs, endedAtMs: Date.now() })
     longest.wallMs = Math.max(longest.wallMs, wallMs)
     longest.turnMs = Math.max(longest.turnMs, turnMs)
-    longest.turnCpuMs = Math.max(longest.turnCpuMs, cpuMs)
     last = now
     if (now.atMs - longest.sinceMs < sampleMs) return
     const usage = {
@@ -47,6 +48,6 @@ export function startProbe(node: string): void {
     }
     const sample: ProbeSample = { node, atMs: Date.now(), ...longest, ...usage }
     output.write(`${JSON.stringify(sample)}\n`)
-    longest = { sinceMs: now.atMs, wallMs: 0, turnMs: 0, turnCpuMs: 0 }
+    longest = { sinceMs: now.atMs, wallMs: 0, turnMs: 0 }
   }, tickMs).unref()
 }

@@ -1,17 +1,17 @@
 /** `npm run bench -- large`: uses everything on a shop with a million orders. See bench/README.md. */
 
-import { spawn } from 'node:child_process'
 import { copyFileSync, globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Cluster } from '#bench/cluster.ts'
+import type { Cluster } from '#bench/cluster.ts'
+import { prepareShop, setUpShop, type Shop } from '#bench/setup.ts'
 import { until } from '#test/fixtures/real-cluster.ts'
 import { findOrBuildShop, type BuiltShop } from './build.ts'
 import { Elections } from './elections.ts'
 import { installShop, isSettled } from './install.ts'
 import { phases, type Phase, type Run } from './phases.ts'
 import { toSize } from './rows.ts'
-import { controlName, readLines, type Cause, type ProbeSample } from './samples.ts'
+import { readLines, type Cause, type ProbeSample } from './samples.ts'
 import { Shoppers } from './shoppers.ts'
 import { Staff } from './staff.ts'
 import { renderProgress, renderTables, type PhaseResult } from './table.ts'
@@ -37,14 +37,6 @@ async function startCluster(cluster: Cluster, built: BuiltShop): Promise<void> {
   // A graceful stop would hand over the primary role, and leave the nodes in different terms.
   await Promise.all(nodes.map((node) => cluster.launcher.crash(node)))
   installShop(built, directories)
-}
-
-function startControl(built: BuiltShop, probes: string): Disposable {
-  const args = [join(import.meta.dirname, 'control.ts'), join(built.directory, 'local.db')]
-  return spawn(process.execPath, args, {
-    env: { BENCH_PROBES: probes },
-    stdio: ['pipe', 'ignore', 'inherit'],
-  })
 }
 
 /**
@@ -84,8 +76,7 @@ async function measure(run: Run, watchers: Watchers, name: string, phase: Phase)
     fromMs,
     toMs,
     outcome,
-    samples: samples.filter(({ node }) => node !== controlName),
-    controlSamples: samples.filter(({ node }) => node === controlName),
+    samples,
     unaskedElections: Math.max(0, (await watchers.elections.take()) - (phase.askedElections ?? 0)),
     failedVisits: visits.length,
     failedStaffRequests: requests.length,
@@ -99,13 +90,14 @@ async function measure(run: Run, watchers: Watchers, name: string, phase: Phase)
  * Starts the nodes and runs the phases. A failed phase skips only those that need it, and a signal skips the
  * rest.
  */
-async function runPhases(run: Run, names: readonly string[]): Promise<PhaseResult[]> {
+async function runPhases(run: Run, shop: Shop, names: readonly string[]): Promise<PhaseResult[]> {
   const { cluster, shoppers } = run
   using elections = new Elections(cluster)
   const watchers = { elections, signal: waitForSignal() }
   const start = async (): Promise<boolean> => {
     await cluster.launch('up', String(nodes.length))
     await elections.start()
+    await setUpShop(shop)
     await shoppers.sendTo(cluster.urls)
     return true
   }
@@ -161,13 +153,14 @@ export async function runLarge(
     BENCH_PROBES: probes,
     BENCH_PROFILE: String(options.isProfiled),
   }
-  await using cluster = await Cluster.prepare(root, { nodes: nodes.length, disablesBudgets: true, env })
+  await using cleanup = new AsyncDisposableStack()
+  const shop = await prepareShop({ root, env: {} }, { disablesBudgets: true, env }, cleanup)
+  const { cluster } = shop
   await startCluster(cluster, built).finally(() => keepLogs(cluster, probes))
-  using _control = startControl(built, probes)
   using shoppers = new Shoppers(cluster, built.size)
   const { limitMs } = options
   const run = { cluster, built, shoppers, staff: new Staff(cluster), probes, limitMs, figures: {} }
-  const results = await runPhases(run, options.phases).finally(() => keepLogs(cluster, probes))
+  const results = await runPhases(run, shop, options.phases).finally(() => keepLogs(cluster, probes))
   const skipped = options.phases.filter((name) => results.every((result) => result.name !== name))
   const tables = renderTables(results, skipped, { ...run.figures, loggedErrors: countErrors(probes) })
   writeFileSync(join(probes, 'tables.md'), `${tables.text}\n`)

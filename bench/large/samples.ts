@@ -3,11 +3,6 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** The aim for the longest turn of an event loop. */
-export const turnMsMax = 100
-/** The `node` in the samples of `control.ts`. */
-export const controlName = 'control'
-
 /** A fifth of a second of one node, until the wall-clock time `atMs`. */
 export type ProbeSample = {
   readonly node: string
@@ -16,7 +11,6 @@ export type ProbeSample = {
   readonly wallMs: number
   /** The longest turn without its wait for a core: CPU time, and waits for the disk and for locks. */
   readonly turnMs: number
-  readonly turnCpuMs: number
   readonly memoryMib: number
   /** The CPU time of the process since it started. `mainCpuMs` is that of its main thread. */
   readonly cpuMs: number

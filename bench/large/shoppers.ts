@@ -1,6 +1,6 @@
 import type { Cluster } from '#bench/cluster.ts'
 import type { Request } from '#bench/http.ts'
-import { address, createPost, createSearchPath, cycle } from '#bench/shop.ts'
+import { createOrder, createSearchPath, cycle } from '#bench/shop.ts'
 import { toSku, type Size } from './rows.ts'
 
 const visitIntervalMs = 200
@@ -65,7 +65,6 @@ export class Shoppers {
     await send('/api/cart/items', { method: 'POST', headers, json: { sku: toSku(product), quantity: 1 } })
     await send('/api/cart', { headers })
     if (number % 2 === 1) return
-    const contact = { ...address, name: 'Ada', email: `ada${number}@example.org` }
-    await send('/api/orders', createPost({ token, home: url, quantity: 1 }, { hash: '*', contact }))
+    await send('/api/orders', createOrder({ token, home: url, quantity: 1 }, number / 2))
   }
 }

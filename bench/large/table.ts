@@ -4,7 +4,7 @@ import { formatValue, judge } from '#bench/report.ts'
 import type { Figure } from '#bench/scenario.ts'
 import { sum } from '#bench/statistics.ts'
 import type { Figures } from './phases.ts'
-import { turnMsMax, type ProbeSample } from './samples.ts'
+import type { ProbeSample } from './samples.ts'
 
 /** What happened in a phase, between two wall-clock times. */
 export type PhaseResult = {
@@ -17,13 +17,10 @@ export type PhaseResult = {
   readonly failedVisits: number
   readonly failedStaffRequests: number
   readonly samples: readonly ProbeSample[]
-  readonly controlSamples: readonly ProbeSample[]
 }
 
 const figures = {
   unfinished: { name: 'phases that failed, were interrupted or did not run', unit: '', value: { max: 0 } },
-  turnMs: { name: 'longest turn', unit: 'ms', value: { max: turnMsMax } },
-  longTurnPercent: { name: 'samples of 200 ms that have a turn above the aim', unit: '%' },
   memoryMib: { name: 'peak memory of a node', unit: 'MiB', value: { max: 500 } },
   unaskedElections: { name: 'unasked elections', unit: '', value: { max: 0 } },
   failedVisits: { name: 'failed requests of shoppers', unit: '', value: { max: 0 } },
@@ -37,24 +34,19 @@ const figures = {
   cpuPercent: { name: 'CPU after that, all threads', unit: '% of a core' },
 } as const satisfies { readonly [key: string]: Figure }
 
-function findMax(
-  samples: readonly ProbeSample[],
-  key: 'turnMs' | 'turnCpuMs' | 'wallMs' | 'memoryMib',
-): number {
+function findMax(samples: readonly ProbeSample[], key: 'turnMs' | 'wallMs' | 'memoryMib'): number {
   return samples.reduce((max, sample) => Math.max(max, sample[key]), 0)
 }
 
 /** Renders a phase as a row of the first table. */
 function renderPhase(result: PhaseResult): string {
-  const { name, fromMs, toMs, outcome, samples, controlSamples } = result
+  const { name, fromMs, toMs, outcome, samples } = result
   const turnMs = findMax(samples, 'turnMs')
   const cells = [
     name,
     `${formatValue((toMs - fromMs) / 1_000, 's')}${outcome === 'complete' ? '' : `, ${outcome}`}`,
     `${formatValue(turnMs, 'ms')} (${samples.find((sample) => sample.turnMs === turnMs)?.node ?? 'no node'})`,
-    formatValue(findMax(samples, 'turnCpuMs'), 'ms'),
     formatValue(findMax(samples, 'wallMs'), 'ms'),
-    controlSamples.length === 0 ? 'failed' : formatValue(findMax(controlSamples, 'turnMs'), 'ms'),
     formatValue(findMax(samples, 'memoryMib'), 'MiB'),
     result.unaskedElections,
     result.failedVisits + result.failedStaffRequests,
@@ -83,12 +75,9 @@ export function renderTables(
   const broken = results.filter(({ outcome }) => outcome === 'failed' || outcome === 'interrupted')
   const unfinished = [...broken.map(({ name }) => name), ...skipped]
   const samples = results.flatMap((result) => result.samples)
-  const longTurns = samples.filter(({ turnMs }) => turnMs > turnMsMax)
   const values: { readonly [key: string]: number | undefined } = {
     ...measured,
     unfinished: unfinished.length,
-    turnMs: findMax(samples, 'turnMs'),
-    longTurnPercent: (100 * longTurns.length) / Math.max(1, samples.length),
     memoryMib: findMax(samples, 'memoryMib'),
     unaskedElections: sum(results.map((result) => result.unaskedElections)),
     failedVisits: sum(results.map((result) => result.failedVisits)),
@@ -104,11 +93,10 @@ export function renderTables(
     return [`| ${[name, formatValue(value, unit), ...verdict].join(' | ')} |`]
   })
   const lines = [
-    '| phase | duration | longest turn | in CPU time | with waits for a core | control | ' +
-      'memory | unasked elections | failed requests |',
-    '|---|--:|--:|--:|--:|--:|--:|--:|--:|',
+    '| phase | duration | longest turn | with waits for a core | memory | unasked elections | failed requests |',
+    '|---|--:|--:|--:|--:|--:|--:|',
     ...results.map(renderPhase),
-    ...skipped.map((name) => `| ${name} | not run | | | | | | | |`),
+    ...skipped.map((name) => `| ${name} | not run | | | | | |`),
     '',
     '| | measured | aim | met |',
     '|---|--:|---|---|',

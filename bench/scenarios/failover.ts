@@ -47,15 +47,14 @@ async function failPrimary(cluster: Cluster, signal: 'SIGKILL' | 'SIGSTOP'): Pro
  * expires.
  */
 export const failover = defineScenario({
-  cluster: { nodes: 3 },
   figures: {
     killedOrderMs: { name: 'killed: until an order is placed', unit: 'ms', value: { max: 500 } },
     killedCartMs: { name: 'killed: until its cart is served', unit: 'ms', value: { max: 300 } },
     pausedOrderMs: { name: 'unresponsive: until an order is placed', unit: 'ms', value: { max: 1_300 } },
     pausedCartMs: { name: 'unresponsive: until its cart is served', unit: 'ms', value: { max: 1_500 } },
   },
-  run: ({ alternate }) =>
-    alternate(2, async (cluster) => {
+  run: async ({ openShops, alternate }) =>
+    await alternate(await openShops(3), 3, async ({ cluster }) => {
       const [pausedOrderMs, pausedCartMs] = await failPrimary(cluster, 'SIGSTOP')
       const [killedOrderMs, killedCartMs] = await failPrimary(cluster, 'SIGKILL')
       return { killedOrderMs, killedCartMs, pausedOrderMs, pausedCartMs }

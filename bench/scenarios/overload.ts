@@ -1,6 +1,6 @@
 import type { Cluster } from '#bench/cluster.ts'
 import { getHeader } from '#bench/http.ts'
-import { defineScenario, mapBoth, needlessMoves, noise, withMoves } from '#bench/scenario.ts'
+import { defineScenario, noise } from '#bench/scenario.ts'
 import {
   createAddition,
   createGuests,
@@ -42,7 +42,6 @@ async function offer(cluster: Cluster, guests: readonly Guest[], connections: nu
 
 /** One node under far more requests than it can serve, from clients that retry at once. */
 export const overload = defineScenario({
-  cluster: { nodes: 1, disablesBudgets: true },
   figures: {
     goodput: { name: 'requests served', unit: '/s', ratio: noise.throughput },
     retained: { name: 'served under overload / at 32 connections', unit: '×', value: { min: 0.8 } },
@@ -50,37 +49,20 @@ export const overload = defineScenario({
     shedPercent: { name: 'shed: 503 with `Retry-After`', unit: '%' },
     errors: { name: 'other errors and timeouts', unit: '', value: { max: 0 }, isCount: true },
   },
-  async run({ clusters, scale, alternate }) {
+  async run({ openShops, alternate, scale }) {
     const products = scale(500)
-    const guests = await mapBoth(clusters, async (cluster) => {
+    const sides = []
+    for (const { cluster } of await openShops(1, { disablesBudgets: true })) {
       await importCatalog(cluster, generateCatalog(0, products), products)
-      const created = await createGuests(cluster, scale(1_000))
-      await offer(cluster, created, 32, scale(4_000))
-      return created
-    })
-    return await alternate(3, async (cluster) => {
-      const own = cluster === clusters.base ? guests.base : guests.head
-      const normal = await offer(cluster, own, 32, scale(1_500))
-      const overloaded = await offer(cluster, own, overloadConnections, scale(2_500))
+      const guests = await createGuests(cluster, scale(1_000))
+      await offer(cluster, guests, 32, scale(4_000))
+      sides.push({ cluster, guests })
+    }
+    return await alternate(sides, 3, async ({ cluster, guests }) => {
+      const normal = await offer(cluster, guests, 32, scale(1_500))
+      const overloaded = await offer(cluster, guests, overloadConnections, scale(2_500))
       cluster.http.disconnect()
       return { ...overloaded, retained: overloaded.goodput / normal.goodput }
-    })
-  },
-})
-
-/** The same load at one node of three, for long enough that the node could be taken for a slow one. */
-export const unevenOverload = defineScenario({
-  cluster: { nodes: 3, disablesBudgets: true },
-  figures: { goodput: { name: 'requests served', unit: '/s', showsRatio: true }, moves: needlessMoves },
-  async run({ clusters, scale, alternate }) {
-    await mapBoth(clusters, (cluster) => importCatalog(cluster, generateCatalog(0, scale(500)), scale(500)))
-    return await alternate(3, async (cluster) => {
-      const guests = await createGuests(cluster, scale(1_000))
-      const sample = await withMoves(cluster, () =>
-        offer(cluster, guests, overloadConnections, scale(30_000)),
-      )
-      cluster.http.disconnect()
-      return sample
     })
   },
 })

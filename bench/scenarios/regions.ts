@@ -1,29 +1,18 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '#bench/cluster.ts'
 import type { Request } from '#bench/http.ts'
 import { getZone, roundTripsMs, startLinks } from '#bench/regions/links.ts'
-import { defineScenario, mapBoth, type Figure, type Run } from '#bench/scenario.ts'
-import { createAddition, createGuest, createOrder, cycle, putLamp, type Guest } from '#bench/shop.ts'
-import { median, quantile } from '#bench/statistics.ts'
+import { defineScenario } from '#bench/scenario.ts'
+import { openShop, prepareShop, type Shop } from '#bench/setup.ts'
+import { createAddition, createGuest, createOrder, cycle, type Guest } from '#bench/shop.ts'
+import { quantile } from '#bench/statistics.ts'
 import { until } from '#test/fixtures/real-cluster.ts'
 
-const sizes = [3, 6, 9]
-const steps = { addition: 1, order: 1, page: 0 }
+/** The milliseconds that a guest waits for each step of a purchase. */
+type Waits = { addition: number; order: number; page: number }
+
+const nodes = 6
 const guestsCount = 12
 const purchasesPerGuest = 5
-
-/** Runs `work` on a new cluster in three regions, of the same tree as `template`. */
-async function inRegions<T>(template: Cluster, nodes: number, work: (cluster: Cluster) => Promise<T>) {
-  using links = await startLinks(nodes, (position): number => cluster.launcher.basePort + 1_001 + position)
-  await using cluster: Cluster = await template.prepareAnother({
-    nodes,
-    disablesBudgets: true,
-    env: links.env,
-  })
-  await cluster.launch('up', String(nodes), '--no-sample')
-  await putLamp(cluster)
-  return await work(cluster)
-}
 
 /** Moves the primary to a zone by draining the others, so that it does not count as the operator's choice. */
 async function electIn(cluster: Cluster, zone: string): Promise<void> {
@@ -44,7 +33,7 @@ async function electIn(cluster: Cluster, zone: string): Promise<void> {
 }
 
 /** Returns the milliseconds of each step of a purchase. */
-async function timePurchase(cluster: Cluster, url: string, guest: Guest): Promise<typeof steps> {
+async function timePurchase(cluster: Cluster, url: string, guest: Guest): Promise<Waits> {
   const time = async (status: number, path: string, request: Request) => {
     const sentMs = performance.now()
     const { body } = await cluster.http.expect(status, url, path, request)
@@ -63,77 +52,47 @@ async function timePurchase(cluster: Cluster, url: string, guest: Guest): Promis
  * Lets guests buy at the nodes of region a. Returns each one's shortest wait for each step, which has all of
  * the distance and little of the machine's noise.
  */
-async function buy(cluster: Cluster, count: number): Promise<(typeof steps)[]> {
+async function buy(cluster: Cluster, count: number): Promise<Waits[]> {
   const urls = cluster.urls.filter((_, position) => getZone(position) === 'a')
   const shortest = []
   for (let number = 0; number < count; number += 1) {
     const url = cycle(urls, number)
     const guest = await createGuest(cluster, url)
-    const purchases: (typeof steps)[] = []
+    const purchases: Waits[] = []
     while (purchases.length < purchasesPerGuest) purchases.push(await timePurchase(cluster, url, guest))
-    const findLeast = (step: keyof typeof steps): number => Math.min(...purchases.map((waits) => waits[step]))
+    const findLeast = (step: keyof Waits): number => Math.min(...purchases.map((waits) => waits[step]))
     shortest.push({ addition: findLeast('addition'), order: findLeast('order'), page: findLeast('page') })
   }
   return shortest
 }
 
-async function countRoundTrips({ scale }: Run, cluster: Cluster): Promise<[string, number][]> {
-  await electIn(cluster, 'a')
-  await buy(cluster, scale(guestsCount / 2))
-  const purchases = await buy(cluster, scale(guestsCount))
-  return (Object.keys(steps) as (keyof typeof steps)[]).map((step) => {
-    const waitMs = quantile(
-      purchases.map((purchase) => purchase[step]),
-      0.8,
-    )
-    return [`${step}${cluster.nodes.length}`, Math.floor(waitMs / roundTripsMs.ab)]
-  })
+/** Returns the wait for a step that four of five guests stay within, in round trips to the nearest region. */
+function countRoundTrips(purchases: readonly Waits[], step: keyof Waits): number {
+  const waitsMs = purchases.map((waits) => waits[step])
+  return Math.floor(quantile(waitsMs, 0.8) / roundTripsMs.ab)
 }
 
 /** The wide-area round trips of a purchase in the primary's region. */
 export const regions = defineScenario({
-  cluster: { nodes: 1 },
-  figures: Object.fromEntries(
-    sizes.flatMap((nodes) =>
-      Object.entries(steps).map(([step, max]): [string, Figure] => [
-        `${step}${nodes}`,
-        { name: `${nodes} nodes: round trips of the ${step}`, unit: '', value: { max } },
-      ]),
-    ),
-  ),
-  run: (run) =>
-    run.alternate(1, async (template) => {
-      const counts = []
-      for (const nodes of sizes)
-        counts.push(...(await inRegions(template, nodes, (cluster) => countRoundTrips(run, cluster))))
-      return Object.fromEntries(counts)
-    }),
-})
-
-/** A purchase in region a, ten minutes after the primary was elected in the farthest region. */
-export const farPrimary = defineScenario({
-  cluster: { nodes: 1 },
   figures: {
-    firstMs: { name: 'an order with its page, at first', unit: 'ms', showsRatio: true },
-    laterMs: {
-      name: 'the same after ten minutes',
-      unit: 'ms',
-      showsRatio: true,
-      ratioToFixedBase: { max: 0.15 },
-    },
-    moves: { name: 'drains, and moves of the primary', unit: '', value: { max: 1 } },
+    addition: { name: 'round trips of an addition', unit: '', value: { max: 1 } },
+    order: { name: 'round trips of an order', unit: '', value: { max: 1 } },
+    page: { name: 'round trips of the order’s page', unit: '', value: { max: 0 } },
   },
-  // Both sides run at once, because they mostly wait.
-  run: ({ clusters, scale }) =>
-    mapBoth(clusters, (template) =>
-      inRegions(template, 3, async (cluster) => {
-        const timeOrders = async (): Promise<number> =>
-          median((await buy(cluster, scale(guestsCount))).map(({ order, page }) => order + page))
-        await electIn(cluster, 'c')
-        const movesBefore = await cluster.countMoves()
-        const [firstMs] = await Promise.all([timeOrders(), sleep(scale(600_000))])
-        cluster.http.disconnect()
-        return [{ firstMs, laterMs: await timeOrders(), moves: (await cluster.countMoves()) - movesBefore }]
-      }),
-    ),
+  run: ({ builds, alternate, scale }) =>
+    alternate(builds, 1, async (build) => {
+      await using cleanup = new AsyncDisposableStack()
+      const getPort = (position: number): number => shop.cluster.launcher.basePort + 1_001 + position
+      const { env } = cleanup.use(await startLinks(nodes, getPort))
+      const shop: Shop = await prepareShop(build, { disablesBudgets: true, env }, cleanup)
+      const { cluster } = await openShop(shop, nodes)
+      await electIn(cluster, 'a')
+      await buy(cluster, scale(guestsCount / 2))
+      const purchases = await buy(cluster, scale(guestsCount))
+      return {
+        addition: countRoundTrips(purchases, 'addition'),
+        order: countRoundTrips(purchases, 'order'),
+        page: countRoundTrips(purchases, 'page'),
+      }
+    }),
 })

@@ -1,93 +1,72 @@
-/**
- * One process of Vendure, against one and three nodes of this tree. bench/README.md states the limits of
- * this.
- */
+/** Orders from the empty cart to the last e-mail, in one process of Vendure and in one node of this tree. */
 
-import { runLoad, type Cluster } from '#bench/cluster.ts'
-import { defineScenario, type Figure } from '#bench/scenario.ts'
-import { createPost, generateCatalog, importCatalog, type Guest } from '#bench/shop.ts'
-import { Vendure, contact, vendureVersion, type Storefront } from '#bench/vendure/vendure.ts'
+import { runLoad } from '#bench/cluster.ts'
+import { startReceivers } from '#bench/receivers.ts'
+import { defineScenario } from '#bench/scenario.ts'
+import type { Shop } from '#bench/setup.ts'
+import { createGuest } from '#bench/shop.ts'
+import { Vendure, vendureVersion } from '#bench/vendure/vendure.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
+import { fillCart, isDelivered, orderPayAndShip } from './real-orders.ts'
 
-const products = 200
-const additionsPerCart = 3
-/** The duration of each load. The first round is not measured. */
-const roundsMs = [2_000, 2_500, 2_500]
+const counts = { warmUp: 60, round: 30 }
+const connections = 4
+const deliveryTimeoutMs = 120_000
 
-function openSouk(cluster: Cluster): Storefront {
-  const { http } = cluster
-  const fillCart = async (number: number, count: number): Promise<Guest> => {
-    const created = await http.expect(201, cluster.randomUrl(), '/api/guests', { method: 'POST' })
-    const guest = JSON.parse(created.body) as Guest
-    for (let added = 1; added <= count; added += 1) {
-      const request = createPost(guest, { sku: `SKU-${(number + added) % products}-S`, quantity: 1 })
-      const { body } = await http.expect(200, cluster.randomUrl(), '/api/cart/items', request)
-      const { length } = (JSON.parse(body) as { items: unknown[] }).items
-      if (length !== added) throw new Error(`a cart holds ${length} items, not ${added}`)
-    }
-    return guest
-  }
+type Seller = {
+  readonly sell: (number: number) => Promise<void>
+  /** Returns whether the e-mails of this many orders have arrived. */
+  readonly hasSent: (count: number) => boolean
+  readonly cpuMs: () => number
+}
+
+async function measure({ sell, hasSent, cpuMs }: Seller, sold: number, count: number) {
+  const cpuBeforeMs = cpuMs()
+  const startedMs = performance.now()
+  await runLoad({ count, connections }, (number) => sell(sold + number))
+  await until('all e-mails have arrived', () => hasSent(sold + count), deliveryTimeoutMs)
+  const perSecond = (1_000 * count) / (performance.now() - startedMs)
+  return { perSecond, cpuMs: (cpuMs() - cpuBeforeMs) / count }
+}
+
+async function openVendure(cleanup: AsyncDisposableStack): Promise<Seller> {
+  const { mails, smtpUrl } = await startReceivers(cleanup)
+  const server = await Vendure.start(cleanup, smtpUrl)
   return {
-    fillCart,
-    async readProduct(number) {
-      await http.expect(200, cluster.randomUrl(), `/api/products/product-${number % products}`)
-    },
-    async checkOut(number) {
-      const order = { hash: '*', contact: { ...contact, email: `ada${number}@example.com` } }
-      await http.expect(201, cluster.randomUrl(), '/api/orders', createPost(await fillCart(number, 1), order))
-    },
-    privateMib: () => cluster.privateMib() * cluster.urls.length,
+    sell: (number) => server.orderPayAndShip(number),
+    hasSent: (count) => mails.size >= count,
+    cpuMs: () => server.cpuMs(),
   }
 }
 
-/** Makes the e-mail addresses of all rounds differ. */
-let checkouts = 0
-
-async function measure(shop: Storefront, durationMs: number) {
-  const getRate = async (operation: (number: number) => Promise<unknown>): Promise<number> =>
-    (await runLoad({ durationMs }, operation)).perSecond
+function toSeller(shop: Shop): Seller {
+  const { cluster } = shop
   return {
-    reads: await getRate((number) => shop.readProduct(number)),
-    additions: additionsPerCart * (await getRate((number) => shop.fillCart(number, additionsPerCart))),
-    checkouts: await getRate(() => shop.checkOut((checkouts += 1))),
-    privateMib: shop.privateMib(),
+    async sell(number) {
+      const guest = await createGuest(cluster, cluster.randomUrl())
+      await fillCart(cluster, guest)
+      await orderPayAndShip(cluster, guest, guest.home, number)
+    },
+    hasSent: (count) => isDelivered(shop, count),
+    cpuMs: () => cluster.cpuMs(),
   }
 }
 
-type Rates = Awaited<ReturnType<typeof measure>>
-
-function combine(one: Rates, three: Rates) {
-  const { reads: reads3, additions: additions3, checkouts: checkouts3, privateMib: privateMib3 } = three
-  return { ...one, reads3, additions3, checkouts3, privateMib3 }
-}
-
-const toFigure = (name: string, unit = '/s'): Figure => ({ name, unit, showsRatio: true })
-
-/** The shops take turns. Vendure is one process in every row. */
+/** The shops take turns. */
 export const vendure = defineScenario({
-  cluster: { nodes: 1, disablesBudgets: true },
   ownBase: `Vendure ${vendureVersion}`,
   figures: {
-    reads: toFigure('product reads, one node'),
-    reads3: toFigure('product reads, three nodes'),
-    additions: toFigure('additions, one node'),
-    additions3: toFigure('additions, three nodes'),
-    checkouts: toFigure('checkouts, one node'),
-    checkouts3: toFigure('checkouts, three nodes'),
-    privateMib: toFigure('private memory, one node', 'MiB'),
-    privateMib3: toFigure('private memory, three nodes together', 'MiB'),
+    cpuMs: { name: 'CPU time of an order', unit: 'ms', showsRatio: true },
+    perSecond: { name: 'throughput, until the last e-mail', unit: '/s', showsRatio: true },
   },
-  async run({ clusters: { head: one }, scale }) {
-    await using cleanup = new AsyncDisposableStack()
-    const other = await Vendure.start(cleanup, products)
-    const three = cleanup.use(await one.prepareAnother({ nodes: 3, disablesBudgets: true }))
-    await three.launch('up', '3', '--no-sample')
-    for (const cluster of [one, three]) await importCatalog(cluster, generateCatalog(0, products), products)
-    const [base, head] = [[], []] as [ReturnType<typeof combine>[], ReturnType<typeof combine>[]]
-    for (const durationMs of roundsMs.map(scale)) {
-      const rates = await measure(other, durationMs)
-      base.push(combine(rates, rates))
-      head.push(combine(await measure(openSouk(one), durationMs), await measure(openSouk(three), durationMs)))
-    }
-    return { base: base.slice(1), head: head.slice(1) }
+  async run({ cleanup, openShops, alternate, scale }) {
+    const warmUp = scale(counts.warmUp)
+    const count = scale(counts.round)
+    const sellers = [
+      await openVendure(cleanup),
+      ...(await openShops(1, { disablesBudgets: true })).map(toSeller),
+    ]
+    for (const seller of sellers) await measure(seller, 0, warmUp)
+    return await alternate(sellers, 2, (seller, round) => measure(seller, warmUp + round * count, count))
   },
 })

@@ -1,11 +1,10 @@
 // A Vendure shop for the benchmark. It is copied next to Vendure's packages, and reads `products.csv` there.
-// Arguments: `populate` or `serve`, the port, and for real orders the URL of an SMTP server.
+// Arguments: `populate` or `serve`, the port, and the URL of an SMTP server.
 
 const { bootstrap, dummyPaymentHandler, DefaultLogger, JobQueueService, LogLevel } = require('@vendure/core')
 const { populate } = require('@vendure/core/cli')
 
 const [command, port, smtpUrl] = process.argv.slice(2)
-const isReal = smtpUrl !== undefined
 
 /** Sends Vendure's own confirmation of an order, through a pool of connections as Souk does. */
 function createEmailPlugin() {
@@ -43,15 +42,15 @@ const config = {
       database.pragma(`synchronous = ${command === 'populate' ? 'OFF' : 'FULL'}`),
   },
   paymentOptions: { paymentMethodHandlers: [dummyPaymentHandler] },
-  plugins: isReal && command === 'serve' ? [createEmailPlugin()] : [],
+  plugins: command === 'serve' ? [createEmailPlugin()] : [],
   logger: new DefaultLogger({ level: LogLevel.Error }),
 }
 const initialData = {
   defaultLanguage: 'en',
   defaultZone: 'Americas',
   countries: [{ name: 'United States', code: 'US', zone: 'Americas' }],
-  taxRates: [{ name: 'Standard', percentage: isReal ? 8 : 0 }],
-  shippingMethods: [{ name: 'Ground', price: isReal ? 595 : 0 }],
+  taxRates: [{ name: 'Standard', percentage: 8 }],
+  shippingMethods: [{ name: 'Ground', price: 595 }],
   paymentMethods: [
     {
       name: 'Invoice',
@@ -65,7 +64,7 @@ async function serve() {
   const app = await bootstrap(config)
   // Closing an idle connection could race with the next request on it.
   app.getHttpServer().keepAliveTimeout = 0
-  if (isReal) await app.get(JobQueueService).start()
+  await app.get(JobQueueService).start()
 }
 
 if (command === 'populate')

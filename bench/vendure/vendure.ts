@@ -9,7 +9,7 @@ import { copyFileSync, mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { readCpuMs, readProcField } from '#bench/cluster.ts'
+import { readCpuMs } from '#bench/cluster.ts'
 import { getHeader, HttpClient } from '#bench/http.ts'
 import { cycle, words } from '#bench/shop.ts'
 import { claimBasePort } from '#test/fixtures/ports.ts'
@@ -38,18 +38,10 @@ const env = {
   CREATING_VENDURE_APP: 'true',
 }
 
-/** What a shopper does in both shops. Each method throws unless the shop has done it. */
-export type Storefront = {
-  readProduct(number: number): Promise<void>
-  /** Adds one unit of each of `count` products to a new cart, from the product with a number on. */
-  fillCart(number: number, count: number): Promise<unknown>
-  /** Orders one product as a new guest. */
-  checkOut(number: number): Promise<void>
-  privateMib(): number
-}
+const productsCount = 10
 
 /** The guest who checks out. */
-export const contact = {
+const contact = {
   name: 'Ada Example',
   address: '1 Main Street',
   city: 'Albany',
@@ -66,18 +58,16 @@ type Result = {
   errorCode?: string
   totalQuantity?: number
   state?: string
-  variants?: unknown[]
 }
 
 /** Returns products like those of `generateCatalog`: with two variants and 40 words. */
-function generateCsv(count: number, isTracked: boolean): string {
-  const stock = isTracked ? '100000,true' : '0,false'
+function generateCsv(count: number): string {
   const header =
     'name,slug,description,assets,facets,optionGroups,optionValues,sku,price,taxCategory,' +
     'stockOnHand,trackInventory,variantAssets,variantFacets'
   const rows = Array.from({ length: count }, (_, number) => {
     const text = Array.from({ length: 40 }, (__, at) => cycle(words, number + at)).join(' ')
-    const toVariant = (size: string): string => `${size},SKU-${number}-${size},19.99,Standard,${stock},,`
+    const toVariant = (size: string): string => `${size},SKU-${number}-${size},19.99,Standard,100000,true,,`
     return [
       `Product ${number},product-${number},<p>${text}</p>,,,Size,${toVariant('S')}`,
       `,,,,,,${toVariant('L')}`,
@@ -87,30 +77,28 @@ function generateCsv(count: number, isTracked: boolean): string {
 }
 
 /** One process of Vendure on SQLite. */
-export class Vendure implements Storefront {
+export class Vendure {
   readonly http = new HttpClient()
   readonly #admin: Session = { isAdmin: true }
   readonly #url: string
   readonly #pid: number
-  readonly #products: number
 
-  private constructor(url: string, pid: number, products: number) {
+  private constructor(url: string, pid: number) {
     this.#url = url
     this.#pid = pid
-    this.#products = products
   }
 
   /**
-   * Installs and starts a shop with `products` products. Disposing of `cleanup` stops and deletes it. With
-   * `smtpUrl`, it also charges tax and shipping, tracks stock, and confirms orders by e-mail.
+   * Installs and starts a shop that charges tax and shipping, tracks stock, and confirms orders by e-mail.
+   * Disposing of `cleanup` stops and deletes it.
    */
-  static async start(cleanup: AsyncDisposableStack, products: number, smtpUrl?: string): Promise<Vendure> {
+  static async start(cleanup: AsyncDisposableStack, smtpUrl: string): Promise<Vendure> {
     const { path: cwd } = cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'souk-vendure-')))
     const { port } = cleanup.adopt(await claimBasePort(), ({ release }) => release())
     writeFileSync(join(cwd, 'package.json'), JSON.stringify(manifest))
-    writeFileSync(join(cwd, 'products.csv'), generateCsv(products, smtpUrl !== undefined))
+    writeFileSync(join(cwd, 'products.csv'), generateCsv(productsCount))
     copyFileSync(join(import.meta.dirname, 'server.cjs'), join(cwd, 'server.cjs'))
-    const args = [String(port), ...(smtpUrl === undefined ? [] : [smtpUrl])]
+    const args = [String(port), smtpUrl]
     const flags = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error']
     await promisify(execFile)('npm', ['install', ...flags], { cwd })
     await promisify(execFile)(process.execPath, ['server.cjs', 'populate', ...args], { cwd, env })
@@ -120,7 +108,7 @@ export class Vendure implements Storefront {
       stdio: ['pipe', 2, 2],
     })
     const exited = once(server, 'exit')
-    const vendure = new Vendure(`http://127.0.0.1:${port}`, server.pid ?? 0, products)
+    const vendure = new Vendure(`http://127.0.0.1:${port}`, server.pid ?? 0)
     cleanup.defer(async () => {
       vendure.http.disconnect()
       server.kill('SIGKILL')
@@ -130,25 +118,15 @@ export class Vendure implements Storefront {
       'Vendure listens',
       async () => (await vendure.http.send(vendure.#url, '/health').catch(() => null)) !== null,
     )
-    await vendure.readProduct(0)
     const login = 'login(username: "admin", password: $password)'
     await vendure.#administer(login, '$password: String!', { password: env.ADMIN_PASSWORD }, 'CurrentUser')
     return vendure
   }
 
-  async readProduct(number: number): Promise<void> {
-    const variants = 'variants { id sku name price currencyCode options { name } }'
-    const query =
-      'query ($slug: String!) ' +
-      `{ product(slug: $slug) { name slug description assets { source } ${variants} } }`
-    const product = await this.#request({}, query, { slug: `product-${number % this.#products}` })
-    if (product.variants?.length !== 2) throw new Error('a product of Vendure lacks its variants')
-  }
-
-  async fillCart(number: number, count: number): Promise<Session> {
+  async #fillCart(count: number): Promise<Session> {
     const session = {}
     for (let added = 1; added <= count; added += 1) {
-      const id = 1 + 2 * ((number + added) % this.#products)
+      const id = 1 + 2 * added
       const cart =
         'totalQuantity totalWithTax lines { quantity linePriceWithTax productVariant { sku name } }'
       const { totalQuantity } = await this.#mutate(
@@ -164,14 +142,10 @@ export class Vendure implements Storefront {
     return session
   }
 
-  async checkOut(number: number): Promise<void> {
-    await this.#order(await this.fillCart(number, 1), number, 'state')
-  }
-
   /** Orders two products as a new guest. Staff then settle the payment, and ship. */
   async orderPayAndShip(number: number): Promise<void> {
     const fields = 'state lines { id } payments { id }'
-    const { lines = [], payments = [] } = await this.#order(await this.fillCart(0, 2), number, fields)
+    const { lines = [], payments = [] } = await this.#order(await this.#fillCart(2), number, fields)
     await this.#administer('settlePayment(id: $id)', '$id: ID!', { id: payments[0]?.id }, 'Payment')
     const tracking = [
       { name: 'method', value: 'Parcel' },
@@ -221,10 +195,6 @@ export class Vendure implements Storefront {
 
   cpuMs(): number {
     return readCpuMs(this.#pid)
-  }
-
-  privateMib(): number {
-    return readProcField(this.#pid, 'status', 'RssAnon') / 1_024
   }
 
   /** Values are variables, so that Vendure parses each query only once. */

@@ -8,6 +8,7 @@ import { createServer, request as forward, type IncomingMessage, type ServerResp
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { chromium, type Page } from 'playwright-core'
+import { address as shippingAddress } from '#bench/shop.ts'
 import { executablePath, fillIn, newPage } from '#test/browser/browser.ts'
 import { until } from '#test/fixtures/real-cluster.ts'
 import { decodeBody, findPhotos } from './pages.ts'
@@ -41,15 +42,7 @@ export type Recording = {
 }
 
 /** What the visitor types into the checkout. */
-export const address = {
-  country: 'US',
-  email: 'ada@example.com',
-  name: 'Ada Example',
-  address: '1 Main Street',
-  city: 'Albany',
-  region: 'NY',
-  postalCode: '12207',
-}
+export const address = { ...shippingAddress, email: 'ada@example.com', name: 'Ada Example' }
 
 /**
  * A step ends after this long without a request. The browser checks for a new service worker a second after a

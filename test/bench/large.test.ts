@@ -3,7 +3,7 @@ import { renderProgress, renderTables, type PhaseResult } from '#bench/large/tab
 
 function createResult(name: string, outcome: PhaseResult['outcome']): PhaseResult {
   const counts = { unaskedElections: 0, failedVisits: 0, failedStaffRequests: 0 }
-  return { name, outcome, fromMs: 0, toMs: 2_000, samples: [], controlSamples: [], ...counts }
+  return { name, outcome, fromMs: 0, toMs: 2_000, samples: [], ...counts }
 }
 
 test('the report of the large-shop benchmark marks phases that failed, were interrupted or did not run, and counts them as a missed target', () => {

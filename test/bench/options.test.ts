@@ -8,9 +8,9 @@ import { UsageError } from '#server/flags/command-line.ts'
 
 const parse = (line: string) => parseOptions(line.split(' ').filter((word) => word !== ''))
 
-test('without arguments, the benchmark compares the bundle with the default base commit in every scenario, and writes the report', () => {
+test('without arguments, the benchmark measures only this tree’s bundle in every scenario, and writes the report', () => {
   expect(parse('')).toEqual({
-    against: '5a8e490f',
+    against: null,
     usesCheckout: false,
     names: [...scenarios.keys()],
     isQuick: false,
@@ -18,17 +18,20 @@ test('without arguments, the benchmark compares the bundle with the default base
   })
 })
 
-test('--against selects another base commit, and --checkout measures the sources instead of the bundle', () => {
+test('--against selects a base commit, and --checkout measures the sources instead of the bundle', () => {
   expect(parse('--against HEAD --checkout')).toMatchObject({ against: 'HEAD', usesCheckout: true })
 })
 
 test('runs each named scenario once, in the usual order', () => {
-  expect(parse('orders --against HEAD additions orders')?.names).toEqual(['additions', 'orders'])
+  expect(parse('start --against HEAD visit start')?.names).toEqual(['visit', 'start'])
 })
 
-test.each(['--quick', '--print-only'])('%s leaves the report unchanged', (flag) => {
-  expect(parse(`--against HEAD ${flag}`)?.writesReport).toBe(false)
-})
+test.each(['--quick', '--print-only', '--checkout', '--against HEAD'])(
+  '%s leaves the report unchanged',
+  (flag) => {
+    expect(parse(flag)?.writesReport).toBe(false)
+  },
+)
 
 test('the `large` benchmark needs no base commit, and writes the report only after a complete, unprofiled run', () => {
   expect(parse('large')).toMatchObject({ names: [], writesReport: true, large: { orders: 1_000_000 } })
@@ -43,8 +46,8 @@ test('--help needs no other argument', () => {
 test.each([
   ['--against=', /--against needs a commit/],
   ['--against', /--against.* missing/],
-  ['--against HEAD carts', /unknown scenario carts; there are visit, additions, real-orders, orders/],
-  ['large orders', /large runs alone/],
+  ['--against HEAD carts', /unknown scenario carts; there are real-orders, one-node, rush, visit/],
+  ['large visit', /large runs alone/],
   ['large --phases removal', /removal needs join/],
   ['large --orders many', /--orders must be a whole number/],
   ['--against HEAD --profile', /--profile is only valid with large/],

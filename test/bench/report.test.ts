@@ -7,16 +7,17 @@ import { evaluate, renderTable, replaceTable } from '#bench/report.ts'
 import type { Figure } from '#bench/scenario.ts'
 import { scenarios } from '#bench/scenarios.ts'
 import { median, quantile } from '#bench/statistics.ts'
+import { renderSummary, summaries } from '#bench/summary.ts'
 import { root } from '#test/repository/sources.ts'
 
-const speed: Figure = { name: 'speed', unit: '/s', ratio: { min: 0.8 }, ratioToFixedBase: { min: 1.7 } }
+const speed: Figure = { name: 'speed', unit: '/s', ratio: { min: 0.8 } }
 const cost: Figure = { name: 'cost', unit: 'ms', ratio: { max: 1.25 } }
 const wait: Figure = { name: 'wait', unit: 'ms', value: { max: 500 } }
 const errors: Figure = { name: 'errors', unit: '', value: { max: 0 }, isCount: true }
 
-function measure(figure: Figure, base: number[], head: number[], baseName = '1234567') {
+function measure(figure: Figure, base: number[], head: number[]) {
   const toSamples = (values: number[]) => values.map((key) => ({ key }))
-  return evaluate({ key: figure }, { base: toSamples(base), head: toSamples(head) }, baseName)
+  return evaluate({ key: figure }, { base: toSamples(base), head: toSamples(head) })
 }
 
 test('medians and quantiles sort their values numerically, and are NaN for an empty list', () => {
@@ -36,12 +37,8 @@ describe('a benchmark’s aim (its target)', () => {
     expect(row).toMatchObject({ base: 2, head: 4, ratios: [1, 2, 1], aim: { isMet: true } })
   })
 
-  test.each([
-    ['5a8e490f', 'ratio ≥ 1.7', false],
-    ['1.0.0', 'ratio ≥ 0.8', true],
-    ['6533446', 'ratio ≥ 0.8', true],
-  ])('depends on the base: against %s, it is "%s"', (baseName, text, isMet) => {
-    expect(measure(speed, [100], [150], baseName)[0]?.aim).toEqual({ text, isMet })
+  test('for a ratio does not apply if this tree is measured alone', () => {
+    expect(measure(speed, [], [150])).toMatchObject([{ head: 150, ratios: [], aim: null }])
   })
 
   test.each([
@@ -53,26 +50,7 @@ describe('a benchmark’s aim (its target)', () => {
     ['a count in a single round', errors, [0, 0, 0], [0, 1, 0], false],
     ['a value that was not measured', wait, [], [], false],
   ])('is correctly reported as met or missed for %s', (_, figure, base, head, isMet) => {
-    expect(measure(figure, base, head, '1.0.0')[0]?.aim?.isMet).toBe(isMet)
-  })
-
-  test.each([['real-orders', ['≥ 0.8', '≤ 1', '≤ 1.15']]])(
-    'has special bounds for the scenario %s against the default base commit',
-    (name, aims) => {
-      const rows = evaluate(scenarios.get(name)?.figures ?? {}, { base: [], head: [] }, '5a8e490f')
-      expect(rows.slice(0, aims.length).map(({ aim }) => aim?.text.replace('ratio ', ''))).toEqual(aims)
-    },
-  )
-
-  test('applies only to the bundle’s results, not to the extra rows that measure the unbundled sources', () => {
-    const base = [{ cost: 2, wait: 1 }]
-    const head = [{ cost: 1, wait: 1 }]
-    const checkout = [{ cost: 4, wait: 1 }]
-    expect(evaluate({ cost, wait }, { base, head, checkout }, 'old')).toMatchObject([
-      { ratios: [0.5], aim: { isMet: true } },
-      { figure: wait },
-      { figure: { name: 'from the sources: cost' }, head: 4, ratios: [2], aim: null },
-    ])
+    expect(measure(figure, base, head)[0]?.aim?.isMet).toBe(isMet)
   })
 })
 
@@ -83,9 +61,9 @@ test('a result table shows the values of base and head, their ratio, and whether
     ...measure(wait, [60], [57.33]),
     ...measure({ name: 'shed', unit: '%' }, [1], [2]),
   ]
-  expect(renderTable(rows, { base: 'old', head: 'new' }, 'today').split('\n')).toEqual([
-    '| | base (old) | head (new) | ratio | aim | met |',
-    '|---|--:|--:|---|---|---|',
+  expect(renderTable(rows, 'old', 'today').split('\n')).toEqual([
+    '|  | old | this tree | ratio | aim | met |',
+    '| --- | --: | --: | --- | --- | --- |',
     '| speed | 1,230/s | 2,350/s | 1.90 (1.50–2.00) | ratio ≥ 0.8 | yes |',
     '| cost | 0 ms | 0.123 ms | n/a | ratio ≤ 1.25 | **no** |',
     '| wait | 60 ms | 57.3 ms |  | ≤ 500 ms | yes |',
@@ -95,12 +73,36 @@ test('a result table shows the values of base and head, their ratio, and whether
   ])
 })
 
+test('a result table of this tree alone has no empty columns', () => {
+  expect(renderTable(measure(speed, [], [150]), null, 'today')).toContain(
+    '| --- | --: |\n| speed | 150/s |\n',
+  )
+})
+
+describe.each([...summaries])('the summary in %s', (path, lines) => {
+  const samples = (keys: string[]) => ({ base: [], head: [Object.fromEntries(keys.map((key) => [key, 7]))] })
+  const results = new Map(
+    Array.from(scenarios, ([name, { figures }]) => [name, evaluate(figures, samples(Object.keys(figures)))]),
+  )
+
+  test('is rewritten with the figures of a run', () => {
+    const summary = renderSummary(lines, results, 'today') ?? ''
+    const document = replaceTable(readFileSync(join(root, path), 'utf8'), 'summary', summary)
+    expect(document).toContain('| memory of all three nodes after a sale | 7 MiB |')
+  })
+
+  test('is left alone by a run that lacks one of its scenarios', () => {
+    const partial = new Map([...results].filter(([name]) => name !== 'visit'))
+    expect(renderSummary(lines, partial, 'today')).toBeNull()
+  })
+})
+
 describe('bench/README.md', () => {
   const document = readFileSync(join(root, 'bench/README.md'), 'utf8')
 
   test('has a table for each scenario, and no other', () => {
     const names = [...document.matchAll(/<!-- bench: ([\w-]+) -->/g)].map(([, name]) => name)
-    expect(names).toEqual([...scenarios.keys(), 'large'])
+    expect(names).toEqual(['summary', ...scenarios.keys(), 'large'])
   })
 
   test.each([...scenarios.keys()])('changes only in the table for %s when that table is replaced', (name) => {

@@ -69,7 +69,9 @@ export function findExchangeProblem(order: OrderRecord): Message | null {
   // Refuse an order that needs delivery but has no contact. Erasing a guest's data only deletes the contact,
   // so this check is the only way to notice that erasure.
   if (order.contact === undefined && needsDelivery(order)) return 'the order has no contact, or it was erased'
-  if (isInReview(order) || hasHold(order, 'disputed'))
+  // Also refuse an open order whose whole total is credited. Moving its refund to an exchange would end the
+  // order, and the exchange could then not be undone.
+  if (isInReview(order) || hasHold(order, 'disputed') || hasHold(order, 'credited'))
     return withValues('the order is on hold: {hold}', { hold: order.holds!.map(nested) })
   return null
 }

@@ -106,7 +106,11 @@ function expectCollected({ shop, models }: Story, open: readonly OrderId[]): voi
 function expectNoneSoldTwice({ shop, models, names }: Story): void {
   for (const name of names) {
     const atCustomer = sum([...models.values()].map((model) => model.countAtCustomer(name)))
-    expect(shop.stock(name), `the units of ${name} for sale`).toBeLessThanOrEqual(supplied - atCustomer)
+    const setAside = [...models].map(([id, model]) =>
+      model.countSetAside(name, isOpenStatus(shop.get(id).status)),
+    )
+    const available = supplied - atCustomer - sum(setAside)
+    expect(shop.stock(name), `the units of ${name} for sale`).toBeLessThanOrEqual(available)
   }
 }
 

@@ -148,9 +148,14 @@ export class ModelOrder {
 
   /** Returns the units of a variant that are out of stock for this order. */
   countTaken(name: string, isOpen: boolean): number {
+    return this.countSetAside(name, isOpen) + this.countAtCustomer(name)
+  }
+
+  /** Returns the units of a variant that are in the warehouse, but are damaged or wait to ship. */
+  countSetAside(name: string, isOpen: boolean): number {
     const { units = 0, shipped = 0 } = this.lines.get(name) ?? {}
     const damaged = this.damaged.filter((one) => one === name).length
-    return (isOpen ? units - shipped : 0) + damaged + this.countAtCustomer(name)
+    return (isOpen ? units - shipped : 0) + damaged
   }
 
   /** Returns the units of a variant that the customer has, whether or not they were credited. */

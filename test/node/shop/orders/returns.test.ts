@@ -93,3 +93,10 @@ test('an arrival is refused until every node can read it', () => {
   shop.voter.shop.setClusterLevel({ ...shop.voter.shop.clusterLevel()!, level: 1 })
   expect(() => shop.change(id, arrive)).toThrow('until the upgrade is finalized')
 })
+
+test('an open order whose whole total is credited gets no exchange, which could not be undone', () => {
+  const shop = new LedgerShop()
+  const id = shop.change(shop.create({ S: 2 }), 'paid', { to: 'shipped', lines: units(1) })
+  shop.change(id, { to: 'credited', amount: 8_490 })
+  expect(() => shop.exchange(id, { M: 1 })).toThrow('on hold')
+})

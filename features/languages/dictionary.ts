@@ -5,9 +5,9 @@
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
+import type { NodeApi } from '#node/api.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
-import type { RecordService } from '#node/shop/records/records.ts'
 import { text } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
 
@@ -39,11 +39,11 @@ export function toEntryId(source: string, context = ''): string {
 export class Dictionary {
   /** The kind of the records that hold the entries. */
   readonly kind
-  readonly #records: RecordService
+  readonly #records: NodeApi['records']
   readonly #cache = new LruMap<string, string>(cacheLengthMax)
   #cachedRevision = 0
 
-  constructor(records: RecordService, locale: string) {
+  constructor(records: NodeApi['records'], locale: string) {
     this.#records = records
     this.kind = defineRecords({
       name: `translations-${locale.toLowerCase()}`,

@@ -6,7 +6,6 @@ import type { ServedRoute } from '#http/core/routes/options.ts'
 import { getBuiltInMessages } from '#http/core/ui/i18n/messages.ts'
 import type { Translator } from '#http/core/ui/i18n/translator.ts'
 import type { Look } from '#http/core/ui/theme/branding.ts'
-import type { SearchService } from '#node/shop/search/search.ts'
 import { Dictionary } from './dictionary.ts'
 import { mapTexts } from './look.ts'
 import { languagesSetting } from './settings.ts'
@@ -120,7 +119,7 @@ function translateBranding(shop: AppContext, locale: string, translator: Transla
 }
 
 /** The search of each language that has been used on this node. */
-const getSearches = defineService(() => new Map<string, SearchService>())
+const getSearches = defineService(() => new Map<string, AppContext['node']['search']>())
 
 function createContext(shop: AppContext, locale: string): AppContext {
   const dictionary = getDictionary(shop, locale)

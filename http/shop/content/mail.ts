@@ -2,6 +2,7 @@
 
 import type { AppContext } from '#http/core/context.ts'
 import { blockElements, parseMarkup } from '#http/core/ui/description/parse.ts'
+import { localizeLinks } from '#http/core/ui/i18n/translator.ts'
 import { paragraph, section, type Block, type Frame } from '#http/core/ui/mail/content.ts'
 import { listSellerAddress } from '#http/shop/addresses/seller.ts'
 import { legalPageKinds } from '#node/shop/content/legal.ts'
@@ -66,11 +67,16 @@ function toLinesOnce(markup: string, shopUrl: string): string {
  * EEA. A contract's confirmation must be on a durable medium (Directive 2011/83/EU, article 8(7)), and a link
  * does not qualify.
  */
-export function listLegalTexts({ node, shopUrl }: AppContext): Block[] {
+export function listLegalTexts({ node, shopUrl, i18n }: AppContext): Block[] {
   if (!node.content.sellsInEea()) return []
   const pages = new Set([node.content.findLegalPage('withdrawal'), node.content.findLegalPage('terms')])
   return [...pages].flatMap((page) =>
-    page === null ? [] : section(page.title, paragraph(toLinesOnce(page.text, shopUrl))),
+    page === null
+      ? []
+      : section(
+          i18n.translate(page.title),
+          paragraph(toLinesOnce(localizeLinks(i18n, i18n.translate(page.text)), shopUrl)),
+        ),
   )
 }
 
@@ -84,7 +90,7 @@ export function createFrame(shop: AppContext, isForCustomer: boolean): Frame {
   const { seller, country } = node.quotes.settings().value
   const pages = new Set(legalPageKinds.flatMap((kind) => node.content.findLegalPage(kind) ?? []))
   const legal = [
-    ...[...pages].map((page) => ({ label: page.title, path: contentPageHref(page) })),
+    ...[...pages].map((page) => ({ label: i18n.translate(page.title), path: contentPageHref(page) })),
     ...mailFooterLinks.list(shop).flatMap(({ list }) => list(shop)),
   ]
   const links = [{ label: i18n.t('mail.visit'), path: '/' }, ...(isForCustomer ? legal : [])]
@@ -94,6 +100,6 @@ export function createFrame(shop: AppContext, isForCustomer: boolean): Frame {
       ? `${name}\n${footer?.text ?? ''}`
       : [seller.name, ...listSellerAddress(seller, country)].join('\n')
     ).trim(),
-    links: links.map(({ label, path }) => ({ label, url: shopUrl + path })),
+    links: links.map(({ label, path }) => ({ label, url: shopUrl + i18n.toPath(path) })),
   }
 }

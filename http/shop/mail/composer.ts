@@ -1,4 +1,5 @@
 import type { AppContext } from '#http/core/context.ts'
+import { inLanguage } from '#http/core/languages.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import type { Block, MailRule } from '#http/core/ui/mail/content.ts'
 import { renderHtml, type Logo } from '#http/core/ui/mail/html.ts'
@@ -36,11 +37,13 @@ function attachImages(block: Block): Attachment[] {
 const logos = new WeakMap<ResolvedBrand, Promise<AttachedLogo | null>>()
 
 /**
- * Returns the function that renders emails, in the shop's current language and branding. An email to the
+ * Returns the function that renders emails, in the language that their rule names. An email to the
  * customer has the merchant as its Reply-To, and the other way around.
  */
-export function createMailComposer(shop: AppContext, rules: readonly MailRule[]): ComposeMail {
+export function createMailComposer(own: AppContext, rules: readonly MailRule[]): ComposeMail {
   return async (event, audience) => {
+    const rule = rules.find(({ on, to }) => on === event.type && to === audience)
+    const shop = inLanguage(own, await rule?.findLocale?.(own, event))
     const { brand } = shop.branding
     const isForCustomer = audience === 'customer'
     const draft = await draftMail(shop, rules, event, audience)

@@ -101,6 +101,11 @@ export type MailRule<Event = ShopEvent> = {
   readonly on: string
   readonly to: Audience
   readonly draft: (shop: AppContext, event: Event) => MailDraft | null | Promise<MailDraft | null>
+  /**
+   * Returns the language of the e-mail. `draft` then gets the context of that language, and the e-mail's frame
+   * is in that language too. Without a result, the e-mail is in the shop's own language.
+   */
+  readonly findLocale?: (shop: AppContext, event: Event) => string | undefined | Promise<string | undefined>
 }
 
 /** A date format that names the time zone, because the reader may be in another zone than the shop. */

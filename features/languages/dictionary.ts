@@ -8,6 +8,7 @@ import { z } from 'zod'
 import type { NodeApi } from '#node/api.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
+import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
 import { text } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
 
@@ -35,6 +36,11 @@ export function toEntryId(source: string, context = ''): string {
   return context.includes('.') ? context : hash('sha256', `${context}\0${source}`, 'base64url').slice(0, 22)
 }
 
+/** Returns whether the entries with this context tell shoppers where to pay. Only owners may write them. */
+export function isAboutPayment(context: string): boolean {
+  return context === 'payment' || isPaymentText(context)
+}
+
 /** The dictionary of one language, in the local replica. */
 export class Dictionary {
   /** The kind of the records that hold the entries. */
@@ -54,7 +60,11 @@ export class Dictionary {
       countMax: 500_000,
       detailFields: ['source', 'translation'],
       secretFields: [],
-      toAudited: ({ place, translation }) => ({ subject: `${locale}: ${place}`, fields: { translation } }),
+      // Only a text about payment is audited in full. `writeEntries` summarizes the others.
+      toAudited: ({ context, place, translation }) => ({
+        subject: `${locale}: ${place}`,
+        fields: isAboutPayment(context) ? { translation } : {},
+      }),
     })
   }
 

@@ -1,3 +1,4 @@
+import type { Audited } from '#util/audit.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { assert, SoukError, staleRevisionMessage } from '#util/errors.ts'
 import { invalidField, requireValid, toFieldErrors } from '#util/field-errors.ts'
@@ -68,6 +69,8 @@ function validate<Value>({ schema }: Codec<Value>, value: Value): Value {
  * revision.
  */
 export class Batch {
+  /** Entries for the audit log besides those that each record's kind describes, such as a summary. */
+  readonly audit: Audited[] = []
   readonly #context: BatchContext
   readonly #conditions = new Map<string, Condition>()
   readonly #pending = new Map<string, Pending>()
@@ -196,7 +199,10 @@ export class Batch {
       conditions: [...this.#conditions.values()].filter(isNeeded),
       changes,
       renames,
-      audit: pending.flatMap(({ codec, before, after, position }) => codec.describe(before, after, position)),
+      audit: [
+        ...this.audit,
+        ...pending.flatMap(({ codec, before, after, position }) => codec.describe(before, after, position)),
+      ],
       isHousekeeping: pending.every(({ codec }) => codec.isHousekeeping === true),
     }
   }

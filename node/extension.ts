@@ -65,6 +65,11 @@ export type Souk = {
    */
   readonly on: (type: string, handle: EventHandler) => void
   /**
+   * Declares texts that shoppers read, so that the merchant can find, reword and translate them. Show each with
+   * `shop.t`. The texts of `lineFields`, `checkoutFields` and `refusalOnFailure` are declared automatically.
+   */
+  readonly texts: (texts: { readonly [name: string]: Text }) => void
+  /**
    * Appends CSS to the stylesheet of all pages. Begin each selector with a class of your own. It is served as
    * it is, so leave out nesting and `light-dark()`, which the oldest supported browsers lack.
    */
@@ -109,7 +114,10 @@ export type Shop = {
    * Today in the shop's time zone, such as `2027-01-31`. A cached page that reads it lasts until midnight.
    */
   readonly today: string
-  /** Returns a text in the language of `locale`. With `values`, it is in ICU MessageFormat. */
+  /**
+   * Returns a text in the language of `locale`. For shoppers, the merchant's wording or translation takes
+   * precedence. With `values`, the text is in ICU MessageFormat.
+   */
   readonly t: (text: Text, values?: { readonly [name: string]: string | number }) => string
   /** Formats an amount in minor units of the shop's currency. */
   readonly money: (amount: number) => string
@@ -147,6 +155,11 @@ export type Shop = {
  * routes and event handlers.
  */
 export type WritableShop = Shop & {
+  /**
+   * Returns the shop as the shoppers of one language see it, for example to e-mail a shopper whose `locale` you
+   * have stored. For null, or a language that is not published, that is the shop's own language.
+   */
+  readonly inLanguage: (locale: string | null) => WritableShop
   /**
    * Commits the changes that `build` adds to the batch, all or none. If a record that `build` has read
    * changes meanwhile, `build` runs again. So it can't be async, and must have no other effects. In a public
@@ -420,7 +433,7 @@ export type Slots = {
   readonly productData?: (shop: Shop, product: Product) => { readonly [name: string]: unknown } | null
 }
 
-/** A product. Amounts are in minor units. */
+/** A product. Its titles are in the shopper's language, but its category and tags are not. Amounts are in minor units. */
 export type Product = {
   readonly handle: string
   readonly title: string

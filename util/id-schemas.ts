@@ -122,3 +122,6 @@ export function createPageSchema<Item extends z.ZodType>(item: Item) {
 export function createSearchPageSchema<Item extends z.ZodType>(item: Item) {
   return createPageSchema(item).extend({ isIndexing: z.literal(true).optional() })
 }
+
+/** Validates the stored language of a shopper's request, such as `fr`. It is absent for the shop's own. */
+export const requestLocaleSchema = text().max(35).optional()

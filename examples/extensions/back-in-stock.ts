@@ -29,38 +29,114 @@ const emailSizeBytesMax = 256
 const batchLength = 50
 
 const texts = {
-  ask: { en: 'Email me when it’s back', de: 'Benachrichtigen, sobald verfügbar' },
+  ask: {
+    en: 'Email me when it’s back',
+    de: 'Benachrichtigen, sobald verfügbar',
+    es: 'Avísame cuando vuelva',
+    fr: 'Me prévenir de son retour',
+    it: 'Avvisami quando torna',
+    nl: 'Mail mij zodra het er weer is',
+  },
   promise: {
     en: 'We use your address only for this request.',
     de: 'Wir verwenden Ihre Adresse nur für diese Anfrage.',
+    es: 'Solo usamos tu dirección para este aviso.',
+    fr: 'Votre adresse ne sert qu’à cette demande.',
+    it: 'Usiamo il tuo indirizzo solo per questo avviso.',
+    nl: 'We gebruiken je adres alleen hiervoor.',
   },
   sent: {
     en: 'Almost done: open the link that we have emailed you.',
     de: 'Fast geschafft: Öffnen Sie den Link in unserer E-Mail.',
+    es: 'Casi listo: abre el enlace de nuestro correo.',
+    fr: 'Il ne reste qu’à ouvrir le lien de notre e-mail.',
+    it: 'Quasi fatto: apri il link nella nostra email.',
+    nl: 'Bijna klaar: open de link in onze e-mail.',
   },
-  confirmSubject: { en: 'Confirm your request', de: 'Bestätigen Sie Ihre Anfrage' },
+  confirmSubject: {
+    en: 'Confirm your request',
+    de: 'Bestätigen Sie Ihre Anfrage',
+    es: 'Confirma tu solicitud',
+    fr: 'Confirmez votre demande',
+    it: 'Conferma la richiesta',
+    nl: 'Bevestig je aanvraag',
+  },
   confirmMail: {
     en: 'Shall we tell you when {title} is back? If you didn’t ask for that, ignore this email.',
     de: 'Sollen wir Ihnen schreiben, sobald {title} verfügbar ist? Falls nicht, ignorieren Sie diese E-Mail.',
+    es: '¿Te avisamos cuando vuelva {title}? Si no, ignora este correo.',
+    fr: 'Faut-il vous prévenir du retour de {title} ? Sinon, ignorez cet e-mail.',
+    it: 'Ti avvisiamo quando torna {title}? Altrimenti ignora questa email.',
+    nl: 'Wil je bericht zodra {title} er weer is? Zo niet, negeer deze e-mail.',
   },
-  confirm: { en: 'Confirm', de: 'Bestätigen' },
-  done: { en: 'We’ll email you when it’s back.', de: 'Wir schreiben Ihnen, sobald der Artikel da ist.' },
-  invalid: { en: 'We can’t email this address.', de: 'An diese Adresse können wir nicht schreiben.' },
-  full: { en: 'The waiting list is full.', de: 'Die Warteliste ist voll.' },
-  subject: { en: 'Back in stock: {title}', de: 'Wieder verfügbar: {title}' },
+  confirm: {
+    en: 'Confirm',
+    de: 'Bestätigen',
+    es: 'Confirmar',
+    fr: 'Confirmer',
+    it: 'Conferma',
+    nl: 'Bevestigen',
+  },
+  done: {
+    en: 'We’ll email you when it’s back.',
+    de: 'Wir schreiben Ihnen, sobald der Artikel da ist.',
+    es: 'Te avisaremos cuando vuelva.',
+    fr: 'Nous vous préviendrons de son retour.',
+    it: 'Ti avviseremo quando torna.',
+    nl: 'We mailen je zodra het er weer is.',
+  },
+  invalid: {
+    en: 'We can’t email this address.',
+    de: 'An diese Adresse können wir nicht schreiben.',
+    es: 'No podemos escribir a esta dirección.',
+    fr: 'Nous ne pouvons pas écrire à cette adresse.',
+    it: 'Non possiamo scrivere a questo indirizzo.',
+    nl: 'We kunnen dit adres niet mailen.',
+  },
+  full: {
+    en: 'The waiting list is full.',
+    de: 'Die Warteliste ist voll.',
+    es: 'La lista de espera está llena.',
+    fr: 'La liste d’attente est pleine.',
+    it: 'La lista d’attesa è piena.',
+    nl: 'De wachtlijst is vol.',
+  },
+  subject: {
+    en: 'Back in stock: {title}',
+    de: 'Wieder verfügbar: {title}',
+    es: 'De nuevo disponible: {title}',
+    fr: 'De retour en stock : {title}',
+    it: 'Di nuovo disponibile: {title}',
+    nl: 'Weer op voorraad: {title}',
+  },
   mail: {
     en: '{title} is available again. You asked us to tell you, and we won’t write about it again.',
     de: '{title} ist wieder verfügbar. Sie hatten um diese einmalige Nachricht gebeten.',
+    es: '{title} vuelve a estar disponible. Pediste este aviso único.',
+    fr: '{title} est de nouveau disponible. Vous aviez demandé ce message unique.',
+    it: '{title} è di nuovo disponibile. Avevi chiesto questo unico avviso.',
+    nl: '{title} is weer leverbaar. Je had om dit eenmalige bericht gevraagd.',
   },
-  open: { en: 'View product', de: 'Zum Produkt' },
+  open: {
+    en: 'View product',
+    de: 'Zum Produkt',
+    es: 'Ver producto',
+    fr: 'Voir le produit',
+    it: 'Vedi il prodotto',
+    nl: 'Bekijk product',
+  },
 } satisfies Record<string, Text>
 
 const fields = {
-  email: { type: 'email', label: { en: 'Email', de: 'E-Mail' } },
+  email: {
+    type: 'email',
+    label: { en: 'Email', de: 'E-Mail', es: 'Correo electrónico', fr: 'E-mail', it: 'Email', nl: 'E-mail' },
+  },
   title: { type: 'text', lengthMax: 600, label: { en: 'Item', de: 'Artikel' } },
   day: { type: 'day', label: { en: 'Date', de: 'Datum' } },
   products: { type: 'products', label: { en: 'Product', de: 'Produkt' } },
   variant: { type: 'text', label: { en: 'Variant id', de: 'Varianten-ID' } },
+  locale: { type: 'text', isOptional: true, label: { en: 'Language', de: 'Sprache' } },
   id: { type: 'handle', label: 'Id' },
 } as const satisfies Fields
 
@@ -71,7 +147,7 @@ type StockEvent = { variant: string; now: { handle: string; available: boolean }
 const toPath = (handle: string, variant: string): string =>
   `/back-in-stock/${encodeURIComponent(handle)}/${encodeURIComponent(variant)}`
 
-function findItem(shop: Shop, { params }: UrlParts) {
+function findItem(shop: Shop, { params }: Pick<UrlParts, 'params'>) {
   const product = shop.product(params['handle']!)
   const variant = product?.variants.find(({ id }) => id === params['variant'])
   if (!product || !variant) return null
@@ -99,7 +175,9 @@ async function askToConfirm(shop: WritableShop, { variant, title, path }: Item, 
  * Puts the address on the waiting list, and deletes some expired requests. Returns false if the list is full.
  */
 async function store(shop: WritableShop, requests: Requests, item: Item, email: string): Promise<boolean> {
-  const { product, variant, title } = item
+  // Store the title in the shop's own language, because staff read it.
+  const params = { handle: item.product.handle, variant: item.variant.id }
+  const { product, variant, title } = findItem(shop.inLanguage(null), { params }) ?? item
   // Read the lists before `shop.write`. Inside the write, these reads would conflict with every concurrent
   // request.
   const all = shop.list(requests)
@@ -111,7 +189,7 @@ async function store(shop: WritableShop, requests: Requests, item: Item, email: 
   const request = { id, email, title, day: shop.today, products: [product.handle], variant: variant.id }
   await shop.write((batch) => {
     for (const old of expired.slice(0, batchLength)) batch.delete(requests, old.id)
-    batch.put(requests, request)
+    batch.put(requests, { ...request, locale: shop.locale })
   })
   return true
 }
@@ -155,6 +233,7 @@ function createHandler({ html }: Souk, requests: Requests, method: 'GET' | 'POST
 }
 
 function setup(souk: Souk): void {
+  souk.texts({ ...texts, email: fields.email.label })
   const requests = souk.defineRecords({
     name: 'requests',
     fields,
@@ -184,12 +263,15 @@ function setup(souk: Souk): void {
     const { variant, now } = event.data['stock'] as StockEvent
     const product = now?.available ? shop.product(now.handle) : null
     if (product === null) return
-    const links = [{ label: shop.t(texts.open), href: `${product.path}?variant=${variant}` }]
+    const params = { handle: product.handle, variant }
     const waiting = shop.list(requests, { product: product.handle }).filter((one) => one.variant === variant)
-    const notify = async ({ id, email, title }: (typeof waiting)[number]): Promise<string[]> => {
-      const subject = shop.t(texts.subject, { title: Array.from(title).slice(0, 80).join('') })
-      const mail = { key: event.id, to: email, subject, text: shop.t(texts.mail, { title }), links }
-      return (await shop.mail(mail)) ? [id] : []
+    const notify = async ({ id, email, locale, ...stored }: (typeof waiting)[number]): Promise<string[]> => {
+      const localized = shop.inLanguage(locale)
+      const { title } = findItem(localized, { params }) ?? stored
+      const links = [{ label: localized.t(texts.open), href: `${product.path}?variant=${variant}` }]
+      const subject = localized.t(texts.subject, { title: Array.from(title).slice(0, 80).join('') })
+      const mail = { key: event.id, to: email, subject, text: localized.t(texts.mail, { title }), links }
+      return (await localized.mail(mail)) ? [id] : []
     }
     while (waiting.length > 0) {
       signal.throwIfAborted()

@@ -14,10 +14,21 @@ function setup(souk: Souk): void {
         isOptional: true,
         isMultiline: true,
         lengthMax: 300,
-        label: { en: 'Gift message', de: 'Grußtext' },
+        label: {
+          en: 'Gift message',
+          de: 'Grußtext',
+          es: 'Mensaje de regalo',
+          fr: 'Message cadeau',
+          it: 'Messaggio di auguri',
+          nl: 'Cadeauboodschap',
+        },
         hint: {
           en: 'We print it on the packing slip, which has no prices.',
           de: 'Wir drucken ihn auf den Lieferschein, der keine Preise nennt.',
+          es: 'Lo imprimimos en el albarán, que no lleva precios.',
+          fr: 'Nous l’imprimons sur le bon de livraison, sans les prix.',
+          it: 'Lo stampiamo sulla bolla, che non riporta i prezzi.',
+          nl: 'We drukken deze af op de pakbon, zonder prijzen.',
         },
       },
     },
@@ -26,7 +37,19 @@ function setup(souk: Souk): void {
 
   souk.lineFields(
     {
-      name: { type: 'text', isOptional: true, lengthMax: 40, label: { en: 'Name tag', de: 'Namensschild' } },
+      name: {
+        type: 'text',
+        isOptional: true,
+        lengthMax: 40,
+        label: {
+          en: 'Name tag',
+          de: 'Namensschild',
+          es: 'Etiqueta con nombre',
+          fr: 'Étiquette nominative',
+          it: 'Etichetta con nome',
+          nl: 'Naamkaartje',
+        },
+      },
     },
     (_shop, product) => product.tags.includes('gift'),
   )

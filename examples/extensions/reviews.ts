@@ -20,27 +20,106 @@ import type {
 const shownMax = 20
 
 const texts = {
-  reviews: { en: 'Reviews', de: 'Bewertungen' },
-  write: { en: 'Write a review', de: 'Bewertung schreiben' },
-  send: { en: 'Send review', de: 'Bewertung senden' },
-  stars: { en: '{stars, number} out of 5 stars', de: '{stars, number} von 5 Sternen' },
+  reviews: {
+    en: 'Reviews',
+    de: 'Bewertungen',
+    es: 'Opiniones',
+    fr: 'Avis',
+    it: 'Recensioni',
+    nl: 'Beoordelingen',
+  },
+  write: {
+    en: 'Write a review',
+    de: 'Bewertung schreiben',
+    es: 'Escribir una opinión',
+    fr: 'Donner votre avis',
+    it: 'Scrivi una recensione',
+    nl: 'Schrijf een beoordeling',
+  },
+  send: {
+    en: 'Send review',
+    de: 'Bewertung senden',
+    es: 'Enviar',
+    fr: 'Envoyer',
+    it: 'Invia',
+    nl: 'Versturen',
+  },
+  stars: {
+    en: '{stars, number} out of 5 stars',
+    de: '{stars, number} von 5 Sternen',
+    es: '{stars, number} de 5 estrellas',
+    fr: '{stars, number} sur 5 étoiles',
+    it: '{stars, number} su 5 stelle',
+    nl: '{stars, number} van 5 sterren',
+  },
   onlyBuyers: {
     en: 'Only customers who have bought this product can review it.',
     de: 'Nur wer dieses Produkt gekauft hat, kann es bewerten.',
+    es: 'Solo pueden opinar quienes han comprado este producto.',
+    fr: 'Seuls les acheteurs de ce produit peuvent donner leur avis.',
+    it: 'Solo chi ha acquistato questo prodotto può recensirlo.',
+    nl: 'Alleen kopers van dit product kunnen het beoordelen.',
   },
-  verify: { en: 'Verify your email address first.', de: 'Bestätigen Sie zuerst Ihre E-Mail-Adresse.' },
+  verify: {
+    en: 'Verify your email address first.',
+    de: 'Bestätigen Sie zuerst Ihre E-Mail-Adresse.',
+    es: 'Confirma primero tu correo.',
+    fr: 'Confirmez d’abord votre adresse e-mail.',
+    it: 'Conferma prima la tua email.',
+    nl: 'Bevestig eerst je e-mailadres.',
+  },
   thanks: {
     en: 'Thank you. Your review appears once we have read it.',
     de: 'Vielen Dank. Ihre Bewertung erscheint, sobald wir sie gelesen haben.',
+    es: 'Gracias. Publicaremos tu opinión tras leerla.',
+    fr: 'Merci. Votre avis paraîtra après relecture.',
+    it: 'Grazie. La recensione apparirà dopo la verifica.',
+    nl: 'Bedankt. Je beoordeling verschijnt na controle.',
   },
-  invalid: { en: 'Check your rating, name and review.', de: 'Prüfen Sie Sterne, Namen und Text.' },
+  invalid: {
+    en: 'Check your rating, name and review.',
+    de: 'Prüfen Sie Sterne, Namen und Text.',
+    es: 'Revisa las estrellas, el nombre y el texto.',
+    fr: 'Vérifiez la note, le nom et le texte.',
+    it: 'Controlla voto, nome e testo.',
+    nl: 'Controleer de sterren, je naam en de tekst.',
+  },
 } satisfies Record<string, Text>
 
 const fields = {
   isPublished: { type: 'boolean', label: { en: 'Published', de: 'Veröffentlicht' } },
-  stars: { type: 'number', min: 1, max: 5, isWhole: true, label: { en: 'Stars', de: 'Sterne' } },
-  author: { type: 'text', lengthMax: 60, label: { en: 'Public name', de: 'Öffentlicher Name' } },
-  text: { type: 'text', lengthMax: 2_000, isMultiline: true, label: { en: 'Review', de: 'Bewertung' } },
+  stars: {
+    type: 'number',
+    min: 1,
+    max: 5,
+    isWhole: true,
+    label: { en: 'Stars', de: 'Sterne', es: 'Estrellas', fr: 'Note', it: 'Stelle', nl: 'Sterren' },
+  },
+  author: {
+    type: 'text',
+    lengthMax: 60,
+    label: {
+      en: 'Public name',
+      de: 'Öffentlicher Name',
+      es: 'Nombre público',
+      fr: 'Nom affiché',
+      it: 'Nome pubblico',
+      nl: 'Openbare naam',
+    },
+  },
+  text: {
+    type: 'text',
+    lengthMax: 2_000,
+    isMultiline: true,
+    label: {
+      en: 'Review',
+      de: 'Bewertung',
+      es: 'Opinión',
+      fr: 'Votre avis',
+      it: 'Recensione',
+      nl: 'Beoordeling',
+    },
+  },
   day: { type: 'day', label: { en: 'Date', de: 'Datum' } },
   email: { type: 'email', label: { en: 'Email', de: 'E-Mail' } },
   products: { type: 'products', label: { en: 'Product', de: 'Produkt' } },
@@ -186,6 +265,7 @@ function showReviews(souk: Souk, reviews: Reviews): void {
 }
 
 function setup(souk: Souk): void {
+  souk.texts({ ...texts, rating: fields.stars.label, author: fields.author.label, text: fields.text.label })
   const reviews = souk.defineRecords({
     name: 'reviews',
     fields,

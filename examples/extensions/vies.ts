@@ -146,6 +146,7 @@ function toPrefix({ country = '', postalCode = '' }: QuoteRequest['address']): s
 }
 
 function setup(souk: Souk): void {
+  souk.texts(notices)
   const settings = souk.defineRecords({
     name: 'settings',
     idField: 'id',

@@ -10,6 +10,7 @@ import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import { signToken, verifyToken } from '#http/core/auth/tokens.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { getLocaleToStore } from '#http/core/languages.ts'
 import { shopper, tagged } from '#http/core/routes/endpoint.ts'
 import { readLink } from '#http/core/routes/link-tokens.ts'
 import { bestEffort, hasAccount, readForm, seeOther, visitors } from '#http/core/routes/page.ts'
@@ -21,6 +22,7 @@ import { toQueryString } from '#http/core/ui/format.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { opening, paragraph, type MailRule } from '#http/core/ui/mail/content.ts'
+import { findAccountLocale } from '#http/shop/accounts/mail.ts'
 import { customers } from '#http/shop/accounts/storefront/components.ts'
 import { dayMs } from '#util/durations.ts'
 import { SoukError } from '#util/errors.ts'
@@ -52,7 +54,7 @@ async function requestLink({ shop, context, user }: UserRequest): Promise<void> 
   shop.attempts.count('passwordLinksPerHour', address)
   await shop.node
     .servicesOf(customersModule)
-    .customers.requestVerification(user, computeClientId(shop.signer, address))
+    .customers.requestVerification(user, computeClientId(shop.signer, address), getLocaleToStore(shop))
 }
 
 async function verify({ shop, user }: UserRequest, token: string): Promise<void> {
@@ -101,6 +103,7 @@ export const verificationRoutes = [
   ...tagged('users', [
     shopper.post('/api/account/verifications', {
       summary: 'Email the link that verifies the account’s address',
+      isTranslated: true,
       cost: costs.accountChange,
       responses: { 204: 'Accepted' },
       problems: ['forbidden', 'too-many-requests', 'no-primary', 'outcome-unknown'],
@@ -123,6 +126,7 @@ export const verificationRoutes = [
 export const verificationMail: MailRule = {
   on: 'account.verification-requested',
   to: 'customer',
+  findLocale: findAccountLocale,
   draft({ i18n, branding, signer, shopUrl }, { subject, at, account, verificationSince }) {
     if (verificationSince === undefined) return null
     const token = signToken(signer, 'password', {
@@ -134,7 +138,11 @@ export const verificationMail: MailRule = {
       customer: account?.email,
       ...opening(i18n, 'verify', { shop: branding.brand.name }),
       blocks: [
-        { kind: 'button', label: i18n.t('account.verify.title'), url: `${shopUrl}${path}?token=${token}` },
+        {
+          kind: 'button',
+          label: i18n.t('account.verify.title'),
+          url: `${shopUrl}${i18n.toPath(path)}?token=${token}`,
+        },
         ...paragraph(i18n.t('mail.verify.ignore')),
       ],
     }

@@ -5,6 +5,7 @@
 
 import type { Context } from 'hono'
 import type { AppContext, AppRequest, OldUrls, SharedContext } from '#http/core/context.ts'
+import { inLanguage, languageProviders } from '#http/core/languages.ts'
 import { withSecurityHeaders } from '#http/core/routes/page.ts'
 import { admit } from '#http/core/server/rate-limits/metering.ts'
 import type { Handle } from '#util/ids.ts'
@@ -40,6 +41,19 @@ function addParameters(url: URL, parameters: Iterable<[string, string]>): URL {
 }
 
 /**
+ * Splits a local URL into its language and the URL without that language's prefix. A URL without a prefix
+ * inherits the language of the URL that has led to it, so that a chain of redirects stays in one language.
+ */
+function splitLanguage(inherited: AppContext, url: URL): { language: AppContext; bare: URL } {
+  const split = languageProviders.list(inherited)[0]?.splitPath(inherited, url.pathname)
+  if (!split) return { language: inherited, bare: url }
+  return {
+    language: inLanguage(inherited, split.locale),
+    bare: toLocalUrl(split.path + url.search + url.hash),
+  }
+}
+
+/**
  * Resolves the redirect target for one request. It follows a chain of redirects to its end, so that the
  * visitor is redirected only once.
  */
@@ -64,27 +78,28 @@ class Resolution {
   }
 
   /** Returns the page that a URL leads to, or null. */
-  async resolve(url: URL): Promise<URL | null> {
-    const { shop } = this.#request
+  async resolve(url: URL, inherited = this.#request.shop): Promise<URL | null> {
     if (url.origin !== localOrigin) return url
     if ((this.#steps += 1) > stepsMax) return null
-    const live = isOldHomeUrl(url) ? null : findLivePage(shop, url)
+    const { language, bare } = splitLanguage(inherited, url)
+    const page = isOldHomeUrl(bare) ? null : findLivePage(language, bare)
+    const live = page && language.i18n.toPath(page)
     if (live !== null) return live.split('#')[0] === this.#start ? null : toLocalUrl(live)
-    const targets = this.#listTargets(url)
-    for (const target of targets) {
-      const found = await this.resolve(target)
+    for (const target of this.#listTargets(url, language)) {
+      const found = await this.resolve(target, language)
       // As in a browser, a target without a fragment inherits it (RFC 9110, section 10.2.2).
       if (found?.hash === '') found.hash = target.hash
       if (found !== null) return found
       if (this.missingTarget?.hash === '') this.missingTarget.hash = target.hash
       // Don't fall back to a target that is an unpublished product or collection, because the redirect would
       // reveal its handle.
-      const isHidden = isPublished(shop, listSegments(target)) === false
-      const isEnd = this.#steps <= stepsMax && !isHidden && this.#listTargets(target).length === 0
+      const isHidden = isPublished(language, listSegments(splitLanguage(language, target).bare)) === false
+      const isEnd = this.#steps <= stepsMax && !isHidden && this.#listTargets(target, language).length === 0
       if (isEnd && !target.pathname.startsWith('//')) this.missingTarget ??= target
     }
-    for await (const href of listStandardTargets(this.#request, url)) {
-      const found = href === url.pathname + url.search ? null : await this.resolve(toLocalUrl(href))
+    for await (const href of listStandardTargets(this.#request, bare)) {
+      const target = toLocalUrl(language.i18n.toPath(href))
+      const found = href === bare.pathname + bare.search ? null : await this.resolve(target, language)
       if (found !== null) return found
     }
     return null
@@ -93,12 +108,17 @@ class Resolution {
   /**
    * Returns the targets of the stored redirects that match a URL, the most specific first. The URL's query is
    * passed on to a target within the shop, unless the redirect's source path itself includes a query.
+   *
+   * For `/fr/old`, the redirects from `/fr/old` precede those from `/old`, and both lead to French pages.
    */
-  #listTargets(url: URL): URL[] {
+  #listTargets(url: URL, inherited: AppContext): URL[] {
     const { shop, context } = this.#request
+    const { language, bare } = splitLanguage(inherited, url)
     // Look up two spellings. Redirects that staff enter are stored with all letters lowercased, but the
     // automatic redirect for a renamed handle has only its ASCII letters lowercased.
-    const spellings = new Set([toSourcePath(url), toCanonicalPath(url.pathname + url.search)])
+    const spellings = new Set(
+      [url, bare].flatMap((one) => [toSourcePath(one), toCanonicalPath(one.pathname + one.search)]),
+    )
     return [...spellings]
       .flatMap((spelling) => shop.node.servicesOf(redirectsModule).redirects.match(spelling))
       .flatMap(({ path, target }) => {
@@ -106,7 +126,10 @@ class Resolution {
         if (parsed === null) return []
         const isOwnHost = context !== undefined && parsed.host === new URL(context.req.url).host
         if (!isOwnHost && parsed.origin !== localOrigin) return parsed
-        const local = toLocalUrl(parsed.href.slice(parsed.origin.length))
+        const local = toLocalUrl(language.i18n.toPath(parsed.href.slice(parsed.origin.length)))
+        // Skip a redirect that only removes the prefix, such as from `/fr/products/mug` to `/products/mug`. It
+        // dates from before the language was published, and would now lead to its own source.
+        if (url !== bare && local.pathname === url.pathname && !path.includes('?')) return []
         return path.includes('?') ? local : addParameters(local, url.searchParams)
       })
   }
@@ -136,7 +159,8 @@ export async function findLocation(request: AppRequest, href: string): Promise<s
 
 function isOld({ node }: SharedContext, { req }: Context): boolean {
   if (!req.url.includes('?')) return false
-  const url = new URL(req.url)
+  // Take the path from `req.path`, which lacks the prefix of a language.
+  const url = toLocalUrl(req.path + new URL(req.url).search)
   if (url.pathname === '/') return isOldHomeUrl(url)
   const [kind, handle] = listSegments(url)
   if (kind !== 'products' || handle === undefined || !url.searchParams.has('variant')) return false

@@ -1,4 +1,5 @@
 import type { AppRequest, SharedContext } from '#http/core/context.ts'
+import { getLocaleToStore } from '#http/core/languages.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
 import { mailRunSetting, mailSetting } from '#node/shop/mail/mail.ts'
 import { SoukError } from '#util/errors.ts'
@@ -41,7 +42,7 @@ export async function requestSubscription(
   shop.attempts.count('subscriptionsPerHour', address)
   const client = computeClientId(shop.signer, address)
   const { subscribers } = shop.node.servicesOf(subscribersModule)
-  const consent = { source, wording: getWording(shop), client }
+  const consent = { source, wording: getWording(shop), client, locale: getLocaleToStore(shop) }
   // Retry automatically for a request from the checkout. The checkout does not wait for the result, so the
   // shopper never sees a failure and can't try again.
   await (source === 'checkout'

@@ -65,12 +65,14 @@ export const subscriberRoutes = [
     anybody.get('/api/mailing-list', {
       summary: 'Get whether the shop offers a mailing list, and the text to show with its form',
       cost: costs.local,
+      isTranslated: true,
       responses: { 200: responseObject('MailingListOffer', { isOffered: z.boolean(), wording: z.string() }) },
       handler: ({ shop }) => ({ isOffered: isListOffered(shop), wording: getWording(shop) }),
     }),
     anybody.post('/api/subscriptions', {
       summary: 'Email an address the link that subscribes it. The response is the same for every address',
       cost: costs.remote,
+      isTranslated: true,
       body: requestObject('Subscription', { email: emailField }),
       responses: { 204: 'Accepted' },
       problems: ['not-found', 'too-many-requests', ...writeProblems],

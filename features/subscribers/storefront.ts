@@ -155,6 +155,7 @@ export const subscriberPages = [
 export const confirmationMail: MailRule<ShopEvent<typeof subscribersModule>> = {
   on: 'subscriber.requested',
   to: 'customer',
+  findLocale: (_shop, { subscriber }) => subscriber?.request?.locale,
   draft({ i18n, branding, node, shopUrl }, { subscriber }) {
     if (!subscriber || !isOpen(subscriber.request, node.clusterTime.calendarMs())) return null
     return {
@@ -164,7 +165,7 @@ export const confirmationMail: MailRule<ShopEvent<typeof subscribersModule>> = {
         {
           kind: 'button',
           label: i18n.t('subscribe.confirm'),
-          url: shopUrl + toLinkPath(subscriber, 'confirm'),
+          url: shopUrl + i18n.toPath(toLinkPath(subscriber, 'confirm')),
         },
         ...paragraph(i18n.t('mail.subscribe.ignore')),
       ],

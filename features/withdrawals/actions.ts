@@ -1,6 +1,7 @@
 import { hash, randomUUID } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { getLocaleToStore } from '#http/core/languages.ts'
 import { formatPages } from '#http/core/routes/responses.ts'
 import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
 import { legalSetting } from '#node/shop/content/legal.ts'
@@ -51,7 +52,7 @@ export async function submitWithdrawal(
   const user = credentials.kind === 'session' ? credentials.claims.user : null
   const receivedAt = await shop.node.servicesOf(withdrawalsModule).withdrawals.receive({
     id,
-    statement,
+    statement: { ...statement, locale: getLocaleToStore(shop) },
     orderNumber: findOrderNumber(statement.order),
     account: user === null || isGuest(user) ? null : user,
     periodDays: shop.node.settings.read(legalSetting).value.withdrawalDays,

@@ -71,7 +71,12 @@ function withStatement(
 }
 
 /** The e-mails about a withdrawal. */
-export const withdrawalMails: readonly MailRule[] = [
-  { on: 'withdrawal.received', to: 'customer', draft: withStatement(describeReceipt) },
+export const withdrawalMails: readonly MailRule<ShopEvent<typeof withdrawalsModule>>[] = [
+  {
+    on: 'withdrawal.received',
+    to: 'customer',
+    draft: withStatement(describeReceipt),
+    findLocale: (_shop, { withdrawal }) => withdrawal?.statement?.locale,
+  },
   { on: 'withdrawal.received', to: 'merchant', draft: withStatement(describeWithdrawal) },
 ]

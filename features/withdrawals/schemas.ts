@@ -33,6 +33,7 @@ export const statementBody = requestObject('WithdrawalStatement', {
 })
 
 const statementResponse = z.object({
+  locale: z.string().optional().describe('The language of the form, unless it is the shop’s own'),
   name: z.string(),
   email: z.string(),
   order: z.string(),

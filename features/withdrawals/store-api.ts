@@ -14,6 +14,7 @@ export const withdrawalRoutes = [
       'The response does not tell whether the order exists',
     cost: costs.remote,
     headers: keyHeader,
+    isTranslated: true,
     body: statementBody,
     responses: { 201: receiptResponse },
     problems: ['too-many-requests', ...writeProblems],

@@ -65,6 +65,14 @@ export function inRequestLanguage(shop: AppContext, context: Context): AppContex
   return inLanguage(shop, (context.env as LanguageEnv | undefined)?.locale)
 }
 
+/**
+ * Returns the locale to store with a shopper's request, so that the e-mail about it has the language of the
+ * page. Returns undefined for the shop's own language, and while a node with an older release would drop it.
+ */
+export function getLocaleToStore({ inOwnLanguage, i18n, node }: AppContext): string | undefined {
+  return inOwnLanguage && node.users.supportsLocales() ? i18n.locale : undefined
+}
+
 /** A text that the merchant or an extension wrote, and that shoppers read. */
 export type MerchantText = {
   /** The text as it is passed to `i18n.translate`. */
@@ -75,6 +83,8 @@ export type MerchantText = {
    */
   readonly place: string
   readonly isHtml?: boolean
+  /** Only for an extension's text: returns the translation that the extension has for a locale, if any. */
+  readonly findBuiltIn?: (locale: string) => string | undefined
 }
 
 /** Lets an optional feature or an extension list its texts on the admin's page of translations. */

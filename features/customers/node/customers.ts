@@ -120,8 +120,8 @@ export class CustomerService {
    * Publishes the event `account.verification-requested`, which triggers the e-mail with the verification
    * link. The request counts toward the same limit as the account's password resets.
    */
-  async requestVerification(user: UserId, client: string): Promise<void> {
-    await this.#log.submit(recordPasswordReset, { user, client, isVerification: true })
+  async requestVerification(user: UserId, client: string, locale?: string): Promise<void> {
+    await this.#log.submit(recordPasswordReset, { user, client, locale, isVerification: true })
   }
 
   /**

@@ -3,7 +3,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, failed, succeeded } from '#node/core/module.ts'
 import { describeBatch, named } from '#util/audit.ts'
 import { hourMs } from '#util/durations.ts'
-import { text } from '#util/id-schemas.ts'
+import { requestLocaleSchema, text } from '#util/id-schemas.ts'
 import {
   consentSchema,
   isOpen,
@@ -49,6 +49,7 @@ export const requestSubscription = command('subscriber.request', {
     address: addressSchema,
     confirmSecret: secretSchema,
     client: text().max(100),
+    locale: requestLocaleSchema,
   }),
   apply({ subscribers }: SubscriberRows, { address: { emailKey, ...address }, ...body }, { atMs }) {
     const before = subscribers.find(emailKey)
@@ -59,7 +60,7 @@ export const requestSubscription = command('subscriber.request', {
     // Reuse the secret of an earlier request that has not expired, so that the link in the earlier e-mail
     // keeps working.
     const confirmSecret = isOpen(earlier, atMs) ? before!.confirmSecret : body.confirmSecret
-    const asked = { confirmSecret, request: { ...consent, client: body.client, atMs } }
+    const asked = { confirmSecret, request: { ...consent, client: body.client, locale: body.locale, atMs } }
     const event = 'subscriber.requested'
     if (before !== null) subscribers.update({ ...before, ...asked }, event)
     else
@@ -88,7 +89,7 @@ export const confirmSubscription = command('subscriber.confirm', {
     const before = subscribers.get(id)
     if (before?.confirmSecret !== secret) return succeeded(false)
     if (!isOpen(before.request, atMs)) return succeeded(before.status === 'subscribed')
-    const { client: _client, atMs: _atMs, ...consent } = before.request
+    const { client: _client, atMs: _atMs, locale: _locale, ...consent } = before.request
     const times = { confirmedAt: formatInstant(atMs), unsubscribedAt: null }
     subscribers.update(
       { ...before, ...consent, ...times, status: 'subscribed', request: null },

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { dayMs } from '#util/durations.ts'
-import { orderIdSchema, text } from '#util/id-schemas.ts'
+import { requestLocaleSchema, orderIdSchema, text } from '#util/id-schemas.ts'
 
 /**
  * How long the link that confirms a subscription is valid. If a rate limit delays the confirmation e-mail,
@@ -57,9 +57,11 @@ export const subscriberSchema = consentSchema.extend({
   confirmSecret: secretSchema.nullable(),
   /**
    * The pending request to subscribe, or null. `client` is a keyed hash of the requester's IP address, used
-   * to rate-limit confirmation e-mails.
+   * to rate-limit confirmation e-mails. `locale` is the language of the form, and so of that e-mail.
    */
-  request: consentSchema.extend({ client: text().max(100), atMs: z.number() }).nullable(),
+  request: consentSchema
+    .extend({ client: text().max(100), atMs: z.number(), locale: requestLocaleSchema })
+    .nullable(),
 })
 /** An e-mail address that is subscribed to the mailing list, has unsubscribed, or has asked to subscribe. */
 export type Subscriber = z.infer<typeof subscriberSchema>

@@ -43,7 +43,7 @@ const retryDelays = { minMs: 1_000, maxMs: 30_000 }
 const retriesMax = 1_000
 const transientCodes = new Set(['no-primary', 'outcome-unknown', 'overloaded'])
 
-type Consent = Pick<NonNullable<Subscriber['request']>, 'source' | 'wording' | 'client'>
+type Consent = Pick<NonNullable<Subscriber['request']>, 'source' | 'wording' | 'client' | 'locale'>
 
 const response = subscriberSchema.nullable()
 const getQuery = query('subscriber', { level: 1, request: z.object({ id: subscriberIdSchema }), response })

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { orderIdSchema, text } from '#util/id-schemas.ts'
+import { requestLocaleSchema, orderIdSchema, text } from '#util/id-schemas.ts'
 
 /** The longest fields of a statement, in characters. */
 export const statementLengthsMax = { name: 200, email: 254, order: 200, items: 2_000 } as const
@@ -22,6 +22,8 @@ export const statementSchema = z.object({
   order: text().min(1).max(statementLengthsMax.order),
   /** The items that the consumer withdraws from. Absent if the withdrawal covers the whole order. */
   items: text().min(1).max(statementLengthsMax.items).optional(),
+  /** The language of the form, and so of the receipt. The order's language would reveal that an order matched. */
+  locale: requestLocaleSchema,
 })
 /** What the consumer declared. It is personal data. */
 export type Statement = z.infer<typeof statementSchema>

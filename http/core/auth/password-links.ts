@@ -31,14 +31,14 @@ export class PasswordLinks {
 
   /**
    * Returns the reset link for a password reset event, or null for other events and after expiry. It is
-   * signed on each call, so the token is never stored.
+   * signed on each call, so the token is never stored. `toPath` adds the prefix of the e-mail's language.
    */
-  forEvent({ subject, at, sessionsSince }: ShopEvent): PasswordLink | null {
+  forEvent({ subject, at, sessionsSince }: ShopEvent, toPath = (path: string) => path): PasswordLink | null {
     const expiresAtMs = Date.parse(at) + passwordLinkLifetimeMs
     if (sessionsSince === undefined || expiresAtMs <= this.#now()) return null
     const token = signToken(this.#signer, 'password', { u: subject, g: sessionsSince, e: expiresAtMs })
     return {
-      url: `${this.#shopUrl}/new-password?token=${token}`,
+      url: `${this.#shopUrl}${toPath('/new-password')}?token=${token}`,
       expiresAt: new Date(expiresAtMs).toISOString(),
     }
   }

@@ -72,9 +72,19 @@ export function toHtml(content: unknown): Html {
   return template`${content as Content}`
 }
 
+/** Returns the form that identifies a text, which is its English form. */
+export function toSource(text: Text): string {
+  return typeof text === 'string' ? text : text.en
+}
+
+/** Returns the extension's own translation of a text for a locale such as `de-AT`, if it has one. */
+export function findForm(text: Text, locale: string): string | undefined {
+  return typeof text === 'string' ? undefined : (text[locale] ?? text[locale.split('-')[0]!])
+}
+
 /** Returns the translation of a text that fits a locale best, with its placeholders filled from `values`. */
 export function translate(text: Text, locale: string, values?: Record<string, string | number>): string {
-  const form = typeof text === 'string' ? text : (text[locale] ?? text[locale.split('-')[0]!] ?? text.en)
+  const form = findForm(text, locale) ?? toSource(text)
   if (values === undefined) return form
   const key = `${locale} ${form}`
   const format =

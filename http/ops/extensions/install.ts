@@ -16,13 +16,14 @@ import { cssSchema, parse, template, textSchema, toAdminText } from './content.t
 import { fieldsSchema } from './fields.ts'
 import { formPages, toRecordsAdmin } from './forms.ts'
 import { scopeGateway } from './gateways.ts'
-import { toQuoteFill } from './quote.ts'
+import { toQuoteFills } from './quote.ts'
 import { ExtensionRecords, requireRecords } from './records.ts'
 import { cachedRoute, functionSchema, handledRoute, permissionSchema } from './routes.ts'
 import { runInScope, type Scope } from './scope.ts'
 import { createWritableShop } from './shop.ts'
 import { createFieldDeclarers } from './shopper-fields.ts'
 import { toFills } from './slots.ts'
+import { declareTexts } from './texts.ts'
 
 const apiVersion = 1
 
@@ -38,6 +39,7 @@ const pathSchema = z
   .string()
   .max(200)
   .regex(/^\/\.?[\w-][\w.-]*(\/(:\w+|\.?[\w-][\w.-]*))*$/, 'a path such as /blog or /blog/:handle')
+const textsSchema = z.record(z.string(), textSchema)
 const menuSchema = z.strictObject({
   section: z.enum(['orders', 'products', 'customers', 'finances', 'store', 'settings']),
   label: textSchema,
@@ -156,10 +158,11 @@ class Declarations {
         parse(`on ${type}`, functionSchema, handle)
         this.handlers.push({ type, handle })
       },
+      texts: (texts) => void this.fills.push(declareTexts(Object.values(parse('texts', textsSchema, texts)))),
       style: (css) =>
         void this.assets.push({ name: 'shop.css', files: [], text: parse('style', cssSchema, css) }),
       ...createFieldDeclarers(scope, this.fills),
-      quote: (hook, options) => void this.fills.push(toQuoteFill(scope, hook, options)),
+      quote: (hook, options) => void this.fills.push(...toQuoteFills(scope, hook, options)),
     }
     const guarded = Object.entries(declarers).map(([name, declare]) => [
       name,

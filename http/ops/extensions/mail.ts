@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
+import { getLocaleToStore } from '#http/core/languages.ts'
 import { check } from '#http/core/routes/input.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { queuedMailSchema } from '#node/shop/mail/queued.ts'
@@ -61,8 +62,15 @@ export async function queueMail(shop: AppContext, name: string, given: unknown, 
   const cause = client !== undefined ? 'visitor' : (await isBuyer(shop, to, order)) ? 'purchase' : 'shop'
   const absolute = mail.links.map(({ label, href }) => ({
     label,
-    url: href.startsWith('/') ? shop.shopUrl + href : href,
+    url: href.startsWith('/') ? shop.shopUrl + shop.i18n.toPath(href) : href,
   }))
-  await shop.node.mail.queue(`${name} ${key}`, { ...mail, to, links: absolute, cause, client })
+  await shop.node.mail.queue(`${name} ${key}`, {
+    ...mail,
+    to,
+    links: absolute,
+    cause,
+    client,
+    locale: getLocaleToStore(shop),
+  })
   return true
 }

@@ -7,15 +7,16 @@ import type { Fill } from '#http/core/slots.ts'
 import { readFields } from '#http/shop/carts/fields.ts'
 import { buyerExemptionSchema, toOrderExemption } from '#http/shop/quotes/buyer-exemption.ts'
 import { quoteHooks, type HookAnswer, type HookInput } from '#http/shop/quotes/hooks.ts'
-import type { QuoteHook, QuoteRequest } from '#node/extension.ts'
+import type { QuoteHook, QuoteRequest, Text } from '#node/extension.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { offeredOptionsMax } from '#node/shop/quotes/offer.ts'
 import { shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
 import type { UserId } from '#util/ids.ts'
-import { parse, textSchema, translate } from './content.ts'
+import { parse, textSchema } from './content.ts'
 import { functionSchema, withDeadline } from './routes.ts'
 import type { Scope } from './scope.ts'
 import { createShop, findShopper, toLines } from './shop.ts'
+import { declareTexts, translateForShopper } from './texts.ts'
 
 const hookTimeoutMs = 3_000
 
@@ -65,14 +66,15 @@ function toQuestion(shop: AppContext, name: string, cart: CartView, { contact = 
 }
 
 /**
- * Validates the arguments of `souk.quote`, and returns the slot fill that calls the hook at the checkout.
+ * Validates the arguments of `souk.quote`, and returns the slot fills that call the hook at the checkout, and
+ * list its refusal for the merchant.
  * @throws Error if the declaration is invalid.
  */
-export function toQuoteFill(scope: Scope, hook: QuoteHook, options: unknown): Fill {
+export function toQuoteFills(scope: Scope, hook: QuoteHook, options: unknown): Fill[] {
   parse('quote', functionSchema, hook)
   const { refusalOnFailure } = parse('quote', optionsSchema, options)
   const run = async (shop: AppContext, user: UserId, question: Question): Promise<HookAnswer> => {
-    const { locale } = shop.i18n
+    const translate = (text: Text | undefined) => text && translateForShopper(shop.i18n, text)
     try {
       const result = await withDeadline(scope, hookTimeoutMs, (signal) =>
         hook(createShop(shop, scope.name), { ...question, shopper: () => findShopper(shop, user), signal }),
@@ -82,14 +84,14 @@ export function toQuoteFill(scope: Scope, hook: QuoteHook, options: unknown): Fi
       const exemption = taxExemption && toOrderExemption(shop, taxExemption)
       return {
         offer: (shipping ?? exemption) && { shipping, replacesRates, exemption },
-        vatIdNotice: vatIdNotice && translate(vatIdNotice, locale),
-        refusal: refusal && translate(refusal, locale),
+        vatIdNotice: translate(vatIdNotice),
+        refusal: translate(refusal),
       }
     } catch (error) {
       shop.node.extensions.reportFailure(scope.name, 'its quote hook', error)
       // If the hook fails, offer an empty list of shipping options. Returning no offer is not the same: a
       // shop that has no shipping rates of its own would then ship for free.
-      return { offer: { shipping: [] }, refusal: refusalOnFailure && translate(refusalOnFailure, locale) }
+      return { offer: { shipping: [] }, refusal: translate(refusalOnFailure) }
     }
   }
   /**
@@ -97,7 +99,7 @@ export function toQuoteFill(scope: Scope, hook: QuoteHook, options: unknown): Fi
    * result each time and wait only once.
    */
   const answers = new WeakMap<Context, Map<string, Promise<HookAnswer>>>()
-  return quoteHooks.fill({
+  const asking = quoteHooks.fill({
     ask({ shop, context }, cart, input) {
       const question = toQuestion(shop, scope.name, cart, input)
       return answers
@@ -105,4 +107,5 @@ export function toQuoteFill(scope: Scope, hook: QuoteHook, options: unknown): Fi
         .getOrInsertComputed(JSON.stringify(question), () => run(shop, cart.user, question))
     },
   })
+  return [asking, declareTexts([refusalOnFailure ?? []].flat())]
 }

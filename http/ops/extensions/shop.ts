@@ -7,6 +7,7 @@ import type { Context } from 'hono'
 import { z } from 'zod'
 import { actingAs, currentActor } from '#http/core/auth/actor.ts'
 import { type AppContext, defineService } from '#http/core/context.ts'
+import { inLanguage, listLanguages } from '#http/core/languages.ts'
 import { check } from '#http/core/routes/input.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
@@ -15,6 +16,7 @@ import { toDay } from '#http/core/ui/i18n/days.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import { readFields } from '#http/shop/carts/fields.ts'
 import { productPath } from '#http/shop/catalog/paths.ts'
+import { translateVariantTitle } from '#http/shop/catalog/titles.ts'
 import type { Batch, Line, Order, Product, Shop, WritableShop, Shopper } from '#node/extension.ts'
 import type { Product as StoredProduct } from '#node/shop/catalog/product.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
@@ -33,6 +35,7 @@ import { requireSync, template, translate } from './content.ts'
 import { findOrder, queueMail } from './mail.ts'
 import { type ExtensionRecords, requireRecords, type Row } from './records.ts'
 import { runInScope, runOutsideScope, type Scope } from './scope.ts'
+import { translateForShopper } from './texts.ts'
 import { createTokens } from './tokens.ts'
 
 /**
@@ -74,13 +77,14 @@ function freeze<Value extends object>(value: Value): Value {
   return Object.freeze(value)
 }
 
-/** Returns a product as an extension sees it. */
-export function toProduct({ node }: AppContext, product: StoredProduct): Product {
-  const { handle, title, vendor, category, tags, images } = product
+/** Returns a product as an extension sees it. Its titles are in the language of the context. */
+export function toProduct({ node, i18n }: AppContext, product: StoredProduct): Product {
+  const { handle, vendor, category, tags, images } = product
+  const title = i18n.translate(product.title)
   const variants = product.variants.map((variant) => ({
     id: variant.id,
     sku: variant.sku,
-    title: variant.title,
+    title: translateVariantTitle(i18n, variant),
     price: variant.price.amount,
     // Use a getter, so that a cached page depends on the stock only if the extension reads this property.
     get isSoldOut() {
@@ -146,18 +150,21 @@ export async function findShopper({ node }: AppContext, user: UserId | undefined
   }
 }
 
-/** Returns the shop for the extension `name`. `locale` is by default that of the storefront. */
-export function createShop(shop: AppContext, name: string, locale = shop.i18n.locale): Shop {
+/** Returns the shop for the extension `name`. Pass `staffLocale` for a page of the admin. */
+export function createShop(shop: AppContext, name: string, staffLocale?: string): Shop {
   const { records, catalog } = shop.node
   return {
     name: shop.branding.brand.name,
     url: shop.shopUrl,
-    locale,
+    locale: staffLocale ?? shop.i18n.locale,
     isCopy: shop.node.isCopy(),
     get today() {
       return getToday(shop)()
     },
-    t: (text, values) => translate(text, locale, values),
+    t: (text, values) =>
+      staffLocale === undefined
+        ? translateForShopper(shop.i18n, text, values)
+        : translate(text, staffLocale, values),
     money: (amount) => shop.i18n.money(amount, catalog.currency().code),
     richText: (value) => template`<div class="description">${safeDescription(value) as string}</div>`,
     image: (src, alt, size = 'card') => template`${productImage(src, alt, size) as string}`,
@@ -215,12 +222,18 @@ function refuseNewImages({ fields }: ExtensionRecords, value: Row, stored: Row =
 
 /**
  * Like `createShop`, with functions that write. `by` says who causes the writes:
- * - `'staff'`: texts are in the admin's language, and the audit log names the staff member.
+ * - `'staff'`: the audit log names the staff member. Texts are in the admin's language, unless `isForStaff` is
+ *   false.
  * - A public request's context: writes are rate-limited. Record writes stay out of the audit log, which
  *   anybody could otherwise flood.
  * - Omitted: the audit log names the extension.
  */
-export function createWritableShop(shop: AppContext, scope: Scope, by?: 'staff' | Context): WritableShop {
+export function createWritableShop(
+  shop: AppContext,
+  scope: Scope,
+  by?: 'staff' | Context,
+  isForStaff = by === 'staff',
+): WritableShop {
   const { name } = scope
   const isStaff = by === 'staff'
   const actor = (isStaff ? currentActor() : undefined) ?? { kind: 'extension', name }
@@ -251,6 +264,11 @@ export function createWritableShop(shop: AppContext, scope: Scope, by?: 'staff' 
   }
   const writable: Omit<WritableShop, keyof Shop> = {
     write,
+    inLanguage(locale) {
+      const language =
+        listLanguages(shop).find(({ i18n }) => i18n.locale === locale) ?? inLanguage(shop, null)
+      return createWritableShop(language, scope, by, false)
+    },
     async api(method, path, options) {
       if (method !== 'GET') admit()?.(1)
       return await callApi(shop, scope, method, path, options)
@@ -270,5 +288,5 @@ export function createWritableShop(shop: AppContext, scope: Scope, by?: 'staff' 
       return { ...toOrder(shop, name, order), email }
     },
   }
-  return Object.assign(createShop(shop, name, isStaff ? getAdminLanguage() : undefined), writable)
+  return Object.assign(createShop(shop, name, isForStaff ? getAdminLanguage() : undefined), writable)
 }

@@ -6,6 +6,7 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
 import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { inLanguage } from '#http/core/languages.ts'
 import type { Fill } from '#http/core/slots.ts'
 import { checkable, field as fieldHtml, fieldError, type FormState } from '#http/core/ui/forms/fields.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -15,12 +16,13 @@ import { productInputs } from '#http/shop/catalog/slots.ts'
 import type { Field, Shop, ShopperFields, Souk } from '#node/extension.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { metadataKeyLengthMax, metadataValueLengthMax } from '#util/metadata.ts'
-import { parse, requireSync, translate } from './content.ts'
+import { parse, requireSync } from './content.ts'
 import { decimalPattern, lengthsMax, shopperFieldsSchema, toSchema } from './fields.ts'
 import { functionSchema } from './routes.ts'
 import type { Scope } from './scope.ts'
 import { toLines, toProduct } from './shop.ts'
 import { PartGuard } from './slots.ts'
+import { declareTexts, translateForShopper } from './texts.ts'
 
 type ShopperField = ShopperFields[string]
 
@@ -31,8 +33,8 @@ type ShopperField = ShopperFields[string]
 const fieldsMax = 20
 
 function controlHtml(i18n: I18n, form: FormState, name: string, field: ShopperField): Html {
-  const label = translate(field.label, i18n.locale)
-  const hint = translate(field.hint ?? '', i18n.locale)
+  const label = translateForShopper(i18n, field.label)
+  const hint = translateForShopper(i18n, field.hint ?? '')
   if (field.type === 'boolean') {
     const box = checkable('checkbox', name, ['true', label, hint], form.typed[name] === 'true')
     return html`${box}${fieldError(`${name}-error`, form.errors?.[name])}`
@@ -49,7 +51,7 @@ function controlHtml(i18n: I18n, form: FormState, name: string, field: ShopperFi
     }
     case 'choice': {
       const choices = Object.entries(field.choices).map(
-        ([value, text]) => [value, translate(text, i18n.locale)] as const,
+        ([value, text]) => [value, translateForShopper(i18n, text)] as const,
       )
       return fieldHtml(form, { ...spec, choices: [['', ''], ...choices] })
     }
@@ -79,13 +81,13 @@ function toDeclared(key: string, field: ShopperField): DeclaredField {
     key,
     isRequired: field.type === 'boolean' ? field.isRequired === true : field.isOptional !== true,
     isFreeText: field.type === 'text' || field.type === 'email',
-    label: ({ locale }) => translate(field.label, locale),
+    label: (i18n) => translateForShopper(i18n, field.label),
     format(i18n, value) {
       // Show an invalid value as it is. An old order may hold a value from an earlier declaration of the
       // field.
       if (!isValid(value)) return value
       if (field.type === 'boolean') return i18n.t('cart.field.yes')
-      if (field.type === 'choice') return translate(field.choices[value]!, i18n.locale)
+      if (field.type === 'choice') return translateForShopper(i18n, field.choices[value]!)
       if (field.type !== 'day') return value
       return new Date(value).toLocaleDateString(i18n.locales, { dateStyle: 'long', timeZone: 'UTC' })
     },
@@ -113,6 +115,8 @@ export function createFieldDeclarers(
         throw new Error(`the key ${key} has over ${metadataKeyLengthMax} characters`)
       if (keys.has(key)) throw new Error(`the field ${name} is declared twice`)
       if (keys.add(key).size > fieldsMax) throw new Error(`an extension has at most ${fieldsMax} fields`)
+      const choices = field.type === 'choice' ? Object.values(field.choices) : []
+      fills.push(declareTexts([field.label, field.hint ?? [], choices].flat()))
       return toDeclared(key, field)
     })
     const guard = new PartGuard(scope, `the condition of ${what}`)
@@ -126,7 +130,8 @@ export function createFieldDeclarers(
     lineFields(given, condition = () => true) {
       const { fields, holds } = declare('lineFields', given, condition)
       const appliesTo = (shared: SharedContext, product: Product): boolean =>
-        holds(shared, (shop, app) => condition(shop, toProduct(app, product)))
+        // Pass the untranslated product, so that a product has the same fields in every language.
+        holds(shared, (shop, app) => condition(shop, toProduct(inLanguage(app, null), product)))
       const inputs = productInputs.fill({
         render(shared, { product, typed }) {
           if (!appliesTo(shared, product)) return ''

@@ -18,6 +18,7 @@ import {
   productCardNotes,
   productData,
 } from '#http/shop/catalog/slots.ts'
+import { translateItemTitle } from '#http/shop/catalog/titles.ts'
 import { dashboardSections } from '#http/shop/dashboard/slots.ts'
 import { orderSideCards, shopperOrderBlocks } from '#http/shop/orders/slots.ts'
 import type { Content, Shop, Slots } from '#node/extension.ts'
@@ -205,7 +206,10 @@ const adapters: Adapters = {
     }),
   cart: (own, guard, name) =>
     cartNotices.fill({
-      render: (app, { items }) => guard.wait(app, (shop) => own(shop, { lines: toLines(app, name, items) })),
+      render(app, { items }) {
+        const translated = items.map((item) => ({ ...item, title: translateItemTitle(app, item) }))
+        return guard.wait(app, (shop) => own(shop, { lines: toLines(app, name, translated) }))
+      },
     }),
   order: (own, guard, name) =>
     shopperOrderBlocks.fill({

@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import { requireUncommon } from '#http/core/auth/common-passwords.ts'
 import type { SessionClaims } from '#http/core/auth/tokens.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { getLocaleToStore } from '#http/core/languages.ts'
 import { computeCommandId } from '#http/core/routes/input.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
 import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
@@ -66,7 +67,9 @@ export async function requestPasswordReset({ shop, context }: AppRequest, email:
   shop.attempts.count('passwordLinksPerHour', address)
   const id = key === undefined ? undefined : computeCommandId('forgotten', [key, email.toLowerCase()])
   const client = computeClientId(shop.signer, address)
-  await shop.node.users.requestPasswordReset(omitUndefined({ email, id, client }))
+  await shop.node.users.requestPasswordReset(
+    omitUndefined({ email, id, client, locale: getLocaleToStore(shop) }),
+  )
 }
 
 /**
@@ -128,7 +131,9 @@ export async function changeEmail(request: UserRequest, change: z.output<typeof 
   // Count the change toward the rate limit on registrations. Like a registration, a change of email reveals
   // whether an address already has an account.
   shop.attempts.count('registrationsPerHour', shop.clientIps.of(context))
-  const since = await limitingGuesses(request, () => shop.node.users.changeEmail(user, change))
+  const since = await limitingGuesses(request, () =>
+    shop.node.users.changeEmail(user, change, getLocaleToStore(shop)),
+  )
   return shop.tokens.issue(user, since)
 }
 

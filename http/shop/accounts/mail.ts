@@ -18,7 +18,7 @@ import type { ShopEvent } from '#node/api.ts'
  * Returns the e-mail with a password reset link, or null if the link has expired or can no longer be used.
  */
 function describeReset({ i18n, branding, passwordLinks }: AppContext, event: ShopEvent): MailDraft | null {
-  const link = passwordLinks.forEvent(event)
+  const link = passwordLinks.forEvent(event, i18n.toPath)
   if (link === null) return null
   return {
     customer: event.account?.email,
@@ -46,8 +46,11 @@ function describeEmailChange({ i18n, branding }: AppContext, event: ShopEvent): 
   }
 }
 
+/** Returns the language of the page on which an e-mail about an account was requested. */
+export const findAccountLocale = (_shop: AppContext, { accountLocale }: ShopEvent) => accountLocale
+
 /** The e-mails about an account. */
 export const accountMails: readonly MailRule[] = [
-  { on: 'account.password-forgotten', to: 'customer', draft: describeReset },
-  { on: 'account.email-changed', to: 'customer', draft: describeEmailChange },
+  { on: 'account.password-forgotten', to: 'customer', draft: describeReset, findLocale: findAccountLocale },
+  { on: 'account.email-changed', to: 'customer', draft: describeEmailChange, findLocale: findAccountLocale },
 ]

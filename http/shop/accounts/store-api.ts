@@ -126,6 +126,7 @@ export const accountRoutes = [
   }),
   anybody.post('/api/password-resets', {
     summary: 'Request a password reset. The event `account.password-forgotten` has the link to email',
+    isTranslated: true,
     cost: costs.remote,
     headers: keyHeader,
     body: resetRequestBody,
@@ -176,6 +177,7 @@ export const accountRoutes = [
   }),
   shopper.put('/api/account/email', {
     summary: 'Change the email address. Revokes all sessions and reset links, and returns a new session',
+    isTranslated: true,
     cost: costs.password,
     body: emailBody,
     responses: { 200: currentSessionResponse },

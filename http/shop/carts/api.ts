@@ -53,6 +53,7 @@ async function respondToChange({ shop, context, user }: ShopperRequest, change: 
 
 const changeEndpoint = {
   cost: costs.cartChange,
+  isTranslated: true,
   headers: keyHeader,
   responses: { 200: cartResponse },
   problems: ['no-home', 'outcome-unknown', 'key-reused', 'conflict', 'overloaded', 'disk-full'],
@@ -67,6 +68,7 @@ export const cartRoutes = [
   shopper.get('/api/cart', {
     summary: 'Get the shopping cart, with its estimated total',
     cost: costs.remote,
+    isTranslated: true,
     responses: { 200: cartResponse },
     problems: ['no-home'],
     handler: async ({ shop, user }) => serializeCart(shop, await shop.node.carts.view(user)),

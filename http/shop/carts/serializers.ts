@@ -3,6 +3,7 @@ import { toLineId } from '#crdt/lines.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { toVisibleAddress } from '#http/core/routes/audience.ts'
 import { serializeMoney, encode } from '#http/core/routes/money.ts'
+import { translateItemTitle } from '#http/shop/catalog/titles.ts'
 import { serializePricePerUnit } from '#http/shop/catalog/unit-price.ts'
 import { serializeCartQuote } from '#http/shop/quotes/serializers.ts'
 import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
@@ -24,7 +25,7 @@ export function serializeCart(shop: AppContext, cart: CartView): z.input<typeof 
     sku: item.sku,
     metadata: item.metadata,
     handle: item.handle,
-    title: item.title,
+    title: translateItemTitle(shop, item),
     image: item.image,
     quantity: item.quantity,
     unitPrice: serializeMoney(item.unitPrice, currency),

@@ -1,8 +1,10 @@
 /** The texts of products and variants in the shopper's language. */
 
+import type { AppContext } from '#http/core/context.ts'
 import type { Translator } from '#http/core/ui/i18n/translator.ts'
-import type { Product } from '#node/shop/catalog/product.ts'
+import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import { type Variant, variantTitle } from '#node/shop/catalog/variant.ts'
+import type { VariantId } from '#util/ids.ts'
 
 /**
  * Translates a variant's title. The usual title joins the variant's option values, as in "M / Blue". Those
@@ -28,4 +30,21 @@ export function translateProductTexts({ translate }: Translator, product: Produc
     seoTitle: translate(product.seoTitle),
     seoDescription: translate(product.seoDescription),
   }
+}
+
+/**
+ * Translates the title of a cart's item, which joins the titles of its product and its variant. The title of
+ * a deleted variant stays as it is, because its parts are no longer known.
+ */
+export function translateItemTitle(
+  { i18n, node, inOwnLanguage }: AppContext,
+  item: { readonly variant: VariantId; readonly title: string },
+): string {
+  const info = inOwnLanguage && node.catalog.variant(item.variant)
+  const product = info && node.catalog.product(info.handle)
+  const variant = product?.variants.find(({ id }) => id === item.variant)
+  if (!product || !variant) return item.title
+  const title = i18n.translate(product.title)
+  if (item.title === product.title) return title
+  return fullTitle({ title, variantTitle: translateVariantTitle(i18n, variant) })
 }

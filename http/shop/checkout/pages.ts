@@ -19,7 +19,7 @@ import { addressToFormValues } from '#http/shop/addresses/address.ts'
 import { billingToFormValues } from '#http/shop/addresses/billing.ts'
 import { quantityChange } from '#http/shop/carts/actions.ts'
 import { checkLine } from '#http/shop/carts/fields.ts'
-import { itemCountCookie } from '#http/shop/carts/storefront/components.ts'
+import { cartItemTitle, itemCountCookie } from '#http/shop/carts/storefront/components.ts'
 import { wantsFragment } from '#http/shop/carts/storefront/pages.ts'
 import { forgetSavedCode, isFinalRefusal, readSavedCode } from '#http/shop/discounts/link.ts'
 import { findOrderByKey } from '#http/shop/orders/order-contact.ts'
@@ -180,9 +180,10 @@ async function saveAddress({ shop, cart, key }: Checkout, contact: Contact): Pro
  */
 async function invalidLineView(checkout: Checkout, error: SoukError): Promise<View> {
   const { shop, cart } = checkout
-  for (const { variant, metadata, title } of cart.items) {
-    const [problem] = checkLine(shop, variant, metadata)
+  for (const item of cart.items) {
+    const [problem] = checkLine(shop, item.variant, item.metadata)
     if (problem === undefined) continue
+    const title = cartItemTitle(shop, item)
     const message = shop.i18n.t('cart.field.addAgain', { title, problem: problem.message })
     return { ...(await pricedView(checkout, { message })), status: 409 }
   }

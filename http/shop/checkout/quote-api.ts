@@ -44,6 +44,10 @@ const quoteResponse = responseObject('Quote', {
     .boolean()
     .describe('Whether `contact.vatId` fails its check digit. Warn the shopper; the order is accepted'),
   vatIdNotice: z.string().optional().describe('What an extension tells the shopper about `contact.vatId`'),
+  labels: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe('With `language`: the translations of the shipping options’ names and pickup instructions'),
 })
 
 const countriesResponse = responseObject('ShippingCountries', {
@@ -56,6 +60,7 @@ export const quoteRoutes = [
   shopper.post('/api/cart/quote', {
     summary: 'Price the cart for a destination, shipping method and discount code. Changes nothing',
     cost: costs.remote,
+    isTranslated: true,
     body: quoteBody,
     isBodyOptional: true,
     responses: { 200: quoteResponse },
@@ -69,6 +74,10 @@ export const quoteRoutes = [
       const purchase = toPurchase(shop, cart, quoted.quote.total, choices)
       const currency = shop.node.catalog.currency()
       const { shippingOptions, discountRefusal } = quoted
+      // Leave the names as they are, because the order sends one of them back.
+      const texts = shippingOptions.flatMap(({ name, pickup }) =>
+        pickup ? [name, pickup.instructions] : name,
+      )
       return {
         ...serializeCartQuote(quoted, currency),
         shippingOptions: shippingOptions.map((option) => serializeShippingOption(option, currency)),
@@ -80,6 +89,8 @@ export const quoteRoutes = [
         isPayable: shop.node.payments.isPayable(purchase),
         isVatIdSuspect: await isVatIdSuspect(contact.vatId),
         vatIdNotice: quoted.vatIdNotice,
+        labels:
+          shop.inOwnLanguage && Object.fromEntries(texts.map((text) => [text, shop.i18n.translate(text)])),
       } satisfies z.input<typeof quoteResponse>
     },
   }),

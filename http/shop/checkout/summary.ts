@@ -9,7 +9,7 @@ import { countryName } from '#http/shop/addresses/countries.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
 import {
   itemRemark,
-  itemTitle,
+  cartItemTitle,
   itemUnitPrice,
   freeShippingHint,
 } from '#http/shop/carts/storefront/components.ts'
@@ -45,7 +45,7 @@ function shippingRefusalText({ shop, quoted, destination, typed }: PricedCheckou
   if (isReplaced && refusal.reason === 'method-unavailable') return ''
   return shop.i18n.t(`shipping.${refusal.reason}`, {
     country: countryName(shop.i18n, destination.country ?? ''),
-    name: quoted.quote.shippingMethod?.name ?? '',
+    name: shop.i18n.translate(quoted.quote.shippingMethod?.name ?? ''),
   })
 }
 
@@ -68,7 +68,7 @@ export function shippingFields(checkout: PricedCheckout): Html {
   const choices = quoted.shippingOptions.map((option, index) => {
     const price = option.price === 0 ? i18n.t('totals.free') : i18n.money(option.price, cart.currency)
     const label = html`<span
-        >${option.name} <small class="subline">${deliveryText(i18n, option)}</small></span
+        >${i18n.translate(option.name)} <small class="subline">${deliveryText(i18n, option)}</small></span
       >
       <strong class="nowrap">${price}</strong>`
     return choiceCard('shippingMethod', option.name, option.name === chosen, label, `shipping-${index}`)
@@ -207,7 +207,7 @@ export function summaryLines({ shop, cart, quoted: { quote } }: PricedCheckout):
     html`<li>
       ${privateThumbnail(item.image)}
       <span class="item-details breakable">
-        ${itemTitle(i18n, item)}<br />
+        ${cartItemTitle(shop, item)}<br />
         ${metadataHtml(shop, item)}
         <small>${item.quantity} × ${i18n.money(item.unitPrice, currency)}</small>
         ${itemUnitPrice(shop, item, currency)} ${itemRemark(shop, item, currency)}

@@ -13,7 +13,7 @@ import { addressFields, addressLines } from '#http/shop/addresses/address.ts'
 import { companyFields, vatIdWarning } from '#http/shop/addresses/billing.ts'
 import { listCheckoutFields, toControlName } from '#http/shop/carts/fields.ts'
 import { isAvailable } from '#http/shop/carts/serializers.ts'
-import { itemTitle } from '#http/shop/carts/storefront/components.ts'
+import { cartItemTitle } from '#http/shop/carts/storefront/components.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
 import { shortageText } from '#http/shop/orders/storefront/explanations.ts'
 import { unpaidOrderNotices } from '#http/shop/orders/storefront/unpaid.ts'
@@ -157,7 +157,7 @@ function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]
         </button>`
   return html`<div class="notice shortages">
     <ul>
-      ${short.map((line) => html`<li>${shortageText(i18n, itemTitle(i18n, line), line)}</li>`)}
+      ${short.map((line) => html`<li>${shortageText(i18n, cartItemTitle(shop, line), line)}</li>`)}
     </ul>
     ${action}
   </div>`

@@ -7,6 +7,7 @@ import { paragraph, type MailRule } from '#http/core/ui/mail/content.ts'
 export const queuedMails: MailRule = {
   on: 'mail.queued',
   to: 'customer',
+  findLocale: (_shop, { queuedMail }) => queuedMail?.locale,
   draft(_shop, { queuedMail }) {
     if (!queuedMail) return null
     const { to, subject, text, links } = queuedMail

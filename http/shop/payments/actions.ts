@@ -10,7 +10,7 @@ import type { PaymentMethod, Purchase } from '#node/shop/orders/payment-methods.
 export function describeMethod(shop: AppContext, id: PaymentMethod, total?: number) {
   const { i18n, node } = shop
   const own = id === 'on-delivery' ? node.payments.settings().value.onDelivery.instructions : ''
-  const description = own || i18n.t(`pay.about.${id}`)
+  const description = i18n.translate(own, 'payment') || i18n.t(`pay.about.${id}`)
   if (id !== 'online') return { id, name: i18n.t(`pay.method.${id}`), description }
   const offered = node.gateways.listOffered(total)
   const gateways = offered.map((one) => ({

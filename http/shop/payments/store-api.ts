@@ -12,7 +12,7 @@ import { describeMethod } from './actions.ts'
 /** The response schema of a payment method. */
 export const methodResponse = responseObject('PaymentMethod', {
   id: z.enum(paymentMethodSchema.options).describe('The `paymentMethod` of an order'),
-  name: z.string().describe('In the shop’s language'),
+  name: z.string().describe('In the shop’s own language, or in that of `language`'),
   description: z.string().describe('Plain text with line breaks'),
   gateways: z
     .array(z.object({ id: z.string(), name: z.string(), brands: z.array(z.string()) }))
@@ -50,6 +50,7 @@ export const paymentRoutes = [
   anybody.get('/api/payment-methods', {
     summary: 'List the payment methods that the shop has. A cart’s quote lists those that can take it',
     cost: costs.local,
+    isTranslated: true,
     responses: { 200: z.object({ methods: z.array(methodResponse) }) },
     handler: ({ shop }) => ({
       methods: shop.node.payments.listMethods().map((id) => describeMethod(shop, id)),

@@ -6,7 +6,8 @@ import type { Quote } from '#node/shop/quotes/quote.ts'
 import { getAdjustment, listNamedTaxes } from '#node/shop/quotes/totals.ts'
 import { sumBy } from '#util/lists.ts'
 
-type Formats = Pick<I18n, 't' | 'money' | 'percent'>
+/** The admin omits `translate`, because staff read the names of taxes and shipping methods as they are stored. */
+type Formats = Pick<I18n, 't' | 'money' | 'percent'> & Partial<Pick<I18n, 'translate'>>
 type Amount = { readonly label: string; readonly value: string }
 
 /**
@@ -21,13 +22,14 @@ export function listTotals(
 ): { before: Amount[]; included: Amount[] } {
   const { pricesIncludeTax, shippingMethod } = quote
   const code = quote.discountCode ?? quote.inheritedCode
+  const { translate = (name: string) => name } = i18n
   const money = (amount: number): string => i18n.money(amount, currency)
   const taxes = listNamedTaxes(quote.taxes)
     .filter(({ rate, net }) => rate !== '0' && (net !== 0 || quote.total === 0))
     .map(({ name, rate, tax }) => {
       const key = pricesIncludeTax ? 'taxIncluded' : 'tax'
       const label = i18n.t(name === '' ? `totals.${key}` : `totals.${key}Named`, {
-        name,
+        name: translate(name),
         rate: i18n.percent(rate),
       })
       return { label, value: money(tax) }
@@ -42,7 +44,7 @@ export function listTotals(
   }
   if (reduction > 0) added.push({ label: i18n.t('sheet.reduction'), value: `−${money(reduction)}` })
   if (shippingMethod !== null) {
-    const { name } = shippingMethod
+    const name = translate(shippingMethod.name)
     const price = sumBy(quote.shipping, ({ amount }) => amount)
     const value = price === 0 ? i18n.t('totals.free') : money(price)
     added.push({ label: i18n.t('totals.shipping', { name }), value })

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { HomeLocation } from '#node/core/homes/homes.ts'
-import { omitUndefined, text, userIdSchema } from '#util/id-schemas.ts'
+import { requestLocaleSchema, omitUndefined, text, userIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, UserId } from '#util/ids.ts'
 import { addressSchema } from '#util/postal-address.ts'
 
@@ -18,6 +18,8 @@ export const accountRecordSchema = z.object({
   isEmailVerified: z.literal(true).optional(),
   /** Log index at which all earlier sessions were revoked. Absent if that never happened. */
   sessionsSince: z.int().min(1).optional(),
+  /** The language of the page on which the latest e-mail about the account was requested. */
+  locale: requestLocaleSchema,
 })
 /** An account as voters store it, including the password hash. */
 export type AccountRecord = z.infer<typeof accountRecordSchema>

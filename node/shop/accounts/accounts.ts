@@ -64,7 +64,12 @@ type PasswordReset = Omit<Credentials, 'email'> & {
   readonly isLoggedIn: boolean
 }
 type PasswordChange = { readonly user: UserId; readonly current: string; readonly password: string }
-type ResetRequest = { readonly email: string; readonly id?: CommandId; readonly client?: string }
+type ResetRequest = {
+  readonly email: string
+  readonly id?: CommandId
+  readonly client?: string
+  readonly locale?: string
+}
 type Registration = Credentials & { readonly name?: string; readonly id?: CommandId }
 
 /** Returns an e-mail address as accounts store it. Lookups normalize it further with `normalizeEmail`. */
@@ -260,12 +265,17 @@ export class UserService {
    *
    * @throws `email-taken`, `too-many-requests`
    */
-  async changeEmail(user: UserId, change: Omit<Credentials, 'guest'>): Promise<LogIndex> {
+  async changeEmail(user: UserId, change: Omit<Credentials, 'guest'>, locale?: string): Promise<LogIndex> {
     const email = cleanEmail(change.email)
     if (!accountRecordSchema.shape.email.safeParse(email).success)
       throw new SoukError('invalid-request', 'not a valid e-mail address')
     const { passwordHash: previousHash } = await this.verifyPassword(user, change.password)
-    return await this.endSessions(setEmail, { user, previousHash, email })
+    return await this.endSessions(setEmail, { user, previousHash, email, locale })
+  }
+
+  /** Returns whether every node can store the language of a shopper's request. */
+  supportsLocales(): boolean {
+    return this.#context.log.supports({ level: 2 })
   }
 
   /**
@@ -274,13 +284,13 @@ export class UserService {
    *
    * @throws `no-primary`, `outcome-unknown`
    */
-  async requestPasswordReset({ email, id, client }: ResetRequest): Promise<void> {
+  async requestPasswordReset({ email, id, client, locale }: ResetRequest): Promise<void> {
     const { log, random } = this.#context
     const account = await this.#accountByEmail(cleanEmail(email))
     // Commit a log entry even for an unknown e-mail address, with a made-up account id. Otherwise the
     // response time would reveal which addresses have an account.
     const user = account?.id ?? createAccountId(random.bytes(16))
-    await log.propose(recordPasswordReset, id ?? log.freshCommandId(), { user, client })
+    await log.propose(recordPasswordReset, id ?? log.freshCommandId(), { user, client, locale })
   }
 
   /**

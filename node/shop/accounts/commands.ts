@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { formatInstant, succeeded, failed, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { RunningDigest } from '#util/digest.ts'
-import { clientIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { requestLocaleSchema, clientIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type UserId } from '#util/ids.ts'
 import {
   addressesMax,
@@ -151,9 +151,10 @@ export const setEmail = command('account.email', {
     user: userIdSchema,
     previousHash: text().max(300),
     email: accountRecordSchema.shape.email,
+    locale: requestLocaleSchema,
   }),
   result: revocationResultSchema,
-  apply(tables: AccountRows, { email, ...precondition }, { index }) {
+  apply(tables: AccountRows, { email, locale, ...precondition }, { index }) {
     const account = checkAccount(tables, precondition)
     if ('result' in account) return account
     if ((tables.accounts.byEmail(email) ?? account).id !== account.id)
@@ -165,7 +166,7 @@ export const setEmail = command('account.email', {
       tables.emailChanges.append(account.id, account.email, timeMs)
     }
     const isEmailVerified = email === account.email ? account.isEmailVerified : undefined
-    return endSessions(tables, account, { ...account, email, isEmailVerified }, index)
+    return endSessions(tables, account, { ...account, email, isEmailVerified, locale }, index)
   },
 })
 
@@ -192,15 +193,18 @@ export const recordPasswordReset = command('account.record-password-reset', {
     user: userIdSchema,
     client: clientIdSchema.optional(),
     isVerification: z.literal(true).optional(),
+    locale: requestLocaleSchema,
   }),
-  apply(tables: AccountRows, { user, client, isVerification }) {
+  apply(tables: AccountRows, { user, client, isVerification, locale }) {
     const type = isVerification ? 'account.verification-requested' : 'account.password-forgotten'
     const timeMs = tables.clusterTimeMs()
     const recent = tables.accounts
       .getResetRequestTimes(user)
       .filter((atMs) => atMs > timeMs - resetRequestWindowMs)
-    if (recent.length < resetRequestsMax)
-      tables.accounts.setResetRequestTimes(user, [...recent, timeMs], client ?? null, type)
+    if (recent.length >= resetRequestsMax) return succeeded(null)
+    const account = tables.accounts.get(user)
+    if (account !== null && account.locale !== locale) tables.accounts.put({ ...account, locale })
+    tables.accounts.setResetRequestTimes(user, [...recent, timeMs], client ?? null, type)
     return succeeded(null)
   },
 })

@@ -135,17 +135,20 @@ export const accountsModule = defineModule({
        * revoked after the request.
        */
       verificationSince: z.int().min(0),
+      /** The language of the e-mail about the event. Absent for the shop's own language. */
+      accountLocale: text(),
     },
     load: ({ accounts, emailChanges }, { type, subject, subjectVersion }) => {
       const found = accounts.get(subject as UserId)
       if (found === null) return {}
-      const { id, email, name, sessionsSince = 0 } = found
+      const { id, email, name, sessionsSince = 0, locale } = found
       const account = name === undefined ? { id, email } : { id, email, name }
+      const common = { account, accountLocale: locale ?? null }
       if (type === 'account.email-changed')
-        return { account, previousEmail: emailChanges.getPrevious({ account: id, number: subjectVersion }) }
+        return { ...common, previousEmail: emailChanges.getPrevious({ account: id, number: subjectVersion }) }
       if (subjectVersion !== sessionsSince) return { account }
-      if (type === 'account.verification-requested') return { account, verificationSince: sessionsSince }
-      return type === 'account.password-forgotten' ? { account, sessionsSince } : { account }
+      if (type === 'account.verification-requested') return { ...common, verificationSince: sessionsSince }
+      return type === 'account.password-forgotten' ? { ...common, sessionsSince } : { account }
     },
   },
   erasedIndex: ({ accounts }) => accounts.erasedIndex(),

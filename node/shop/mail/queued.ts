@@ -7,7 +7,7 @@
 import { z } from 'zod'
 import type { RecordsTable } from '#node/shop/records/records-table.ts'
 import { dayMs } from '#util/durations.ts'
-import { text } from '#util/id-schemas.ts'
+import { requestLocaleSchema, text } from '#util/id-schemas.ts'
 
 /**
  * The record kind of queued e-mails. `records.write` rejects kinds with a dot, so only this module's commands
@@ -45,6 +45,8 @@ export const queuedMailSchema = z.object({
   cause: z.enum(['visitor', 'shop', 'purchase']),
   /** For a `visitor`: a keyed hash of the IP address. */
   client: text().max(100).optional(),
+  /** The language of the e-mail's header and footer. */
+  locale: requestLocaleSchema,
 })
 /** An e-mail without the shop's header and footer. */
 export type QueuedMail = z.infer<typeof queuedMailSchema>

@@ -1,8 +1,11 @@
+import type { AppContext } from '#http/core/context.ts'
+import { listLanguages } from '#http/core/languages.ts'
 import { sharedFile } from '#http/core/routes/shared.ts'
 import type { Encoding } from '#http/core/server/compression.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { SoukError } from '#util/errors.ts'
 import type { Assets } from './assets.ts'
+import { waitingPage } from './waiting-page.ts'
 
 /**
  * The CSP for SVG files, which the merchant may have uploaded. It blocks scripts even if the file is opened
@@ -31,7 +34,26 @@ export async function readAsset(assets: Assets, name: string, accepted: Encoding
   return { type: asset.type, body, encoding, headers }
 }
 
+/**
+ * Returns the service worker with a waiting page for each of the `languages`. These pages are added here and
+ * not in `Assets`, so that a changed translation does not rebuild all assets and render all pages again.
+ */
+async function readTranslatedWorker(assets: Assets, languages: readonly AppContext[]) {
+  const pages = languages.map(({ i18n, branding }) => [i18n.toPath('/'), waitingPage(branding)])
+  const { type, body, headers } = await readAsset(assets, 'worker.js', null)
+  const { ETag: _etag, ...others } = headers
+  const added = `translatedPages.push(...${JSON.stringify(pages)})`
+  return { type, body: `${Buffer.from(body).toString()}\n${added}`, headers: others }
+}
+
 /** Serves the assets, with ETags and compression. Their caching depends on the hash in the URL. */
-export const assetRoute = sharedFile('/assets/:name', { cost: costs.file }, (shop, { name = '' }, accepted) =>
-  readAsset(shop.assets, name, accepted),
+export const assetRoute = sharedFile(
+  '/assets/:name',
+  { cost: costs.file },
+  (shop, { name = '' }, accepted) => {
+    const languages = name === 'worker.js' ? listLanguages(shop).slice(1) : []
+    return languages.length > 0
+      ? readTranslatedWorker(shop.assets, languages)
+      : readAsset(shop.assets, name, accepted)
+  },
 )

@@ -30,6 +30,13 @@ const probeCount = 5
 /** The paths of slow requests. They bypass the service worker, which the browser may stop in mid-request. */
 const longPaths = /^\/admin\/(export|orders\/export|bulk|import)/
 
+/**
+ * The prefix and the waiting page of each of the shop's other languages. `routes.ts` appends a line that adds
+ * them.
+ * @type {[prefix: string, page: string][]}
+ */
+const translatedPages = []
+
 /** Matches the part of an HTML response that says why a form submission failed. */
 const reasonPattern = /<article class="problem.*?<\/article>|<div class="notice" role="alert">.*?<\/div>/s
 
@@ -104,7 +111,9 @@ async function handleFetch(event) {
   // now serves this origin.
   const isOther = response?.type === 'basic' && response.status < 500 && !response.headers.has('souk-node')
   if (isOther) void registration.unregister()
-  return response ?? new Response(waitingPage, { status: 503, headers: htmlHeaders })
+  const path = `${new URL(request.url).pathname}/`
+  const page = translatedPages.find(([prefix]) => path.startsWith(prefix))?.[1] ?? waitingPage
+  return response ?? new Response(page, { status: 503, headers: htmlHeaders })
 }
 
 /**

@@ -46,17 +46,21 @@ function parseMessage(text: string): readonly Part[] {
 
 /**
  * Returns why `text` cannot override the message `name`, as a sentence without a period, or null if it can.
+ *
+ * For an extension's text, pass the `original`. Without it, only the syntax is checked, so that a brand stays
+ * valid on a node that lacks the extension.
  */
-export function validateMessage(name: string, text: string): Message | null {
-  if (!isMessageKey(name)) return 'unknown message key'
+export function validateMessage(name: string, text: string, original = text): Message | null {
+  if (!isMessageKey(name) && !name.startsWith('extension.')) return 'unknown message key'
   let uses: string[]
+  let known: Set<string>
   try {
     uses = listPlaceholders(parseMessage(text))
+    known = new Set(listPlaceholders(parseMessage(isMessageKey(name) ? en[name] : original)))
   } catch (error) {
     const code = error instanceof Error ? error.message : ''
     return reasons[code] ?? withValues('invalid ICU message ({code})', { code })
   }
-  const known = new Set(listPlaceholders(parseMessage(en[name])))
   const values = [...new Set([...known].map((use) => use.slice(0, use.lastIndexOf(':'))))]
   const unknown = uses.find((use) => !known.has(use) && !values.some((value) => use === `${value}:${plain}`))
   if (unknown === undefined) return null

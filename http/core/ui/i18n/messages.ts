@@ -92,6 +92,11 @@ export class I18n implements Translator {
     return this.#format(name).format(values) as string
   }
 
+  /** Returns the merchant's wording of an extension's text, if there is one. `key` begins with `extension.`. */
+  findWording(key: string): string | undefined {
+    return this.#texts[key as MessageKey]
+  }
+
   /** Formats a message whose values may be HTML. All other text is escaped. */
   write(name: MessageKey, values: Values): Html {
     return html`${this.#format(name)

@@ -100,7 +100,7 @@ document.addEventListener('htmx:config:request', ({ detail }) => {
 // form keeps its key, because resubmitting it must not place a second order.
 addEventListener('pageshow', ({ persisted }) => {
   if (!persisted) return
-  const keys = document.querySelectorAll('form:not([action="/checkout"]) input[name=key]')
+  const keys = document.querySelectorAll('form:not([action$="/checkout"]) input[name=key]')
   for (const key of keys) key.value = `${key.value.split('.', 1)[0]}.${Date.now()}`
 })
 

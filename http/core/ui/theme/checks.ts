@@ -7,10 +7,10 @@ import { checkTheme, type Theme, type ThemeFields } from '#node/shop/theme/schem
 import { invalidRequest, type FieldError } from '#util/field-errors.ts'
 import { atField } from '#util/message.ts'
 
-/** Lists the text overrides that are invalid. */
-export function listTextErrors(texts: Brand['texts'] = {}): FieldError[] {
+/** Lists the text overrides that are invalid. `originals` has the texts of extensions, by their keys. */
+export function listTextErrors(texts: Brand['texts'] = {}, originals: Brand['texts'] = {}): FieldError[] {
   return Object.entries(texts).flatMap(([name, text]) => {
-    const message = validateMessage(name, text)
+    const message = validateMessage(name, text, originals[name])
     return message === null ? [] : [{ path: `texts.${name}`, message }]
   })
 }
@@ -19,9 +19,9 @@ export function listTextErrors(texts: Brand['texts'] = {}): FieldError[] {
  * Validates a brand, including its text overrides.
  * @throws `invalid-request`, naming the invalid field
  */
-export function checkBrand(value: unknown): Brand {
+export function checkBrand(value: unknown, originals?: Brand['texts']): Brand {
   const brand = check(brandBody, value, 'shop')
-  const errors = listTextErrors(brand.texts)
+  const errors = listTextErrors(brand.texts, originals)
   const first = errors[0]
   if (first !== undefined) throw invalidRequest(atField(`shop: ${first.path}`, first.message), errors)
   return brand

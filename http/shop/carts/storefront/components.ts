@@ -14,6 +14,7 @@ import { isAvailable } from '#http/shop/carts/serializers.ts'
 import { additionNotices } from '#http/shop/carts/slots.ts'
 import { toShownItems } from '#http/shop/catalog/shown-prices.ts'
 import { unitPriceNote } from '#http/shop/catalog/storefront/price-notes.ts'
+import { translateItemTitle } from '#http/shop/catalog/titles.ts'
 import { isPricedByAddress } from '#http/shop/quotes/hooks.ts'
 import type { CartQuote } from '#http/shop/quotes/serializers.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
@@ -39,6 +40,14 @@ export function findItem(cart: CartView, selector: LineSelector): CartItemView |
  */
 export function itemTitle(i18n: I18n, item: { readonly title: string } | undefined): string {
   return item?.title || i18n.t('cart.unknownItem')
+}
+
+/** Like `itemTitle`, for an item of a cart, whose title is translated from the catalog. */
+export function cartItemTitle(
+  shop: AppContext,
+  item: Pick<CartItemView, 'variant' | 'title'> | undefined,
+): string {
+  return itemTitle(shop.i18n, item && { title: translateItemTitle(shop, item) })
 }
 
 /** Renders an item's price per unit of measure, such as per kilogram, if its variant has a measurement. */
@@ -115,7 +124,7 @@ export async function noticeFragment({ responses, i18n }: AppContext, content: H
 export function addedNotice(shop: AppContext, cart: CartView, selector: LineSelector, quantity: number) {
   const { i18n } = shop
   const item = findItem(cart, selector)
-  const title = itemTitle(i18n, item)
+  const title = cartItemTitle(shop, item)
   const { quotes } = shop.node
   const isSubtotal = isPricedByAddress(shop) || quotes.estimate(cart).quote.discount > 0
   const totalKey = isSubtotal ? 'cart.subtotalNow' : 'cart.totalNow'

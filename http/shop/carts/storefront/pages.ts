@@ -39,7 +39,7 @@ import {
   addedNotice,
   findItem,
   itemRemark,
-  itemTitle,
+  cartItemTitle,
   itemUnitPrice,
   estimateHtml,
   itemCountCookie,
@@ -92,9 +92,10 @@ function cartChangeForm(content: Html): Html {
   </form>`
 }
 
-function quantityField(i18n: I18n, item: CartItemView, isEditable: boolean): Html {
+function quantityField(shop: AppContext, item: CartItemView, isEditable: boolean): Html {
+  const { i18n } = shop
   const { variant, quantity: count } = item
-  const title = itemTitle(i18n, item)
+  const title = cartItemTitle(shop, item)
   const id = encodeURIComponent(toLineId(item))
   const step = (value: string, sign: string, label: string): Html =>
     html`<button id="step${value}-${id}" class="step" name="step" value="${value}" aria-label="${label}">
@@ -140,7 +141,7 @@ function itemRow(shop: AppContext, item: CartItemView, shown: CartItemView, curr
   const prices = { price: i18n.money(shown.unitPrice, currency), net: i18n.money(item.unitPrice, currency) }
   const available = isAvailable(shop, item)
   const { variant, handle, forSale } = item
-  const title = itemTitle(i18n, item)
+  const title = cartItemTitle(shop, item)
   const image = privateThumbnail(item.image)
   const href = `${productPath(handle)}${toQueryString({ variant })}`
   const thumbnail = forSale
@@ -158,14 +159,15 @@ function itemRow(shop: AppContext, item: CartItemView, shown: CartItemView, curr
       >
       ${itemUnitPrice(shop, shown, currency)} ${itemRemark(shop, shown, currency)}
     </div>
-    ${quantityField(i18n, item, available)}
+    ${quantityField(shop, item, available)}
     <strong class="sum">${i18n.money(item.lineTotal, currency)}</strong>
   </li>`
 }
 
-function notices(i18n: I18n, { complete, merged, ordering }: CartView): Html {
+function notices(shop: AppContext, { complete, merged, ordering }: CartView): Html {
+  const { i18n } = shop
   const listed = (lines: CartView['merged']): string =>
-    lines.map((line) => `${line.quantity} × ${itemTitle(i18n, line)}`).join(', ')
+    lines.map((line) => `${line.quantity} × ${cartItemTitle(shop, line)}`).join(', ')
   return html`${complete ? '' : quietNotice(i18n.t('cart.incomplete'))}
   ${merged.length === 0 ? '' : quietNotice(i18n.t('cart.merged', { items: listed(merged) }))}
   ${ordering.map(({ order, items: ordered }) => {
@@ -217,7 +219,7 @@ function cartView(
   const body = html`<section id="cart">
     <h1 tabindex="-1">${i18n.t('cart.title')}</h1>
     <div class="cart-status breakable" role="status">${done}</div>
-    ${alert(error ?? null)} ${notices(i18n, cart)}
+    ${alert(error ?? null)} ${notices(shop, cart)}
     <form method="post">${cartNotices.render(shop, cart)}</form>
     ${cart.items.length === 0 ? emptyCart(i18n) : cartList(shop, cart, estimate)}
   </section>`
@@ -361,17 +363,18 @@ async function add({ shop, context, shopper, form }: CartFormRequest<z.output<ty
 
 /** Renders the status message for a cart change. After a removal, it includes an undo button. */
 function changedText(
-  { i18n }: AppContext,
+  shop: AppContext,
   cart: CartView,
   { quoted }: Estimate,
   form: z.output<typeof changeForm>,
 ): Html {
+  const { i18n } = shop
   const { variant, sku, title, was } = form
   const total = i18n.money(quoted.quote.total, cart.currency)
   const line = readLine(i18n, form)
   const item = findItem(cart, line)
   if (item !== undefined)
-    return html`${i18n.t('cart.changed', { title: item.title, quantity: item.quantity, total })}`
+    return html`${i18n.t('cart.changed', { title: cartItemTitle(shop, item), quantity: item.quantity, total })}`
   const quantity = String(Math.min(Number(was) || 1, quantityMax))
   const metadata = JSON.stringify(line.metadata)
   const undo = cartChangeForm(

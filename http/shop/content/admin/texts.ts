@@ -4,6 +4,8 @@
 
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { merchantTexts } from '#http/core/languages.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { emptyState, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
@@ -22,7 +24,7 @@ import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
 const path = '/admin/texts'
 const foundMax = 50
 
-type TextGroup = MessageKey extends `${infer Prefix}.${string}` ? Prefix : never
+type TextGroup = (MessageKey extends `${infer Prefix}.${string}` ? Prefix : never) | 'extension'
 /** The title of each group of editable storefront texts. A group is the prefix of its texts' keys. */
 const groupTitles: { readonly [group in TextGroup]: string } = {
   frame: msg('Header and footer'),
@@ -52,14 +54,24 @@ const groupTitles: { readonly [group in TextGroup]: string } = {
   mail: msg('Emails'),
   sheet: msg('Packing slips and invoices'),
   shipment: msg('Shipping'),
+  extension: msg('Extensions'),
 }
 
 type Text = { readonly key: string; readonly builtIn: string; readonly own: string | undefined }
 
+/** Returns the texts that extensions have declared, by their keys, in the shop's language if they have it. */
+function listExtensionTexts(shop: AppContext): { [key: string]: string } {
+  const texts = merchantTexts.list(shop).flatMap(({ list }) => [...list(shop)])
+  const entries = texts.flatMap(({ place, source, findBuiltIn }) =>
+    findBuiltIn ? [[place, findBuiltIn(shop.i18n.locale) ?? source] as const] : [],
+  )
+  return Object.fromEntries(entries)
+}
+
 /** Returns the storefront texts, such as button labels, that this staff member's role may override. */
 function listTexts({ shop, staff }: AdminVisit): Text[] {
   const own: { readonly [key: string]: string | undefined } = shop.node.themes.readBrand().value.texts ?? {}
-  return Object.entries(getBuiltInMessages(shop.branding.brand.locale))
+  return Object.entries({ ...getBuiltInMessages(shop.branding.brand.locale), ...listExtensionTexts(shop) })
     .filter(([key]) => !isLimited(staff) || isCatalogText(key))
     .filter(([key]) => hasPermission(staff, 'system') || !isPaymentText(key))
     .map(([key, builtIn]) => ({ key, builtIn, own: own[key] }))
@@ -120,8 +132,8 @@ export const textPages = editPages({
       ...Object.entries(stored).filter(([key]) => !shown.has(key)),
       ...Object.entries(values.texts).filter(([, text]) => text !== undefined),
     ]
-    const edited = checkBrand(texts.length === 0 ? brand : { ...brand, texts: Object.fromEntries(texts) })
-    return writeBrand(submit, edited, revision)
+    const edited = texts.length === 0 ? brand : { ...brand, texts: Object.fromEntries(texts) }
+    return writeBrand(submit, checkBrand(edited, listExtensionTexts(shop)), revision)
   },
   next: (_, submit) => path + toQueryString({ ...readQuery(submit), done: 'saved' }),
   layout: ({ texts }, visit) => {

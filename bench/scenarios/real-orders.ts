@@ -1,4 +1,4 @@
-/** Orders with all that follows them: payment, invoice, shipment, four e-mails and three webhooks. */
+/** Orders with all that follows them: payment, invoice, shipment, five e-mails and three webhooks. */
 
 import { runLoad, type Cluster } from '#bench/cluster.ts'
 import { defineScenario, noise, type Run } from '#bench/scenario.ts'
@@ -11,10 +11,10 @@ import { until } from '#test/fixtures/real-cluster.ts'
 /** What a placed order sends: the confirmation, the merchant's copy, and one webhook request. */
 const ofPlacedOrder = { mails: 2, invoices: 0, webhooks: 1 }
 /**
- * A real order also sends the receipt with the invoice, the notice of the shipment, and two more webhook
- * requests. Invoices are counted separately, because older commits send each invoice in a fifth e-mail.
+ * A real order also sends the receipt, the invoice, the notice of the shipment, and two more webhook
+ * requests.
  */
-const ofRealOrder = { mails: 4, invoices: 1, webhooks: 3 }
+const ofRealOrder = { mails: 5, invoices: 1, webhooks: 3 }
 const deliveryTimeoutMs = 300_000
 const connections = 16
 const ordersPerRound = 100

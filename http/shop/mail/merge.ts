@@ -10,9 +10,7 @@ import { descending } from '#util/lists.ts'
 
 /**
  * The types of events, from the least to the most important. The most important event of an action sends the
- * e-mail, from that event's queue. A payment ranks below its invoice, so that the invoices of a sale stay in
- * their own queue, and don't delay order confirmations. A type that is not listed, such as `order.paid`,
- * ranks lowest.
+ * e-mail, from that event's queue. A type that is not listed, such as `order.paid`, ranks lowest.
  */
 const ranking = [
   'invoice.issued',
@@ -74,6 +72,9 @@ export async function draftMail(
     .filter(findRule)
     .toReversed()
     .sort(descending(({ type }) => ranking.indexOf(type)))
+  // Don't merge a payment's receipt with its invoice. Every order has these two, and PDFs wait in a queue of
+  // their own. During a sale, the receipt would wait behind them.
+  if (ranked[0]?.type === 'invoice.issued' && ranked.at(-1)?.type === 'order.paid') return await draft(event)
   if (ranked[0]?.number !== event.number) return null
   const drafts = await Array.fromAsync(ranked, async ({ number }) => {
     const { events } = await shop.node.feed.read({ after: number - 1, types: [], limit: 1 })

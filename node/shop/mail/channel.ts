@@ -44,9 +44,7 @@ export const mailPolicy: QueuePolicy = {
 
 /** The dependencies of the mail services. */
 export type MailContext = Core<
-  FeedRows &
-    RecordRows &
-    Pick<OrderRows, 'orders' | 'unpaid' | 'accounts' | 'invoices'> & { readonly mail: ProgressTable }
+  FeedRows & RecordRows & Pick<OrderRows, 'orders' | 'unpaid' | 'accounts'> & { readonly mail: ProgressTable }
 > &
   MailPorts & {
     readonly feed: EventFeed
@@ -152,7 +150,7 @@ export class MailChannel implements Channel<MailResult> {
     const isCopy = toAudience(reader) === 'merchant'
     const isExempt =
       order === null
-        ? !isCopy && event.type.startsWith('withdrawal.')
+        ? !isCopy && matchesTypeFilter(['withdrawal', 'invoice'], event.type)
         : isPaidOrShipped(order) ||
           isByStaff(order) ||
           (event.batch ?? [event]).some(({ type }) =>
@@ -220,14 +218,8 @@ export class MailChannel implements Channel<MailResult> {
     logger.warn({ audience, event, type, reason: answer }, 'an e-mail is undeliverable; see /admin/mail')
   }
 
-  /**
-   * Returns the order that an event is about. For an invoice, that is the invoice's order, because the
-   * invoice's e-mail may be the one that reports the order's payment.
-   */
   #findOrder({ type, subject }: FeedEvent): OrderRecord | null {
-    const { orders, invoices } = this.#context.stores.shop
-    if (type === 'invoice.issued') return orders.get(invoices.get(subject)!.order)
-    return type.startsWith('order.') ? orders.get(subject as OrderId) : null
+    return type.startsWith('order.') ? this.#context.stores.shop.orders.get(subject as OrderId) : null
   }
 
   #findQueued({ type, subject }: Pick<FeedEvent, 'type' | 'subject'>): QueuedMail | null {

@@ -50,10 +50,10 @@ const subject = (text: string): unknown => expect.stringContaining(text)
 const invoice = subject('INV-')
 const creditNote = subject('CN-')
 
-test('an order with an edit, an exchange and a refund sends one e-mail for each action, with every document once', async () => {
+test('an order with an edit, an exchange and a refund sends one e-mail for each change, with every document once', async () => {
   const { app, readNew, change, addLamp, exchangeShirt, invoices } = await startWithOrder()
   await change('paid')
-  expect(await readNew()).toEqual([[subject('ayment'), invoice]])
+  expect((await readNew()).sort()).toEqual([[subject('Invoice'), invoice], [subject('ayment')]])
   await addLamp()
   expect(await readNew()).toEqual([[subject('was changed'), invoice, creditNote]])
   await change('paid')
@@ -65,7 +65,7 @@ test('an order with an edit, an exchange and a refund sends one e-mail for each 
   expect(await readNew()).toEqual([[subject('efund'), creditNote]])
 
   const mails = await readMails(app)
-  expect(mails).toHaveLength(7)
+  expect(mails).toHaveLength(8)
   const attached = mails.flatMap(({ documents = [] }) => documents.map(({ filename }) => filename))
   const { items } = await invoices.list({ limit: 100 })
   expect(attached).toHaveLength(items.length)

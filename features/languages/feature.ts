@@ -1,15 +1,31 @@
 import { defineFeature } from '#http/core/feature.ts'
 import { languageProviders } from '#http/core/languages.ts'
 import { appendTo } from '#http/core/ui/assets/sources.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
 import { catalogFeature } from '#http/shop/catalog/feature.ts'
+import { contentFeature } from '#http/shop/content/feature.ts'
+import { dashboardFeature } from '#http/shop/dashboard/feature.ts'
+import { themeFeature } from '#http/shop/theme/feature.ts'
+import { importPages } from './admin/import.ts'
+import { languagePages, legalNotices, listPath } from './admin/languages.ts'
+import { textPages } from './admin/texts.ts'
+import { languageRoutes } from './api.ts'
 import { translateJson } from './catalog-json.ts'
 import { listPublished, select, splitPath } from './language.ts'
 import { switcher } from './switcher.ts'
 
 /** The feature that serves the storefront in several languages, each below its own prefix, such as `/fr`. */
 export const languagesFeature = defineFeature({
-  needs: [catalogFeature],
-  routes: [],
-  assets: [appendTo('shop.css', new URL('./storefront.css', import.meta.url))],
-  fills: [languageProviders.fill({ splitPath, listPublished, translateJson, select }), switcher],
+  needs: [catalogFeature, contentFeature, dashboardFeature, themeFeature],
+  routes: [languageRoutes, languagePages, textPages, importPages],
+  menu: [{ section: 'store', position: 55, href: listPath, label: msg('Languages') }],
+  assets: [
+    appendTo('shop.css', new URL('./storefront.css', import.meta.url)),
+    appendTo('admin.css', new URL('./admin/admin.css', import.meta.url)),
+  ],
+  fills: [
+    languageProviders.fill({ splitPath, listPublished, translateJson, select }),
+    switcher,
+    legalNotices,
+  ],
 })

@@ -12,7 +12,8 @@ const localeSchema = text()
   .regex(/^[a-z]{2}(-[A-Z][a-z]{3})?(-[A-Z]{2})?$/, 'expected a language such as fr or fr-BE')
   .describe('A tag such as `fr` or `fr-BE`. In lowercase, it is the prefix of the language’s URLs')
 
-const languagesSchema = z.object({
+/** Validates the setting. */
+export const languagesSchema = z.object({
   languages: z
     .array(z.object({ locale: localeSchema, isPublished: z.boolean().describe('If false, it is a draft') }))
     .max(languagesMax),
@@ -21,8 +22,11 @@ const languagesSchema = z.object({
     .describe('Whether invoices and credit notes are issued in the order’s language, or in the shop’s own'),
 })
 
+/** The value of the setting. */
+export type Languages = z.output<typeof languagesSchema>
+
 /** The languages that the merchant has added to the shop's own language, which is the brand's `locale`. */
-export const languagesSetting: Setting<z.output<typeof languagesSchema>> = {
+export const languagesSetting: Setting<Languages> = {
   name: 'languages',
   schema: languagesSchema,
   initial: { languages: [], invoiceLanguage: 'order' },

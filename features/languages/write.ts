@@ -50,14 +50,15 @@ export async function writeEntries(
     const written = await shop.node.records.write((batch) => {
       const changed = entries.flatMap(({ source, place, context = '', translation }) => {
         const id = toEntryId(source, context)
-        const before = batch.get(kind, id)?.translation ?? ''
-        if (before === translation) return []
+        const { translation: before = '', source: translated = source } = batch.get(kind, id) ?? {}
+        // The source differs only for a message that was reworded. Writing it confirms the translation.
+        if (before === translation && translated === source) return []
         if (translation === '') batch.delete(kind, id)
         else batch.put(kind, { id, context, place, source, translation })
         return fieldChange(place, before || null, translation || null)
       })
       if (changed.length > 0)
-        batch.audit.push({ action: 'dictionary.updated', subject: locale, changes: limitChanges(changed) })
+        batch.audit.push({ action: 'translation.updated', subject: locale, changes: limitChanges(changed) })
       return changed.length
     })
     count += written.value

@@ -5,12 +5,13 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
+import { listLanguages } from '#http/core/languages.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { requireFreshLogin } from '#http/core/routes/fresh-login.ts'
 import { type Brand, listLogoErrors } from '#node/shop/theme/schema/brand.ts'
 import { onlyOwners, listChangedPaymentTexts } from '#node/shop/theme/schema/payment-texts.ts'
 import { SoukError } from '#util/errors.ts'
-import { invalidRequest, requireValid } from '#util/field-errors.ts'
+import { invalidField, invalidRequest, requireValid } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
@@ -110,6 +111,9 @@ export async function writeBrand(visit: AdminVisit, brand: Brand, revision: numb
     })
   if (!hasPermission(staff, 'settings:write')) requireSameRestricted(current.value, brand)
   allowLivePaymentTexts(visit, listChangedPaymentTexts(current.value.texts, brand.texts))
+  const { locale } = brand
+  if (listLanguages(visit.shop).some(({ i18n }, index) => index > 0 && i18n.locale === locale))
+    throw invalidField('locale', 'the shop has this as another language; remove that language first')
   requireValid(listLogoErrors(brand, current.value))
   if (brand.darkLogo !== undefined && brand.logo === undefined) {
     const message = 'a logo for dark mode needs a logo for light mode too'

@@ -200,8 +200,8 @@ export class Batch {
       changes,
       renames,
       audit: [
-        ...this.audit,
         ...pending.flatMap(({ codec, before, after, position }) => codec.describe(before, after, position)),
+        ...this.audit,
       ],
       isHousekeeping: pending.every(({ codec }) => codec.isHousekeeping === true),
     }

@@ -79,6 +79,17 @@ export class RecordsTable {
     return this.#connection.all(sql, kind, limit)
   }
 
+  /** Iterates over the JSON of a kind's records without their details, in order. It reads in pages. */
+  *scan(kind: string): Iterable<string> {
+    const sql = `SELECT position, json FROM records
+      WHERE kind = ? AND id IS NOT NULL AND position > ? ORDER BY position LIMIT 100`
+    for (let after: string | undefined = ''; after !== undefined;) {
+      const page: Pick<RecordRow, 'position' | 'json'>[] = this.#connection.all(sql, kind, after)
+      for (const { json } of page) yield json
+      after = page.at(-1)?.position
+    }
+  }
+
   count(kind: string): number {
     const sql = 'SELECT count(*) FROM records WHERE kind = ? AND id IS NOT NULL'
     return this.#connection.numbers(sql, kind)[0]!

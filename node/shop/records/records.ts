@@ -103,6 +103,17 @@ export class RecordService {
     return this.#getReplica(kind).list() as readonly Summary[]
   }
 
+  /**
+   * Iterates over the valid summaries of a kind, in order. Unlike `list`, it reads them as they are needed and
+   * caches none, so it suits a large kind. The read is not tracked by the response cache or by a batch.
+   */
+  *scan<Summary>({ kind, summarySchema }: RecordKind<unknown, Summary>): Iterable<Summary> {
+    for (const json of this.#core.stores.shop.records.scan(kind)) {
+      const { success, data } = summarySchema.safeParse(JSON.parse(json))
+      if (success) yield data
+    }
+  }
+
   /** Returns the ids of the records that `list` leaves out, because the kind's schema rejects them. */
   listInvalid(kind: RecordKind<unknown>): readonly string[] {
     return this.#getReplica(kind).listInvalid()

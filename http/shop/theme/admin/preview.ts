@@ -30,9 +30,9 @@ const previewHeaders = {
 }
 
 /** Returns the URL of the preview of a storefront path, which may have a query and a fragment. */
-export function toPreviewHref(path: string): string {
+export function toPreviewHref(path: string, base = previewPath): string {
   const [page = '', fragment] = path.split('#')
-  return `${previewPath}?path=${encodeURIComponent(page)}${fragment === undefined ? '' : `#${fragment}`}`
+  return `${base}?path=${encodeURIComponent(page)}${fragment === undefined ? '' : `#${fragment}`}`
 }
 
 type Draft = Pick<SharedContext, 'branding' | 'i18n' | 'assets'>
@@ -84,28 +84,32 @@ function unavailableView(): View {
 }
 
 /** Removes the scripts of a rendered page, and points its links into the preview. */
-function confine(page: string): string {
+function confine(page: string, base: string): string {
   return page
     .replaceAll(/<script\b[^>]*\bsrc=[^>]*><\/script>/g, '')
     .replaceAll(
       /(<a\s[^>]*?href=")(\/(?!\/)[^"]*)/g,
-      (_, start: string, href: string) => start + toPreviewHref(href.replaceAll('&amp;', '&')),
+      (_, start: string, href: string) => start + toPreviewHref(href.replaceAll('&amp;', '&'), base),
     )
 }
 
-async function showPreview(visit: AdminVisit): Promise<Response> {
+/**
+ * Shows the page that the query parameter `path` names, as `shop` renders it. That is by default the shop with
+ * its unpublished theme.
+ */
+export async function showPreview(visit: AdminVisit, shop = withDraft(visit.shop)): Promise<Response> {
   const { shop: live, context } = visit
-  const shop = withDraft(live)
+  const base = context.req.path
   const url = URL.parse(context.req.query('path') ?? '/', 'http://shop')
   const result = url && (await runPage(live, shop, url))
   const moved =
     url !== null && result === null
       ? await live.oldUrls?.findLocation(visit, url.pathname + url.search)
       : null
-  if (moved?.startsWith('/') === true) return seeOther(live, toPreviewHref(moved))
+  if (moved?.startsWith('/') === true) return seeOther(live, toPreviewHref(moved, base))
   const view = result !== null && 'title' in result ? result : unavailableView()
   const page = await pageHtml(shop, view, storefrontLayout(shop, null, view))
-  return live.responses.html(confine(page.toString()), 200, { ...securityHeaders, ...previewHeaders })
+  return live.responses.html(confine(page.toString(), base), 200, { ...securityHeaders, ...previewHeaders })
 }
 
 async function showAsset({ shop, context }: AdminVisit): Promise<Response> {

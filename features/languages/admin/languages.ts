@@ -1,0 +1,126 @@
+/** The admin pages that add, publish, preview and remove languages, and the warnings about them. */
+
+import { html } from 'hono/html'
+import { listUntranslatedLegalPages, requireLocale, saveLanguages } from '#features/languages/actions.ts'
+import { listPublished, toPrefix } from '#features/languages/language.ts'
+import { languagesSetting } from '#features/languages/settings.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { inLanguage } from '#http/core/languages.ts'
+import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
+import { addLink, pageHead } from '#http/core/ui/admin-lists.ts'
+import { buttonLink, introText, textLink, warningNotice } from '#http/core/ui/components.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { section, untitledSection } from '#http/core/ui/forms/fields.ts'
+import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
+import { findLanguage } from '#http/core/ui/i18n/languages.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { localeInput } from '#http/shop/content/admin/locale-input.ts'
+import { dashboardNotices } from '#http/shop/dashboard/slots.ts'
+import { showPreview } from '#http/shop/theme/admin/preview.ts'
+
+/** The path of the list of languages. */
+export const listPath = '/admin/languages'
+
+/** Returns a language's name in the language of the admin, such as "French (Belgium)". */
+export function nameLanguage(locale: string): string {
+  return new Intl.DisplayNames(getAdminLanguage(), { type: 'language' }).of(locale) ?? locale
+}
+
+function legalWarning(shop: AppContext, locale: string): Html | '' {
+  const pages = listUntranslatedLegalPages(shop, locale).join(', ')
+  const text = t('{language}: these legal pages have no current translation: {pages}.', {
+    language: nameLanguage(locale),
+    pages,
+  })
+  return pages && warningNotice(textLink(`${listPath}/${locale}/texts?state=open&kind=pages`, text))
+}
+
+/** Renders what the merchant should know before shoppers read a language. */
+export function languageWarnings(shop: AppContext, locale: string): Html {
+  const text = t('Souk has no built-in texts in this language. Until you translate them, they are English.')
+  return html`${legalWarning(shop, locale)} ${findLanguage(locale) === null ? warningNotice(text) : ''}`
+}
+
+/** Warns on the dashboard if shoppers of a published language read a legal page in another language. */
+export const legalNotices = dashboardNotices.fill({
+  position: 30,
+  permission: 'settings:write',
+  render: ({ shop }) => listPublished(shop).map((locale) => legalWarning(shop, locale)),
+})
+
+const access = { read: 'settings:read', write: 'settings:write' } as const
+const load = ({ shop }: AdminVisit) => shop.node.settings.read(languagesSetting)
+
+const addPages = editPages({
+  route: { path: `${listPath}/new`, listPath, ...access },
+  noun: msg('language'),
+  load: () => ({ value: {} }),
+  inputs: (input) => ({ locale: localeInput(input, 'en') }),
+  save: ({ locale }, submit) => {
+    const { value, revision } = load(submit)
+    const languages = [...value.languages, { locale, isPublished: false }]
+    return saveLanguages(submit.shop, { ...value, languages }, revision)
+  },
+  layout: ({ locale }) => ({ title: t('Add language'), fields: untitledSection(locale) }),
+})
+
+const listPages = editPages({
+  route: { path: listPath, ...access },
+  noun: msg('languages'),
+  load: (visit) => {
+    const { value, revision } = load(visit)
+    const statuses = value.languages.map((one) => [one.locale, one.isPublished ? 'published' : 'draft'])
+    return { value: { ...value, ...Object.fromEntries(statuses) } as object, revision, ...value }
+  },
+  inputs: (input, { stored }) => {
+    const status = input.select(t('Status'), [
+      ['draft', t('Draft')],
+      ['published', t('Published')],
+      ['removed', t('Remove, but keep its translations')],
+    ])
+    const statuses = Object.fromEntries(stored.languages.map(({ locale }) => [locale, status]))
+    return {
+      ...statuses,
+      invoiceLanguage: input.radios(t('Language of invoices and credit notes'), [
+        ['order', t('The language of the order')],
+        ['shop', t('The shop’s own language')],
+      ]),
+    }
+  },
+  save: ({ invoiceLanguage, ...statuses }, { shop, revision }) => {
+    const languages = Object.entries(statuses)
+      .filter(([, status]) => status !== 'removed')
+      .map(([locale, status]) => ({ locale, isPublished: status === 'published' }))
+    return saveLanguages(shop, { languages, invoiceLanguage }, revision)
+  },
+  layout: (fields, { shop, stored }) => {
+    const sections = stored.languages.map(({ locale, isPublished }) => {
+      const view = isPublished ? `${shop.publicUrl}${toPrefix(locale)}/` : `${listPath}/${locale}/preview`
+      return section(
+        nameLanguage(locale),
+        html`${languageWarnings(shop, locale)} ${fields[locale as 'invoiceLanguage']}
+          <div class="toolbar">
+            ${buttonLink(`${listPath}/${locale}/texts?state=open`, t('Translate'), 'secondary')}
+            ${textLink(view, t('Preview'))}
+          </div>`,
+      )
+    })
+    const intro = t('You write in {language}. Shoppers can also choose each language that you publish.', {
+      language: nameLanguage(shop.branding.brand.locale),
+    })
+    return {
+      head: pageHead(t('Languages'), addLink(`${listPath}/new`, t('Add language'))),
+      intro: introText(intro),
+      fields: [sections, untitledSection(fields.invoiceLanguage)],
+    }
+  },
+})
+
+/** The list of languages, the form that adds one, and the preview of a draft. */
+export const languagePages = [
+  ...listPages,
+  ...addPages,
+  adminPage('catalog:read').get(`${listPath}/:locale/preview`, (visit) =>
+    showPreview(visit, inLanguage(visit.shop, requireLocale(visit))),
+  ),
+]

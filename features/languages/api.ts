@@ -1,0 +1,113 @@
+/** The endpoints of languages and their dictionaries. */
+
+import { z } from '@hono/zod-openapi'
+import type { AppContext } from '#http/core/context.ts'
+import { listLanguages } from '#http/core/languages.ts'
+import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
+import { administrator, tagged } from '#http/core/routes/endpoint.ts'
+import { requestObject } from '#http/core/routes/request-schemas.ts'
+import { createListSchema, pickFields, responseObject } from '#http/core/routes/response-schemas.ts'
+import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
+import { sharedEndpoint } from '#http/core/routes/shared.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
+import { SoukError } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
+import { text } from '#util/id-schemas.ts'
+import { atField } from '#util/message.ts'
+import {
+  type Change,
+  checkPermission,
+  checkTranslation,
+  requireLocale,
+  saveChanges,
+  saveLanguages,
+  textsQuery,
+} from './actions.ts'
+import { isAboutPayment, toEntryId } from './dictionary.ts'
+import { readPage, readProgress, states } from './progress.ts'
+import { languagesSchema, languagesSetting } from './settings.ts'
+
+const textsPath = '/api/admin/languages/{locale}/texts'
+
+const original = {
+  source: text().max(descriptionLengthMax).describe('The whole text in the shop’s own language'),
+  context: text()
+    .max(60)
+    .optional()
+    .describe('`payment` for a text that says where to pay, or the key of one of Souk’s own messages'),
+}
+const textResponse = responseObject('TranslatedText', {
+  ...original,
+  place: z.string().describe('Where the text appears, such as `products/mug/title`'),
+  isHtml: z.boolean().optional(),
+  state: z.enum(states),
+  translation: z.string().describe('Empty if the dictionary has none'),
+  builtIn: z.string().optional().describe('Souk’s own message in this language'),
+  earlier: z.object({ source: z.string(), translation: z.string() }).optional(),
+})
+const translation = z.string().trim().describe('An empty translation deletes the entry')
+const changesBody = requestObject('Translations', {
+  items: z.array(z.strictObject({ ...original, translation })).max(500),
+})
+const languageResponse = responseObject('Language', { locale: z.string(), home: z.string() })
+
+/** The public list of languages, and the staff's endpoints. */
+export const languageRoutes = [
+  ...tagged('catalog', [
+    sharedEndpoint('/api/languages', {
+      summary: 'List the published languages with the paths of their home pages. The shop’s own is the first',
+      cost: costs.local,
+      isTranslated: false,
+      responses: { 200: z.object({ items: z.array(languageResponse) }) },
+      handler: ({ shop }) => ({
+        items: listLanguages(shop as AppContext).map(({ i18n }) => ({
+          locale: i18n.locale,
+          home: i18n.toPath('/'),
+        })),
+      }),
+    }),
+  ]),
+  ...settingEndpoints('/api/admin/languages', languagesSetting, {
+    name: 'Languages',
+    fields: languagesSchema.shape,
+    get: { permission: 'settings:read', summary: 'Get the languages besides the shop’s own' },
+    put: {
+      permission: 'settings:write',
+      summary: 'Add, publish or remove languages. A removed language keeps its dictionary',
+    },
+    write: saveLanguages,
+  }),
+  administrator('catalog:read').get(textsPath, {
+    summary: 'List the shop’s texts with their translations',
+    query: textsQuery,
+    responses: { 200: createListSchema(textResponse, { counts: z.record(z.enum(states), z.int()) }) },
+    handler: async (request) => {
+      const page = await readPage(await readProgress(request.shop, requireLocale(request)), request.query)
+      return { ...page, items: page.items.map((item) => pickFields(textResponse, item)) }
+    },
+  }),
+  administrator('catalog:write').patch(textsPath, {
+    summary: 'Write or delete translations. Each needs the permission that its original needs',
+    body: changesBody,
+    bodySizeBytesMax: largeJsonSizeBytesMax,
+    responses: { 200: z.object({ changed: z.int() }) },
+    handler: async (request) => {
+      const locale = requireLocale(request)
+      const progress = await readProgress(request.shop, locale)
+      const changes = request.body.items.map(({ source, context = '', translation }, index) => {
+        // A text that the shop does not have yet can be translated in advance.
+        const permission = isAboutPayment(context) ? 'system' : 'settings:write'
+        const known = progress.find(toEntryId(source, context))
+        const change: Change = { source, context, place: '', permission, ...known, translation }
+        const path = `items.${index}`
+        const refusal = checkPermission(request.staff, change)
+        if (refusal !== null) throw new SoukError('forbidden', atField(path, refusal))
+        const reason = checkTranslation(change)
+        if (reason !== null) throw invalidField(`${path}.translation`, reason)
+        return change
+      })
+      return { changed: await saveChanges(request, locale, changes) }
+    },
+  }),
+]

@@ -121,7 +121,7 @@ function parseTerms(value: unknown): OrderTerms {
   const raw = parseObject(value, 'intent terms')
   return {
     ...(raw['total'] === undefined ? {} : { total: parseCount(raw['total'], 'intent total') }),
-    ...parseDetails(raw, ['shippingMethod', 'discountCode', 'paymentMethod', 'client']),
+    ...parseDetails(raw, ['shippingMethod', 'discountCode', 'paymentMethod', 'client', 'locale']),
     availabilityIndex: parseCount(raw['availabilityIndex'], 'availability index'),
     ...(raw['offer'] !== undefined && { offer: parseText(raw['offer'], 'offer', offerLengthMax) }),
   }

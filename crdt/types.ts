@@ -37,6 +37,8 @@ export type OrderTerms = {
    * absent, those limits do not apply.
    */
   readonly client?: string | undefined
+  /** The language of the checkout, unless it is the shop's own. Set only from feature level 2 on. */
+  readonly locale?: string | undefined
   /**
    * The log index of the latest change in product availability, as known to the node that received the
    * checkout request.

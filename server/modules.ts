@@ -1,5 +1,6 @@
 /** The modules of this program. Commands and worker threads load this file, so it imports no HTTP code. */
 
+import { languagesModule } from '#features/languages/node/module.ts'
 import { customersModule } from '#features/customers/node/module.ts'
 import { redirectsModule } from '#features/redirects/node/module.ts'
 import { remoteImagesModule } from '#features/remote-images/node/module.ts'
@@ -15,5 +16,6 @@ export const application = defineShop([
   staffOrdersModule,
   customersModule,
   withdrawalsModule,
+  languagesModule,
   subscribersModule,
 ])

@@ -3,7 +3,6 @@
  * entries are records, so they reach every node and every backup.
  */
 
-import { hash } from 'node:crypto'
 import { z } from 'zod'
 import type { NodeApi } from '#node/api.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
@@ -11,6 +10,7 @@ import { defineRecords } from '#node/shop/records/kind.ts'
 import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
 import { text } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
+import { toEntryId, toKindName } from './node/entry-ids.ts'
 
 /** The size of the cache of each dictionary, in characters. */
 const cacheLengthMax = 4_000_000
@@ -28,14 +28,6 @@ const entrySchema = z.object({
   translation: text().min(1).max(descriptionLengthMax),
 })
 
-/**
- * Returns the id of the entry that translates `source`. One of Souk's own messages is identified by its key
- * alone, so that its translation outlasts a release that rewords the message.
- */
-export function toEntryId(source: string, context = ''): string {
-  return context.includes('.') ? context : hash('sha256', `${context}\0${source}`, 'base64url').slice(0, 22)
-}
-
 /** Returns whether the entries with this context tell shoppers where to pay. Only owners may write them. */
 export function isAboutPayment(context: string): boolean {
   return context === 'payment' || isPaymentText(context)
@@ -52,7 +44,7 @@ export class Dictionary {
   constructor(records: NodeApi['records'], locale: string) {
     this.#records = records
     this.kind = defineRecords({
-      name: `translations-${locale.toLowerCase()}`,
+      name: toKindName(locale),
       noun: 'translation',
       plural: 'translations',
       schema: entrySchema,

@@ -56,13 +56,20 @@ function isLocalized({ routes }: AppContext, href: string): boolean | undefined 
 }
 
 /**
+ * The paths that keep working below the prefix of a language that is no longer published, because e-mails and
+ * payment providers link to them: an order's pages, and the withdrawal form.
+ */
+const lastingPaths = /^\/(orders\/o[\da-f]{32}|withdraw$)/
+
+/**
  * Splits a path into a published language and the rest. A path such as `/fr/admin` is not split, so the admin
  * and the API have only one URL each. A path such as `/fr/nothing` is split, so that its 404 page is French.
  */
 export function splitPath(shop: AppContext, path: string): { locale: string; path: string } | null {
   const [, prefix, rest = '/'] = /^(\/[a-z]{2}(?:-[a-z-]+)?)(\/.*)?$/s.exec(path) ?? []
   const locale = prefix && listPublished(shop).find((one) => toPrefix(one) === prefix)
-  return locale && isLocalized(shop, rest) !== false ? { locale, path: rest } : null
+  if (locale) return isLocalized(shop, rest) === false ? null : { locale, path: rest }
+  return prefix && lastingPaths.test(rest) ? { locale: '', path: rest } : null
 }
 
 /**

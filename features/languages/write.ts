@@ -2,7 +2,7 @@
 
 import type { AppContext } from '#http/core/context.ts'
 import { fieldChange, limitChanges } from '#util/audit.ts'
-import { toEntryId } from './dictionary.ts'
+import { toEntryId } from './node/entry-ids.ts'
 import { getDictionary } from './language.ts'
 
 /** The limits of one log entry. They keep each write short, so that checkouts don't wait behind an import. */

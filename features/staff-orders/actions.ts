@@ -1,3 +1,4 @@
+import { requireLanguage, toStoredLocale } from '#http/core/languages.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { checkFields, requireFields } from '#http/shop/carts/fields.ts'
 import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
@@ -52,4 +53,12 @@ export async function changePaymentMethod(
   if (method !== order.paymentMethod && !listOfferedMethods(shop, order).includes(method))
     throw new SoukError('conflict', 'the shop does not offer this payment method for the order')
   await shop.node.servicesOf(staffOrdersModule).staffOrders.setPaymentMethod(base, method, by)
+}
+
+/**
+ * Returns a new order's `locale` for the language that staff have chosen.
+ * @throws `invalid-request` for a language that shoppers can't choose
+ */
+export function readLocale(shop: AppContext, chosen: string | undefined): string | undefined {
+  return chosen ? toStoredLocale(requireLanguage(shop, chosen, 'locale')) : undefined
 }

@@ -48,7 +48,7 @@ import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { changePaymentMethod, withPaymentMethod, requireDraftFields } from './actions.ts'
+import { changePaymentMethod, readLocale, withPaymentMethod, requireDraftFields } from './actions.ts'
 import { lineQuantityMax, type Draft } from './node/draft.ts'
 import { staffOrdersModule } from './node/module.ts'
 
@@ -90,6 +90,7 @@ const createBody = requestObject('NewStaffOrder', {
   ...draftFields,
   ...orderBody.pick({ contact: true, note: true, paymentMethod: true }).shape,
   metadata: newMetadataField.describe('Only staff see it'),
+  locale: z.string().optional().describe('The customer’s language, such as `fr`. Default: the shop’s own'),
   taxExemption: buyerExemptionSchema.optional().describe('Charges no tax. Check the buyer’s VAT ID yourself'),
 })
 const editBody = requestObject('OrderEdit', {
@@ -221,7 +222,7 @@ export const staffOrderRoutes = [
       if (read !== undefined && read.errors.length > 0) throw invalidAddress(read.errors)
       return create(
         request,
-        { ...body, lines: toLines(shop, body.lines), contact: read?.address, exemption },
+        { ...body, lines: toLines(shop, body.lines), contact: read?.address, exemption, locale: readLocale(shop, body.locale) },
         query.dryRun,
       )
     },

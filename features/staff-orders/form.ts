@@ -27,6 +27,7 @@ import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseVariantId, type VariantId } from '#util/ids.ts'
 import { mergeMetadata, metadataPatchSchema, type Metadata } from '#util/metadata.ts'
+import { readLocale } from './actions.ts'
 import { lineQuantityMax, type Draft } from './node/draft.ts'
 import { countExchangeable } from './node/problems.ts'
 
@@ -94,7 +95,7 @@ function toCustomerValues(contact: Contact): FormValues {
 }
 
 /** The names of the fields that are not about the customer. */
-const orderFieldPattern = /^(key|q|note|shipping\w+|discountCode|paymentMethod|metadata\[.+|\w+-\d+)$/
+const orderFieldPattern = /^(key|q|note|locale|shipping\w+|discountCode|paymentMethod|metadata\[.+|\w+-\d+)$/
 
 /**
  * Returns the form values with the details of another customer. All fields of the previous customer are
@@ -248,7 +249,7 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
     const values = parseInputs(createFieldInputs(shop), typed)
     if (values instanceof Invalid) Object.assign(errors, values.errors)
     const metadata = values instanceof Invalid ? undefined : mergeMetadata(undefined, values)
-    const fields = omitUndefined({ metadata, personalKeys: listDeclaredKeys(shop, metadata) })
+    const fields = omitUndefined({ metadata, personalKeys: listDeclaredKeys(shop, metadata), locale: readLocale(shop, typed['locale']) })
     return { draft: { ...draft, contact, exemption, note, ...fields }, rows, errors, ...others }
   }
   const base = { order: order.id, revision: readRevision(shop, typed) }

@@ -1,5 +1,6 @@
 /** Renders the form with which staff create, edit or exchange an order. */
 
+import { listLanguages } from '#http/core/languages.ts'
 import { html } from 'hono/html'
 import type { Customer } from '#features/customers/node/customer.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -23,7 +24,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { addressFields } from '#http/shop/addresses/address.ts'
 import { billingInput } from '#http/shop/addresses/billing.ts'
 import { describeField, listFields } from '#http/shop/carts/fields.ts'
-import { formatOrderNumber, orderHref } from '#http/shop/orders/admin/components.ts'
+import { formatOrderNumber, nameLanguage, orderHref } from '#http/shop/orders/admin/components.ts'
 import { packingNotice } from '#http/shop/orders/admin/holds.ts'
 import { restockChoice } from '#http/shop/orders/admin/returns.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
@@ -214,9 +215,11 @@ function customerHtml(page: DraftPage): Html {
   const hasBilling = ['company', 'vatId', 'hasBilling', 'euSale'].some((name) => form.typed[name])
   const billing = html`${billingInput(admin).definition.render(form, '')}
   ${euSale.definition.render(form, 'euSale')} ${proof.definition.render(form, 'proof')}`
+  const choices = listLanguages(shop).map(({ i18n: { locale } }): Choice => [locale, nameLanguage(locale)])
   return section(t('Customer'), [
     customerSearchHtml(page),
     email.definition.render(form, 'email'),
+    choices.length > 1 ? field(form, { name: 'locale', label: t('Language'), choices }) : '',
     html`<div id="customer" ${refreshes('customer', 'change from:#country')}>
       ${addressFields(admin, form)}
     </div>`,

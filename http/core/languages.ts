@@ -47,17 +47,32 @@ export function listLanguages(shop: AppContext): AppContext[] {
 }
 
 /**
+ * Returns the locale to store with something that is made in the context `shop`, such as an order. Returns
+ * undefined for the shop's own language.
+ */
+export function toStoredLocale(shop: AppContext): string | undefined {
+  return shop.inOwnLanguage && shop.i18n.locale
+}
+
+/**
+ * Returns the context of the language that the request's `field` names, in any letter case.
+ * @throws `invalid-request` unless `wanted` is a language that shoppers can choose
+ */
+export function requireLanguage(shop: AppContext, wanted: string, field: string): AppContext {
+  const languages = listLanguages(shop)
+  const found = languages.find(({ i18n }) => i18n.locale.toLowerCase() === wanted.toLowerCase())
+  if (found !== undefined) return found
+  const locales = languages.map(({ i18n }) => i18n.locale)
+  throw invalidField(field, withValues('expected one of the shop’s languages: {locales}', { locales }))
+}
+
+/**
  * Makes the query parameter `language` the language of a request, if the request has that parameter.
  * @throws `invalid-request` unless the parameter names a language that shoppers can choose
  */
 export function useQueryLanguage(shop: AppContext, context: Context<{ Bindings: LanguageEnv }>): void {
-  const wanted = context.req.query('language')?.toLowerCase()
-  if (wanted === undefined) return
-  const locales = listLanguages(shop).map(({ i18n }) => i18n.locale)
-  const locale = locales.find((one) => one.toLowerCase() === wanted)
-  if (locale === undefined)
-    throw invalidField('language', withValues('expected one of the shop’s languages: {locales}', { locales }))
-  context.env.locale = locale
+  const wanted = context.req.query('language')
+  if (wanted !== undefined) context.env.locale = requireLanguage(shop, wanted, 'language').i18n.locale
 }
 
 /** Returns the context of the language that a request's URL names. */

@@ -147,6 +147,7 @@ function toNewOrder(
     ],
     ...omitUndefined({
       contact,
+      locale: tables.supports({ level: 2 }) ? (base ?? draft).locale : undefined,
       note: draft.note,
       ...splitMetadata({}, draft.metadata, draft.personalKeys),
       paymentMethod: items.total > 0 ? draft.paymentMethod : undefined,

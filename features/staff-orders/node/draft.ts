@@ -9,7 +9,7 @@ import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
 import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { personalKeysSchema } from '#node/shop/orders/metadata.ts'
-import { itemsSchema, type OrderRecord } from '#node/shop/orders/order.ts'
+import { itemsSchema, orderLocaleSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { orderExemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
@@ -65,6 +65,8 @@ export const draftSchema = z.object({
   /** Exempts the buyer of a new order from tax. An edit or an exchange keeps the order's exemption. */
   exemption: orderExemptionSchema.optional(),
   ...orderDetailsSchema.shape,
+  /** The customer's language for a new order, unless it is the shop's own. An exchange has its order's. */
+  locale: orderLocaleSchema,
   /** Set for an edit: the order whose items the draft's `lines` replace. */
   edit: baseSchema.optional(),
   /** Edits an order although it is being packed. */

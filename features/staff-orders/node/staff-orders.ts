@@ -20,10 +20,11 @@ const previewQuery = query('order-preview', {
 
 /**
  * Hashes a draft, to recognize a retry of the same request. Parsing it first puts the keys in a fixed order.
- * `paymentMethod` and `ignorePacking` are left out, because they may differ between retries.
+ * `paymentMethod`, `locale` and `ignorePacking` are left out, because they may differ between retries.
  */
 function hashDraft({
   paymentMethod: _paymentMethod,
+  locale: _locale,
   ignorePacking: _ignorePacking,
   ...draft
 }: Draft): string {

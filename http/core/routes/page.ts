@@ -123,7 +123,7 @@ async function renderForVisitor({ shop, context, shopper }: Visit, view: View): 
   const response = await render(
     shop,
     view,
-    storefrontLayout(shop, name, { ...view, href: getPageHref(shop, context) }),
+    storefrontLayout(shop, name, { ...view, href: view.href ?? getPageHref(shop, context) }),
   )
   // Don't update the name cookie if the profile failed to load in time. The profile is then empty, and cached
   // pages would show a generic label instead of the name.

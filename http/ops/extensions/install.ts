@@ -1,5 +1,6 @@
 /** Runs an extension's `setup`, checks what it declares, and returns that as a feature. */
 
+import { inLanguage } from '#http/core/languages.ts'
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import type { Feature } from '#http/core/feature.ts'
@@ -252,7 +253,7 @@ export async function installExtension(
       for (const { type, handle } of handlers) {
         if (!matchesTypeFilter([type], event.type) || signal.aborted) continue
         await runInScope(scope, () =>
-          handle(createWritableShop(shop, scope), JSON.parse(json), timeout.signal),
+          handle(createWritableShop(inLanguage(shop, event.order?.locale), scope), JSON.parse(json), timeout.signal),
         )
       }
     },

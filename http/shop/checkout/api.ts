@@ -4,7 +4,7 @@ import { keyHeader } from '#http/core/routes/request-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { requireContact } from '#http/shop/orders/order-contact.ts'
 import { orderBody, orderResponse } from '#http/shop/orders/schemas.ts'
-import { serializeOrderForShopper, withHowToPay } from '#http/shop/orders/serializers.ts'
+import { getShopperSerializer, withHowToPay } from '#http/shop/orders/serializers.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { placeOrder, refusalProblems } from './actions.ts'
 
@@ -13,6 +13,7 @@ export const checkoutRoutes = [
   shopper.post('/api/orders', {
     summary: 'Place an order for the cart, once per Idempotency-Key',
     cost: costs.order,
+    isTranslated: true,
     headers: keyHeader.required(),
     body: orderBody,
     responses: { 201: orderResponse, 202: orderResponse },
@@ -32,7 +33,7 @@ export const checkoutRoutes = [
       const contact = body.contact && (await requireContact({ shop, user, key }, body.contact))
       const order = await placeOrder({ shop, context, user, key }, { ...body, contact })
       const status = order.status === 'pending' ? 202 : 201
-      const serialized = serializeOrderForShopper(order, shop.node.catalog.currency())
+      const serialized = getShopperSerializer(shop)(order, shop.node.catalog.currency())
       const headers = { Location: `/api/orders/${order.id}` }
       return new JsonResult(withHowToPay(shop, order, serialized), headers, status)
     },

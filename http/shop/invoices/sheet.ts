@@ -131,8 +131,11 @@ function toGoods({ i18n, money, lines, isTaxed }: Source): Sheet['goods'] {
   return { heads: heads.map((name) => i18n.t(`sheet.${name}`)), rows }
 }
 
-function listTaxes({ taxes }: Source) {
-  return listNamedTaxes(taxes).filter(({ net, tax }) => net !== 0 || tax !== 0)
+function listTaxes({ taxes, taxNames }: Source) {
+  const translations = new Map(taxNames)
+  return listNamedTaxes(taxes)
+    .filter(({ net, tax }) => net !== 0 || tax !== 0)
+    .map((line) => ({ ...line, name: translations.get(line.name) ?? line.name }))
 }
 
 /**

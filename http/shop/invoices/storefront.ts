@@ -3,6 +3,7 @@
  * order.
  */
 
+import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { seeOther, visitors, type PageResult, type Visit } from '#http/core/routes/page.ts'
@@ -108,7 +109,8 @@ function documentPage(
       if (shopper === null) return seeOther(shop, `/orders/${id}`)
       throw new SoukError('not-found', 'there is no such order')
     }
-    return await respond(visit, await requireOwnInvoice(shop, id, context.req.param('number')), access)
+    const invoice = await requireOwnInvoice(shop, id, context.req.param('number'))
+    return await renderInOrderLanguage(visit, access.found.order, (localized) => respond(localized, invoice, access))
   })
 }
 

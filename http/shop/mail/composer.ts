@@ -42,8 +42,9 @@ const logos = new WeakMap<ResolvedBrand, Promise<AttachedLogo | null>>()
  */
 export function createMailComposer(own: AppContext, rules: readonly MailRule[]): ComposeMail {
   return async (event, audience) => {
+    const orderLocale = audience === 'customer' ? event.order?.locale : undefined
     const rule = rules.find(({ on, to }) => on === event.type && to === audience)
-    const shop = inLanguage(own, await rule?.findLocale?.(own, event))
+    const shop = inLanguage(own, (await rule?.findLocale?.(own, event)) ?? orderLocale)
     const { brand } = shop.branding
     const isForCustomer = audience === 'customer'
     const draft = await draftMail(shop, rules, event, audience)

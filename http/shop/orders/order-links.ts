@@ -1,3 +1,4 @@
+import { untranslated } from '#http/core/ui/i18n/translator.ts'
 import { z } from 'zod'
 import { signToken, verifyToken, type TokenSigner } from '#http/core/auth/tokens.ts'
 import { defineService } from '#http/core/context.ts'
@@ -124,16 +125,16 @@ export class OrderLinks {
   /**
    * Returns the link for the customer's email. It shows the whole order, read-only, and lets its holder pay.
    */
-  url(order: LinkTarget, issuedAtMs?: number): string {
-    return `${this.shopUrl}/orders/${order.id}?token=${this.sign('order', order, issuedAtMs)}`
+  url(order: LinkTarget, issuedAtMs?: number, { toPath } = untranslated): string {
+    return this.shopUrl + toPath(`/orders/${order.id}?token=${this.sign('order', order, issuedAtMs)}`)
   }
 
   /**
    * Returns the URLs to which a provider sends the shopper back. Their token is in `link_token`, because
    * PayPal sets `token` itself.
    */
-  returnUrls(order: LinkTarget, issuedAtMs?: number): ReturnUrls {
-    const page = `${this.shopUrl}/orders/${order.id}?new=true`
+  returnUrls(order: LinkTarget, issuedAtMs?: number, { toPath } = untranslated): ReturnUrls {
+    const page = this.shopUrl + toPath(`/orders/${order.id}?new=true`)
     const token = this.sign('payment', order, issuedAtMs)
     return { paidUrl: `${page}&paying=1&link_token=${token}`, unpaidUrl: `${page}&link_token=${token}` }
   }

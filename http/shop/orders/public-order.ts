@@ -19,6 +19,7 @@ const orderFields = [
   'number',
   'status',
   'currency',
+  'locale',
   'createdAt',
   'placedAt',
   'reason',

@@ -360,6 +360,10 @@ export const orderResponse = responseObject('Order', {
     .array(z.enum(holdSchema.options))
     .optional()
     .describe('Why the order must not ship. Absent if there is no reason. Staff only'),
+  locale: z
+    .string()
+    .optional()
+    .describe('The language of the order’s pages, e-mails and documents. Absent for the shop’s own'),
   exchangeFor: orderReferenceField.describe('The order whose returned items this one replaces'),
   awaitedReturns: z
     .array(

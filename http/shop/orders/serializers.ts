@@ -1,6 +1,7 @@
 import type { Staff } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import type { EventFormat } from '#http/core/events.ts'
+import { inLanguage } from '#http/core/languages.ts'
 import { serializeMoney, encode } from '#http/core/routes/money.ts'
 import { type Read, staleHeaders, pickFields } from '#http/core/routes/response-schemas.ts'
 import type { HeaderList } from '#http/core/routes/responses.ts'
@@ -30,6 +31,7 @@ import type { Quote } from '#node/shop/quotes/quote.ts'
 import { allocateTaxes, getAdjustment } from '#node/shop/quotes/totals.ts'
 import type { Currency } from '#util/currencies.ts'
 import { trackingUrl } from './carriers.ts'
+import { translateOrder } from './language.ts'
 import { createEpcPayload } from './payment/epc-qr.ts'
 import { findWayToPay } from './payment/provider.ts'
 import { toVisibleOrder } from './permissions.ts'
@@ -226,6 +228,12 @@ function markStale(shop: AppContext, body: object, found: Read, headers: HeaderL
 }
 
 type OrderSerializer = typeof serializeOrderForShopper
+
+/** Returns the serializer of an order for its shopper, with the lines' titles in the order's language. */
+export function getShopperSerializer(shop: AppContext): OrderSerializer {
+  return (order, currency) =>
+    serializeOrderForShopper(translateOrder(inLanguage(shop, order.locale).i18n, order), currency)
+}
 
 /** Returns the serializer of what a staff member may see of an order. */
 export function getStaffSerializer(staff: Staff): OrderSerializer {

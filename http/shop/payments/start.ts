@@ -1,6 +1,7 @@
 /** Opens a gateway's payment page for an order. */
 
 import type { AppContext } from '#http/core/context.ts'
+import { inLanguage } from '#http/core/languages.ts'
 import { getOrderLinks } from '#http/shop/orders/order-links.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -31,7 +32,7 @@ export async function startPayment(
   sharesAddress: boolean,
 ): Promise<string> {
   const { node } = shop
-  const { i18n } = shop.branding
+  const { i18n } = inLanguage(shop, order.locale)
   const { id, number, contact } = order
   const whole = contact === undefined ? (await node.orders.get(id)).order : order
   // Withhold the shipping address from the provider if this visitor may not see it, because the provider's
@@ -46,6 +47,7 @@ export async function startPayment(
     // Round the links' time of issue down to the hour, so that a retry on another node builds the same URLs.
     // The idempotency key for the provider depends on these URLs, so the retry then has the same key.
     Math.floor(node.clusterTime.calendarMs() / hourMs) * hourMs,
+    i18n,
   )
   const page = {
     ...urls,

@@ -1,5 +1,6 @@
 /** Forwards the shopper to the payment provider. */
 
+import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { html } from 'hono/html'
 import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { seeOther, visitors } from '#http/core/routes/page.ts'
@@ -78,7 +79,9 @@ export const payPages = [
     // to pay in a store, any gateway will do: `startPayment` then returns the URL of that payment, whichever
     // gateway is named.
     const gateway = order.isShopperActionNeeded ? gateways.list()[0] : offered.find(({ id }) => id === wanted)
-    return withoutReferrer(access, await forwardView(shop, access, gateway?.id))
+    return await renderInOrderLanguage(visit, order, async (localized) =>
+      withoutReferrer(access, await forwardView(localized.shop, access, gateway?.id)),
+    )
   }),
 ]
 

@@ -142,6 +142,18 @@ export type ModuleState<
    * entry that may not have been committed, and so has to give the entry's documents new numbers.
    */
   renumber?(connection: Connection, from: string, to: string): void
+  /** Reads the merchant's translations into a language, for a document that a command is issuing. */
+  readDocumentLanguage?(connection: Connection, locale: string): DocumentLanguage
+}
+
+/** What a command needs to issue a document in another language than the shop's own. */
+export type DocumentLanguage = {
+  /** Whether the merchant wants new invoices in the language of their order. */
+  readonly isUsedForInvoices: boolean
+  /** The merchant's wording of the document's messages, by their keys. */
+  readonly texts: { readonly [key: string]: string }
+  /** Returns the translation of a text that the merchant wrote, or else the text itself. */
+  readonly translate: (text: string, context?: 'payment') => string
 }
 
 /** A module whose `types` have these keys. See `Module`. */

@@ -64,9 +64,16 @@ export const invoiceSchema = z.object({
   issuedAt: text(),
   /** The shop's time zone at `issuedAt`. The document's dates are in it. */
   timeZone: text(),
-  /** The shop's locale, and the merchant's overrides of the document's texts. */
+  /** The document's language, and the merchant's overrides of the document's texts in that language. */
   locale: text(),
   texts: z.record(text(), text()),
+  /** The order's `locale`. The document's e-mail is in that language, even if the document is not. */
+  orderLocale: text().optional(),
+  /**
+   * For a translated document: pairs of a tax's name and its translation. `taxes` keeps the original names,
+   * because reports add up the taxes of all documents by name.
+   */
+  taxNames: z.array(z.tuple([text(), text()])).optional(),
   /** The key, in the table `invoice_logos`, of the logo that the shop had at `issuedAt`. */
   logoHash: text().optional(),
   seller: sellerSchema,

@@ -1,4 +1,5 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { StateDefinition } from '#node/core/state/definition.ts'
 import type { CoreRows } from '#node/core/state/rows.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { QuoteRows } from '#node/shop/quotes/pricing-table.ts'
@@ -18,6 +19,7 @@ import {
 import { readLetterhead, type Letterhead } from './letterhead.ts'
 import { formatNumber, initialNumbering, type Numbering, type NumberingState } from './numbering.ts'
 import { endOfTime } from './retention.ts'
+import { translateDraft } from './translation.ts'
 
 /** The events about an invoice or credit note. Their subject is its number. */
 export const invoiceEventTypes = ['invoice.issued'] as const
@@ -45,7 +47,9 @@ const filters = [
 /** The `shop.db` tables that invoices use. */
 export type InvoiceRows = QuoteRows & { readonly invoices: InvoiceTable }
 
-type OtherRows = Pick<CoreRows & QuoteRows, 'timelines' | 'settings' | 'pricing'>
+type OtherRows = Pick<CoreRows & QuoteRows, 'timelines' | 'settings' | 'pricing'> & {
+  readonly application: StateDefinition
+}
 type Row = { json: string; buyer: string | null; offered: string | null; is_erased: number | null }
 
 const selectInvoice =
@@ -90,6 +94,20 @@ export class InvoiceTable {
     if (this.#cached?.newestIndex !== newestIndex)
       this.#cached = { newestIndex, letterhead: readLetterhead(this.#rows.settings) }
     return this.#cached.letterhead
+  }
+
+  /**
+   * Returns a draft in the language in which it must be issued. An invoice has its order's language, unless
+   * the merchant keeps invoices in the shop's own. A credit note has the language of its `invoice`.
+   */
+  localize(draft: InvoiceDraft, invoice: Invoice | null): InvoiceDraft {
+    const { orderLocale: locale } = draft
+    if (locale === undefined || locale === draft.locale) return draft
+    const language = this.#rows.application.modules
+      .find((module) => 'readDocumentLanguage' in module)
+      ?.readDocumentLanguage?.(this.#connection, locale)
+    const isTranslated = invoice === null ? language?.isUsedForInvoices : invoice.locale === locale
+    return language && isTranslated ? translateDraft(draft, locale, language, this.letterhead().footer) : draft
   }
 
   get(number: string): Invoice | null {

@@ -7,7 +7,7 @@ import { cartViewSchema, shownCartLengthMax } from '#node/shop/carts/cart.ts'
 import { keySchema } from '#node/shop/carts/messages.ts'
 import { offerSchema } from '#node/shop/quotes/offer.ts'
 import { clientIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
-import { orderRecordSchema, orderUpdateSchema } from './order.ts'
+import { orderLocaleSchema, orderRecordSchema, orderUpdateSchema } from './order.ts'
 import { choiceFields } from './placing/intent.ts'
 
 const index = z.int().min(0)
@@ -19,6 +19,7 @@ const orderRequestSchema = z.object({
   ...choiceFields,
   defaultPaymentMethod: choiceFields.paymentMethod,
   client: clientIdSchema.optional(),
+  locale: orderLocaleSchema,
   offer: offerSchema.optional(),
   checkedLines: text().max(64).optional(),
   /**

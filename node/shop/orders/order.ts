@@ -290,6 +290,9 @@ const historyEntrySchema = z.object({
 /** One change of an order. A cancellation by `system` is the expiry of an unpaid order. */
 export type HistoryEntry = z.infer<typeof historyEntrySchema>
 
+/** The language of an order, if it is not the shop's own. */
+export const orderLocaleSchema = text().max(35).optional()
+
 /** A stored order. Amounts are in minor units of `currency`. */
 export const orderRecordSchema = z.object({
   id: orderIdSchema,
@@ -300,6 +303,11 @@ export const orderRecordSchema = z.object({
   bodyHash: text(),
   currency: currencySchema,
   ...itemsSchema.shape,
+  /**
+   * The language of the order's pages, e-mails and documents, such as `fr`. It never changes. It is absent for
+   * the shop's own language, so such an order follows the shop if the merchant changes the shop's locale.
+   */
+  locale: orderLocaleSchema,
   /** Absent if the order is free, or the shop offered no method. */
   paymentMethod: paymentMethodSchema.optional(),
   /** The order expires if no payment has arrived by then. */
@@ -461,6 +469,11 @@ export type OrderRequest = OrderDetails & {
    * the request's hash, so a retry may come from another network.
    */
   client?: string | undefined
+  /**
+   * The language of the checkout, unless it is the shop's own. It is not part of the request's hash, so a
+   * retry in another language returns the first order.
+   */
+  locale?: string | undefined
   /**
    * What extensions add to the quote, such as shipping methods. An API client can't set it, and it may differ
    * in a retry.

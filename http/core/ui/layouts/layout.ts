@@ -15,6 +15,8 @@ export type View = ViewParts & {
   readonly title: string
   readonly body: Html
   readonly status?: number
+  /** Where the language switcher leads. By default, it leads to the requested page. */
+  readonly href?: string
   /** Set-Cookie values. */
   readonly cookies?: readonly string[]
   /** The canonical path. A page without one is marked `noindex`. */

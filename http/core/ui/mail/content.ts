@@ -103,7 +103,8 @@ export type MailRule<Event = ShopEvent> = {
   readonly draft: (shop: AppContext, event: Event) => MailDraft | null | Promise<MailDraft | null>
   /**
    * Returns the language of the e-mail. `draft` then gets the context of that language, and the e-mail's frame
-   * is in that language too. Without a result, the e-mail is in the shop's own language.
+   * is in that language too. Without a result, a customer's e-mail is in the language of the event's
+   * `order`, and any other e-mail is in the shop's own language.
    */
   readonly findLocale?: (shop: AppContext, event: Event) => string | undefined | Promise<string | undefined>
 }

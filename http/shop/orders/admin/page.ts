@@ -60,6 +60,7 @@ import {
   addressHtml,
   statusBadge,
   formatOrderNumber,
+  nameLanguage,
   orderHref,
   describeFailure,
   explainNotPacked,
@@ -151,7 +152,7 @@ function exemptionHtml({ quote }: OrderRecord): Html | '' {
 
 function customerCard(visit: AdminVisit, order: OrderRecord): Html {
   const { shop, staff } = visit
-  const { contact, note, user } = order
+  const { contact, note, user, locale } = order
   const email = contact?.email
   const paths = customerPaths.list(shop).map(({ find }) => find(visit, order))
   const all = paths.find(Boolean) ?? `/admin/orders${toQueryString({ user, sort: 'newest' })}`
@@ -168,7 +169,8 @@ function customerCard(visit: AdminVisit, order: OrderRecord): Html {
     ${hasUnknownPlace ? warningNotice(unknownPlace) : ''}
     ${hasZipOfOtherState(contact ?? {}) ? quietNotice(unusualZip) : ''}
     ${email === undefined ? '' : html`<p>${textLink(toMailtoUrl(email), formatEmail(email))}</p>`}
-    ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`} ${buyerHtml(shop, order)}
+    ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`}
+    ${locale && html`<p>${t('Language')}: ${nameLanguage(locale)}</p>`} ${buyerHtml(shop, order)}
     ${exemptionHtml(order)} ${note === undefined ? '' : quietNotice(note)} ${addressLink(staff, order)}
     <p>${textLink(all, t('View this customer’s orders'))}</p>`
   return section(t('Customer'), card)

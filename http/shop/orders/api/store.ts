@@ -11,7 +11,7 @@ import {
   orderListResponse,
 } from '#http/shop/orders/schemas.ts'
 import {
-  serializeOrderForShopper,
+  getShopperSerializer,
   toOrderResponse,
   toOrderPageResponse,
   getStaffSerializer,
@@ -34,7 +34,7 @@ export const orderRoutes = [
         includesMatchedByEmail: true,
         ...omitUndefined(query),
       })
-      return toOrderPageResponse(shop, page, serializeOrderForShopper)
+      return toOrderPageResponse(shop, page, getShopperSerializer(shop))
     },
   }),
   shopperOrAdministrator('orders:read').get('/api/orders/{id}', {
@@ -45,7 +45,7 @@ export const orderRoutes = [
     problems: ['not-found', 'no-primary', 'no-home'],
     handler: async ({ shop, context, user }) => {
       const found = await requireOrder(shop, user, pathOrder(context))
-      if (user !== null) return toOrderResponse(shop, found, serializeOrderForShopper)
+      if (user !== null) return toOrderResponse(shop, found, getShopperSerializer(shop))
       return toOrderResponse(shop, found, getStaffSerializer(shop.auth.requireStaff(context, roles)))
     },
   }),
@@ -55,7 +55,7 @@ export const orderRoutes = [
     responses: { 200: orderResponse, 202: orderResponse },
     handler: async ({ shop, context, user }) => {
       const order = await shop.node.orders.cancel(user, pathOrder(context))
-      const serialized = serializeOrderForShopper(order, shop.node.catalog.currency())
+      const serialized = getShopperSerializer(shop)(order, shop.node.catalog.currency())
       return new JsonResult(serialized, {}, isOpenStatus(order.status) ? 202 : 200)
     },
   }),

@@ -3,6 +3,7 @@
  * entry in the order's history is the change that the email reports.
  */
 
+import { translateOrder } from '#http/shop/orders/language.ts'
 import { orderDetailFields } from '#crdt/order-details.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
@@ -161,7 +162,7 @@ export function withEarlierOrders(compose: typeof placed): MailRule['draft'] {
       // Fail if the earlier order was read without a quorum, so that the email is retried later. On a lagging
       // node, the earlier order may not yet show the returned items that the email lists.
       if (stale) throw noPrimary('cannot read the original order of this exchange without a quorum')
-      earlier.push(order)
+      earlier.push(translateOrder(shop.i18n, order))
     }
     return await forOrder((_shop, order, number) => compose(shop, order, number, earlier))(shop, event)
   }
@@ -244,7 +245,7 @@ function parcel(shop: AppContext, order: OrderRecord, shipment: Shipment): Block
   const address = paragraph(destinationLines(i18n, order).join('\n'))
   return [
     ...table('facts', [
-      { label: i18n.t('shipping.method'), value: order.quote?.shippingMethod?.name ?? '' },
+      { label: i18n.t('shipping.method'), value: i18n.translate(order.quote?.shippingMethod?.name ?? '') },
       { label: i18n.t('mail.shipped.carrier'), value: shipment.carrier ?? '' },
       { label: i18n.t('mail.shipped.tracking'), value: listTrackingNumbers(shipment).join('\n') },
     ]),
@@ -270,7 +271,7 @@ const shipped: Compose = (shop, order, number) => {
   return {
     ...opening(i18n, isLast ? 'ready' : 'partReady', { number }),
     blocks: [
-      ...paragraph(pickup.instructions),
+      ...paragraph(i18n.translate(pickup.instructions)),
       ...orderLink(shop, order, 'button'),
       ...howToPay(shop, order, shipment.number),
       ...shipmentItems(shop, order, shipment),
@@ -410,7 +411,7 @@ function refused(shop: AppContext, order: OrderRecord): Content {
     blocks: [
       ...listRefusalDetails(i18n, order).flatMap(paragraph),
       ...paragraph(i18n.t('mail.refused.text')),
-      { kind: 'button', label: i18n.t('cart.show'), url: `${shopUrl}/cart` },
+      { kind: 'button', label: i18n.t('cart.show'), url: shopUrl + i18n.toPath('/cart') },
       ...section(i18n.t('checkout.summary'), quantities(shop, lines)),
     ],
   }
@@ -502,7 +503,8 @@ function describeCancellationRequest({ i18n, adminUrl }: AppContext, { order }: 
 export function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRule['draft'] {
   return (shop, { order: record }) => {
     if (record === undefined) return null
-    const order = getLedger(record).paid > 0 || isByStaff(record) ? record : omitTypedText(shop, record)
+    const shown = getLedger(record).paid > 0 || isByStaff(record) ? record : omitTypedText(shop, record)
+    const order = translateOrder(shop.i18n, shown)
     const { isRefusedLate, number } = order
     const content = isRefusedLate ? ifRefused?.(shop, order) : number && ifPlaced(shop, order, number)
     return content ? { ...content, customer: record.contact?.email } : null

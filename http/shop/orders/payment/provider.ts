@@ -1,3 +1,4 @@
+import { inLanguage } from '#http/core/languages.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { getOrderLinks, type LinkedOrder } from '#http/shop/orders/order-links.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -22,12 +23,14 @@ export function createPaymentPath(shop: AppContext, order: LinkedOrder, gateway?
   return `/orders/${order.id}/pay?token=${token}${choice}`
 }
 
-/** Returns the ways to pay for an order. The order's chosen payment method comes first. */
+/** Returns the ways to pay for an order, in the order's language. The order's chosen payment method comes first. */
 export function listWaysToPay(shop: AppContext, order: OrderRecord): HowToPay[] {
+  const { translate, toPath } = inLanguage(shop, order.locale).i18n
   const ways = shop.node.payments.listWays(order)
   return ways.map((way) => ({
     ...way,
-    url: way.method === 'online' ? shop.shopUrl + createPaymentPath(shop, order) : null,
+    instructions: translate(way.instructions, 'payment'),
+    url: way.method === 'online' ? shop.shopUrl + toPath(createPaymentPath(shop, order)) : null,
   }))
 }
 

@@ -1,5 +1,6 @@
 /** Storefront components that display an order. */
 
+import { translateOrder } from '#http/shop/orders/language.ts'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import {
@@ -103,7 +104,7 @@ export function statusNotice({ i18n }: AppContext, order: OrderRecord): Html | '
   if (order.reason !== undefined)
     return html`<div class="notice" role="alert">
       <p>${i18n.t(`order.because.${order.reason}`)}</p>
-      ${listRefusalDetails(i18n, order).map((text) => html`<p>${text}</p>`)}
+      ${listRefusalDetails(i18n, translateOrder(i18n, order)).map((text) => html`<p>${text}</p>`)}
       <p>${textLink('/cart', i18n.t('cart.show'))}</p>
     </div>`
   if (isInReview(order)) return quietNotice(i18n.t('order.inReview'))
@@ -123,7 +124,7 @@ export function statusNotice({ i18n }: AppContext, order: OrderRecord): Html | '
 export function shippingMethodText(i18n: I18n, order: OrderRecord): string {
   const method = order.quote?.shippingMethod ?? null
   if (method === null) return ''
-  return [method.name, isBackordered(order) ? '' : deliveryText(i18n, method)].filter(Boolean).join(' · ')
+  return [i18n.translate(method.name), isBackordered(order) ? '' : deliveryText(i18n, method)].filter(Boolean).join(' · ')
 }
 
 /**
@@ -256,7 +257,8 @@ function orderLines(shop: AppContext, order: OrderRecord): Html | '' {
 }
 
 /** Renders an order's status history. */
-export function orderHistory(i18n: I18n, order: OrderRecord): Html {
+export function orderHistory(i18n: I18n, stored: OrderRecord): Html {
+  const order = translateOrder(i18n, stored)
   const { history } = order
   const shown = history
     .filter(({ status, shipment }) => status !== 'changed' || shipment === undefined)
@@ -399,8 +401,9 @@ function exchangesHtml(i18n: I18n, order: OrderRecord): Html[] {
 }
 
 /** Renders what an order contains, and how it is shipped and paid. It leaves out the recipient. */
-export function orderContents(shop: AppContext, order: OrderRecord): Html {
+export function orderContents(shop: AppContext, stored: OrderRecord): Html {
   const { i18n } = shop
+  const order = translateOrder(i18n, stored)
   const method = (title: MessageKey, text = '') =>
     text &&
     html`<h2>${i18n.t(title)}</h2>

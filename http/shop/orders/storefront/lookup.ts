@@ -1,5 +1,6 @@
 /** Guest order lookup by order number and email, without a session. */
 
+import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { visitors } from '#http/core/routes/page.ts'
@@ -77,8 +78,11 @@ const form = shopperForm({
     const address = shop.clientIps.of(context)
     const { found, challenge } = await shop.attempts.withOrderNumber(address, () => findOrder(shop, values))
     const [other] = lookupResponses.list(shop)
-    if (other === undefined || challenge === null) return foundOrderView(shop, found)
-    return await other.respond({ ...visit, found, challenge }, typed)
+    return await renderInOrderLanguage(visit, found.order, (localized) =>
+      other === undefined || challenge === null
+        ? foundOrderView(localized.shop, found)
+        : other.respond({ ...localized, found, challenge }, typed),
+    )
   },
   errors: { 'not-found': 'find.none', 'too-many-requests': 'find.often' },
   view(fields, { shop, message }) {

@@ -1,3 +1,4 @@
+import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
@@ -180,7 +181,7 @@ async function readReturn(shop: AppContext, order: OrderRecord, query: Record<st
   return { paying: status === 'failed' || status === 'expired' ? 0 : paying, isDeclined: status === 'failed' }
 }
 
-async function orderPage(visit: Visit, access: OrderAccess, message?: string) {
+async function orderView(visit: Visit, access: OrderAccess, message?: string) {
   const { shop, context, shopper } = visit
   const { i18n } = shop
   const { found, link } = access
@@ -233,6 +234,10 @@ async function orderPage(visit: Visit, access: OrderAccess, message?: string) {
   return shopperOrderViews
     .list(shop)
     .reduce((extended, { extend }) => extend(shop, extended, order, arrival), view)
+}
+
+function orderPage(visit: Visit, access: OrderAccess): Promise<Response> {
+  return renderInOrderLanguage(visit, access.found.order, (localized) => orderView(localized, access))
 }
 
 /** Renders the offer to save an order's address, unless the address book has it. */
@@ -388,7 +393,10 @@ export const orderPages = [
     } catch (error) {
       if (!hasErrorCode(error, 'conflict')) throw error
       const access = { found: await requireOrder(shop, shopper.claims.user, id), link: null }
-      return { ...(await orderPage(visit, access, shop.i18n.t('order.cancelLate'))), status: 409 }
+      return await renderInOrderLanguage(visit, access.found.order, async (localized) => ({
+        ...(await orderView(localized, access, localized.shop.i18n.t('order.cancelLate'))),
+        status: 409,
+      }))
     }
   }),
   visitors.post('/orders/:id/again', { cost: costs.cartChange }, reorder),

@@ -240,7 +240,7 @@ export function issueDocuments(
   const cap = <At extends string | null>(at: At) => (at !== null && at > issuedAt ? issuedAt : at)
   for (const part of listParts(order).filter((_part, position) => due.includes(position))) {
     const corrects = numbers[0] ?? null
-    const number = invoices.issue({
+    const draft: InvoiceDraft = {
       kind: corrects === null ? 'invoice' : 'credit-note',
       corrects,
       ...(replaces === undefined ? {} : corrects === null ? { replaces } : { isRepeat: true }),
@@ -250,7 +250,7 @@ export function issueDocuments(
       orderedAt: cap(order.placedAt ?? order.createdAt),
       shippedAt: cap(findShippedAt(order) ?? listShipments(order).at(-1)?.at ?? null),
       paidAt: cap(findPaidAt(order)),
-      ...omitUndefined({ requiresShipping: order.requiresShipping }),
+      ...omitUndefined({ requiresShipping: order.requiresShipping, orderLocale: order.locale }),
       amountDue: getAmountDue(order),
       ...(corrects === null ? { ...toPayment(tables, order), ...toDueDate(order, issuer, issuedAt) } : {}),
       issuedAt,
@@ -265,7 +265,7 @@ export function issueDocuments(
       currency: order.currency,
       ...(corrects === null && toAmountPaid(order, part.total)),
       ...part,
-    })
-    numbers.push(number)
+    }
+    numbers.push(invoices.issue(invoices.localize(draft, invoice)))
   }
 }

@@ -24,6 +24,7 @@ import { findBestQuote, listAutomatic } from '#node/shop/quotes/best-quote.ts'
 import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { canSell, lowQuantityMax, type Shortage } from '#node/shop/stock/stock.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type OrderId, type Tag, type UserId } from '#util/ids.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { computeSubtotal, getShownTotal, pickPaymentMethod, getOffer } from './intent.ts'
@@ -267,6 +268,7 @@ function baseRecord(tables: OrderRows, intent: OrderIntent) {
     user: intent.user,
     bodyHash: intent.bodyHash,
     currency: intent.currency,
+    ...omitUndefined({ locale: intent.terms.locale }),
     lines: intent.lines.map((line) => ({
       ...toReference(tables, line),
       title: lineTitle(tables, line),

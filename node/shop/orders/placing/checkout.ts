@@ -158,11 +158,11 @@ function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapsho
 }
 
 function toTerms(request: RoutedOrderRequest, subtotal: number): OrderIntent['terms'] {
-  const { hash, shippingMethod, discountCode, client, availabilityIndex } = request
+  const { hash, shippingMethod, discountCode, client, locale, availabilityIndex } = request
   const paymentMethod = request.paymentMethod ?? request.defaultPaymentMethod
   const total = hash === '*' ? undefined : (readShownTotal(hash) ?? subtotal)
   return {
-    ...omitUndefined({ total, shippingMethod, discountCode, paymentMethod, client }),
+    ...omitUndefined({ total, shippingMethod, discountCode, paymentMethod, client, locale }),
     availabilityIndex,
     ...(request.offer && { offer: JSON.stringify(request.offer) }),
   }
@@ -234,6 +234,7 @@ export function pendingOrder(intent: OrderIntent): OrderRecord {
     status: 'pending',
     bodyHash: intent.bodyHash,
     currency: intent.currency,
+    ...omitUndefined({ locale: intent.terms.locale }),
     lines: [...intent.lines],
     total: getShownTotal(intent),
     ...pickPaymentMethod(intent, getShownTotal(intent)),

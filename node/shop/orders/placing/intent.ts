@@ -6,6 +6,7 @@ import type { OrderIntent } from '#crdt/types.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
+import { orderLocaleSchema } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema, type PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { offerSchema, type Offer } from '#node/shop/quotes/offer.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
@@ -57,6 +58,7 @@ export const orderIntentSchema = z.object({
     total: z.int().min(0).optional(),
     ...choiceFields,
     client: clientIdSchema.optional(),
+    locale: orderLocaleSchema,
     availabilityIndex: z.int().min(0),
     offer: text()
       .max(offerLengthMax)

@@ -7,6 +7,7 @@
 import type { OrderIntent } from '#crdt/types.ts'
 import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { indexBy } from '#util/lists.ts'
 
 /**
@@ -17,8 +18,9 @@ export const evidenceLinesMax = 10
 
 /** Returns the intent without lines, cart entries, choices, total and personal data. */
 export function stripIntent(intent: OrderIntent): OrderIntent {
-  const { availabilityIndex } = intent.terms
-  return { ...omitPersonalData(intent), lines: [], tags: [], dots: [], terms: { availabilityIndex } }
+  const { availabilityIndex, locale } = intent.terms
+  const terms = { ...omitUndefined({ locale }), availabilityIndex }
+  return { ...omitPersonalData(intent), lines: [], tags: [], dots: [], terms }
 }
 
 /**

@@ -1,0 +1,30 @@
+import { defineModule } from '#node/core/module.ts'
+import { settingsKind } from '#node/shop/records/commands.ts'
+import { settingsModule } from '#node/shop/settings/module.ts'
+import { toEntryId, toKindName } from './entry-ids.ts'
+
+/**
+ * Lets commands issue invoices and credit notes in an order's language. It reads the records of the dictionary
+ * and of the setting `languages` from the database, because a command's result may depend on nothing else.
+ */
+export const languagesModule = defineModule({
+  name: 'languages',
+  needs: [settingsModule],
+  readDocumentLanguage(connection, locale) {
+    const kind = toKindName(locale)
+    // The entries of messages have their keys as ids, so this range holds all messages of documents.
+    const messages = connection.all<{ id: string; translation: string }>(
+      `SELECT id, details ->> 'translation' AS translation FROM records
+        WHERE kind = ? AND id > 'sheet.' AND id < 'sheet/'`,
+      kind,
+    )
+    const read = (field: string, ...key: [kind: string, id: string]) =>
+      connection.oneValue<string>(`SELECT ${field} FROM records WHERE kind = ? AND id = ?`, ...key)
+    return {
+      isUsedForInvoices: read("json ->> 'invoiceLanguage'", settingsKind, 'languages') !== 'shop',
+      texts: Object.fromEntries(messages.map(({ id, translation }) => [id, translation])),
+      translate: (text, context) => read("details ->> 'translation'", kind, toEntryId(text, context)) ?? text,
+    }
+  },
+  create: () => ({}),
+})
